@@ -1,3 +1,4 @@
+import { edgeVolumeBackup } from '../feature/backup/feature.ts'
 import { edgeBandwidth } from '../feature/bandwidth/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
 import { edgeClient, edgeIdentity, edgeMembership, edgePassThrough } from '../feature/edge/feature.ts'
@@ -51,6 +52,7 @@ export const edgeFeatures = FeatureList.of<NodeContext>()
   .with(edgeK3s)
   .with(edgeRegistries)
   .with(core.runtime)
+  .with(edgeVolumeBackup)
   .with(usageRecorder)
   .with(sharedFlags)
   .with(edgeUpgrade)

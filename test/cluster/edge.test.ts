@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { copyFile } from 'node:fs/promises'
+import { copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { resticPassword } from '../../agent/feature/backup/volume/store/passwords.ts'
 import { linkServicesCall } from '../../agent/feature/edge/protocol/rpc.ts'
 import { needsFullPeer } from '../../agent/framework/admin-rpc.ts'
 import { askAdmin } from '../../agent/framework/admin-socket/client.ts'
@@ -10,8 +11,10 @@ import { run } from '../lab/command.ts'
 import { runWebPods, secretOf, untilReached } from '../lab/edge/workload.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
+import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
+import { create } from '../storage/copied-volumes.ts'
 
 /** All that an edge node may use. Before you add a name, consider what root on a stolen edge node could do with it. */
 const allowed = {
@@ -25,8 +28,17 @@ const allowed = {
     'node-api',
     'upgrade-file',
     'upgrade-report',
+    'volume-edge-session',
   ],
 }
+
+const volumePod = scriptPod('db', 'exec sleep 9999', {
+  mounts: [{ name: 'data', mountPath: '/data' }],
+  volumes: [claimed('data')],
+  nodeSelector: { 'skein.local/edge': 'true' },
+  tolerations: [{ key: 'skein.local/edge', operator: 'Exists' }],
+  terminationGracePeriodSeconds: 1,
+})
 
 const timeoutMs = 300_000
 const servicesOf = (server: Server) => askAdmin(dataDirectoryAt(server.dataDirectory).adminSocket, linkServicesCall)
@@ -48,6 +60,7 @@ describe('an edge node behind NAT', () => {
     return (await run(['grep', '-rlF', ...programs, ...patterns, edge.dataDirectory])).stdout
   }
 
+  const destination = () => `${peer.dataDirectory}-backups`
   const cache = () => Bun.file(dataDirectoryAt(edge.dataDirectory).apiCache)
   const cached = async () =>
     (await cache().exists()) ? Buffer.from(Bun.gunzipSync(await cache().bytes())).toString() : ''
@@ -56,7 +69,8 @@ describe('an edge node behind NAT', () => {
     lab = await Lab.forTest('edge')
     peer = await lab.publicServer('hub', 1, { images: ['busybox'] })
     ;({ server: edge, router } = await lab.siteServer('till', 2, 'plain', { images: ['busybox'] }))
-    await peer.up()
+    await mkdir(destination())
+    await peer.up(['--snapshots', destination()])
     await edge.start(['--join', await peer.token('--edge')])
     await edge.ready()
     await copyFile(peer.kubeconfig, edge.kubeconfig)
@@ -93,10 +107,41 @@ describe('an edge node behind NAT', () => {
   )
 
   test(
+    'has its volume backed up, and gets an earlier state back',
+    async () => {
+      const volume = (...args: string[]) => peer.ask('volumes', ...args)
+      const write = (word: string) =>
+        peer.kubectl(['exec', 'db', '--', 'sh', '-c', `echo ${word} >>/data/orders; cat /data/orders`])
+      const start = async () => {
+        await create(peer, volumePod)
+        await peer.kubectl(['wait', 'pod/db', '--for=condition=Ready', '--timeout=200s'])
+      }
+      await create(peer, claim('data'))
+      await start()
+      await write('monday')
+      expect(await volume('backup')).toContain('consistent')
+      await write('tuesday')
+      await peer.kubectl(['delete', 'pod', 'db'])
+      expect(await volume('restore', 'default/data', '--replace')).toContain('now on till')
+      await start()
+      expect((await write('wednesday')).split(/\s+/).filter(Boolean)).toEqual(['monday', 'wednesday'])
+      await peer.kubectl(['delete', 'pod', 'db'])
+      expect(await edge.ask('volumes', 'list')).toMatch(/pvc-\S{36}-\w{4}/)
+      expect(await peer.ask('backup', 'verify')).toContain('is intact')
+    },
+    timeoutMs,
+  )
+
+  test(
     "stores no cluster key and no other pod's Secret",
     async () => {
       const keyring = await Bun.file(dataDirectoryAt(peer.dataDirectory).keyring).json()
-      const keys = [keyring.clusterSeed, keyring.operations.seed, keyring.authority.keyPem.split('\n')[2]]
+      const keys = [
+        keyring.clusterSeed,
+        keyring.operations.seed,
+        keyring.authority.keyPem.split('\n')[2],
+        resticPassword(keyring, undefined),
+      ]
       await until('its pod and its endpoint are cached', async () =>
         /"targetRef":{[^}]{0,200}"till"/.test(await cached()),
       )

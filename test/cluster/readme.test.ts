@@ -131,6 +131,7 @@ describe('the commands of README and docs', () => {
       'skein volumes convert shop/data --class copied': 'does not exist',
       'skein volumes clone shop/data --to data-test': 'does not exist',
       'skein volumes backups shop/data': 'no node has a backup destination',
+      'skein backup verify': 'no node has a backup destination',
       'skein volumes forget shop/data --keep 0': 'only a node with --snapshots',
       'skein volumes backup-password ./usb --recovery-key-file ./key': 'no such file',
       'skein certificate remove-issuer': 'default',

@@ -121,6 +121,7 @@ test('databases under load survive the loss of all servers', async () => {
   const s3 = await lab.publicServer('s3', 3, equipment)
   await s3.ask('snapshot', 'restore', destination, '--name', 's3', ...recoveryKey)
   await up(s3, ['--snapshots', destination])
+  for (const lost of ['s1', 's2']) await s3.ask('node', 'remove', lost, '--drain', '--force')
   await until('the loss is reported', async () => JSON.stringify(await s3.status()).includes('volume-node-lost'))
   expect(await volume(s3, 'restore', '--lost')).toHaveLength(2)
   await s3.kubectl(['delete', 'pods', '--all', '--force'])

@@ -206,6 +206,7 @@ test('backups follow the primary, and survive the loss of all servers', async ()
     cpSync(destination, own, { recursive: true })
     await server.ask('snapshot', 'restore', own, '--name', name, ...key)
     await up(server, '--name', name, '--snapshots', own)
+    for (const lost of name === 's3' ? ['s1', 's2'] : []) await server.ask('node', 'remove', lost, '--drain', '--force')
     if (name === 's3') await server.ask('volumes', 'restore', '--lost', '--rate', '2M')
     expect(await found(server, 'db-0')).toBeGreaterThanOrEqual(acknowledged)
     const storageClass = name === 's3' ? 'local-path' : 'copied'

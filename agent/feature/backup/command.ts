@@ -28,6 +28,7 @@ import { newestFor } from './scheduled/newest.ts'
 import { settingsSubcommands } from './settings/command.ts'
 import type { Listing } from './shared/snapshots.ts'
 import { scheduleVolumes, volumeScheduleLines } from './volume/command/schedule.ts'
+import { verifySubcommand } from './volume/command/subcommands.ts'
 
 interface DestinationFlags extends RunningNodeFlags {
   snapshotsCredentials?: string
@@ -195,7 +196,7 @@ const restore: Subcommand<RestoreFlags> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, take, schedule, ...settingsSubcommands, check, save, restore],
+  subcommands: [list, take, schedule, ...settingsSubcommands, check, verifySubcommand, save, restore],
 }
 
 /** Prints the listing. Returns the exit status: 1 if a node or destination is missing from it. */

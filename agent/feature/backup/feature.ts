@@ -31,3 +31,9 @@ export const volumeBackup = defineFeature({
   warnings: () => [import('./volume/model/warnings.ts')],
   load: () => import('./volume/start.ts'),
 })
+
+/** On an edge node: reads and writes its volumes for the full peers. */
+export const edgeVolumeBackup = defineFeature({
+  name: 'edge-backup-volumes',
+  load: () => import('./volume/edge/start.ts'),
+})

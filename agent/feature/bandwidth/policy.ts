@@ -44,9 +44,9 @@ export class SitePolicy implements BulkPolicy {
     })
   }
 
-  isInHours(): boolean {
+  isInHours(site?: string): boolean {
     const { settings, siteOf, links, nowMs } = this.#sources
-    return isWindowOpen(settings().hours ?? [], siteOf(links.self) ?? '*', nowMs())
+    return isWindowOpen(settings().hours ?? [], site ?? siteOf(links.self) ?? '*', nowMs())
   }
 
   limitsDownloads(): boolean {

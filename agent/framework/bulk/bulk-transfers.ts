@@ -7,7 +7,8 @@ import type { PeerKey } from '../../../mesh/link/links.ts'
 export type Direction = 'download' | 'upload'
 
 export interface BulkPolicy {
-  isInHours(): boolean
+  /** Of a site, by default this node's. */
+  isInHours(site?: string): boolean
   /** Whether the site has a download rate. */
   limitsDownloads(): boolean
   /** This node's present share of it in bytes per second, or infinite. */

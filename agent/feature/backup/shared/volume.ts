@@ -6,8 +6,15 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/sc
 export const backupAnnotation = 'skein.local/backup'
 /** These are on the PV, where tenants cannot write. */
 export const lastBackupAnnotation = 'skein.local/last-backup'
+/** GENERATION/UID. */
+export const lastBackupIdAnnotation = 'skein.local/last-backup-id'
 export const consistencyAnnotation = 'skein.local/last-backup-consistency'
 export const holderAnnotation = 'skein.local/backup-holder'
+
+export interface BackupRecord {
+  generation: number
+  uid: string
+}
 
 /** A bound volume whose data is on the cluster's own disks: local-path, copied or mirrored. */
 export interface LocalVolume {
@@ -26,6 +33,8 @@ export interface LocalVolume {
   replicated?: { holders: string[]; isPopulated: boolean }
   createdMs: number
   lastBackupMs?: number
+  /** Release 0.3.0 does not update it. */
+  lastBackup?: BackupRecord
   isInconsistent: boolean
   /** The key of the node that last backed it up or restored it. */
   holder?: string
@@ -62,11 +71,17 @@ export function localVolumes(
       replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true },
       createdMs: Date.parse(creationTimestamp ?? ''),
       lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
+      lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
       isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
       holder: annotations[holderAnnotation],
       isExcluded: owner.annotations?.[backupAnnotation] === 'false',
     }
   })
+}
+
+function recordOf(annotation = ''): BackupRecord | undefined {
+  const [, generation, uid] = /^(\d{1,9})\/([0-9a-f]+)$/.exec(annotation) ?? []
+  return uid ? { generation: Number(generation), uid } : undefined
 }
 
 /** Whether the cluster's newest snapshot is newer than the last backup. A time in the future must not stop backups. */

@@ -67,8 +67,8 @@ export function Restore({ claim, exists }: { claim: string; exists: boolean }) {
   return (
     <ActionDialog title={`Restore ${claim}`} verb="Restore" isReady={id !== ''} run={run}>
       <p>
-        The data is restored onto the node that serves this dashboard. Existing data is never overwritten. Keep this
-        dialog open until the restore is complete.
+        The data is restored onto a node of the volume's own site. Existing data is never overwritten. Keep this dialog
+        open until the restore is complete.
       </p>
       <Failure error={error} />
       <Notes lines={value?.problems} />

@@ -1,52 +1,49 @@
-import { existsSync, realpathSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { existsSync } from 'node:fs'
 import type { Client } from '../../../../api/client/client.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
-import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Peer, Peers } from '../../../framework/peer-rpc.ts'
 import type { RunTransfer } from '../../../framework/traffic-attribution.ts'
-import type { Payload } from '../../../payload/payload.ts'
-import { isMarked } from '../../../worker/volume/local-path/node-path.ts'
 import type { ReplicatedData } from '../../volumes/index.ts'
 import type { SnapshotFeed } from '../scheduled/feed.ts'
 import type { LocalVolume } from '../shared/volume.ts'
-import type { CaptureOptions } from './capture/capture.ts'
+import { type DiskContext, isOwnFolder } from './disk/context.ts'
+import type { Disk } from './disk/disk.ts'
+import type { Sessions } from './edge/sessions.ts'
 import type { VolumeSettings } from './model/settings.ts'
+import type { Restic } from './restic/restic.ts'
+import type { Stores } from './store/stores.ts'
 
-/** What volume backups use of their node. */
-export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
-  nodeName: string
-  /** The folder of this node's local-path volumes. */
-  storage: string
-  socketDirectory: string
+/** What volume backups use of a full peer. */
+export interface BackupContext extends DiskContext {
+  clock: Clock
   client: Client
   peers: Peers
   /** All members of the cluster. `peers` leaves out the edge nodes. */
   nodes(): readonly Peer[]
+  /** Whether a restored cluster waits for this former member to return. */
+  isAwaited(node: string): boolean
   liveKeyring: LiveKeyring
-  payload: Pick<Payload, 'path'> | undefined
+  sessions: Sessions
   snapshots: SnapshotFeed
   runTransfer: RunTransfer
-  /** Whether the site's hours allow a scheduled backup to start. */
-  isInHours(): boolean
+  /** Whether the hours of a site, by default this node's, allow a scheduled backup to start. */
+  isInHours(site?: string): boolean
   replicatedData: ReplicatedData
   /** Of the whole cluster. */
   volumes(): LocalVolume[]
   settings(): VolumeSettings
-  log: Logger
 }
 
-/** Whether the volume's folder belongs in this node's storage folder or in a `nodePath`. No other path is ever read or written. */
-export function isHere({ nodeName, storage }: BackupContext, { node, name, path, replicated }: LocalVolume): boolean {
-  if (replicated) return node === nodeName
-  if (node !== nodeName || basename(path) !== name) return false
-  if (isMarked(dirname(path))) return true
-  try {
-    return dirname(path) === storage || realpathSync(dirname(path)) === realpathSync(storage)
-  } catch {
-    // The path is from a server with another data directory.
-    return false
-  }
+export interface EngineParts extends BackupContext {
+  restic: Restic
+  stores: Stores
+  /** Of this node or an edge node. Throws for any other node. */
+  disks: { of(node: string): Disk }
+}
+
+export function isHere(context: BackupContext, volume: LocalVolume): boolean {
+  return volume.node === context.nodeName && (volume.replicated !== undefined || isOwnFolder(context, volume))
 }
 
 /** Whether a volume of this node has its data. */

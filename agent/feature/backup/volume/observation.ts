@@ -2,10 +2,11 @@ import type { MetricSample } from '../../../../api/server/metrics.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { type BackupContext, hasData } from './context.ts'
+import { edgeVolumes } from './edge-round.ts'
 import type { Engine } from './engine.ts'
-import type { Progress } from './model/backup.ts'
+import { claimOf, type Progress } from './model/backup.ts'
 import { coverageWarnings } from './model/report.ts'
-import { volumeBackupFailed, volumeRestoreFailed } from './model/warnings.ts'
+import { volumeBackupDamaged, volumeBackupFailed, volumeRestoreFailed } from './model/warnings.ts'
 import { ownVolumes } from './rounds.ts'
 
 export const progressOf = (engine: Engine | undefined): Progress[] =>
@@ -14,21 +15,27 @@ export const progressOf = (engine: Engine | undefined): Progress[] =>
 /** @param sinceMs when the settings were created */
 export function warningsOf(context: BackupContext, engine: Engine | undefined, sinceMs: number): Warning[] {
   const { enabled } = context.settings()
-  const failures = (engine ? ownVolumes(context) : []).flatMap((volume) => {
+  const failures = (engine ? [...ownVolumes(context), ...edgeVolumes(context)] : []).flatMap((volume) => {
     const { name, claim } = volume
     const [backup, restore] = [engine?.backups, engine?.restores].map((part) => part?.jobs.failures.get(name))
-    if (restore && !hasData(context, volume)) return volumeRestoreFailed(claim, restore.reason)
+    if (restore && (volume.node !== context.nodeName || !hasData(context, volume)))
+      return volumeRestoreFailed(claim, restore.reason)
     return backup && enabled ? volumeBackupFailed(claim, backup.reason) : []
   })
+  const damage = (engine?.stores.own ?? []).flatMap(({ name, damaged }) =>
+    [...damaged].map(([repository, reason]) => volumeBackupDamaged(claimOf(repository), name, reason)),
+  )
+  const schedule = context.snapshots.status()
   const coverage = coverageWarnings({
     volumes: context.volumes(),
     members: context.nodes().map(({ name }) => name),
+    isAwaited: context.isAwaited,
     enabled,
     sinceMs,
-    everyMs: context.snapshots.status()?.everyMs,
+    everyMs: schedule && (schedule.everyMs ?? 'never'),
     nowMs: context.clock.nowMs(),
   })
-  return [...coverage, ...failures]
+  return [...coverage, ...failures, ...damage]
 }
 
 export function metricsOf(context: BackupContext, engine: Engine | undefined): MetricSample[] {

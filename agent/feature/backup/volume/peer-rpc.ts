@@ -1,11 +1,8 @@
-import { PeerCall, PeerStream } from '../../../framework/peer-rpc.ts'
-import type { Progress } from './model/backup.ts'
-import type { Update } from './model/rpc.ts'
+import { PeerStream } from '../../../framework/peer-rpc.ts'
+import { JobCall } from './job/peer-rpc.ts'
+import type { RestoreRequest, Update } from './model/rpc.ts'
 
-/** The backup and the restore that a node is running. */
-export const progressCall = new PeerCall<object, Progress[]>('volume-backup-progress', 15_000)
-
-/** Asks the node of a PVC (NAMESPACE/NAME) to back it up now. */
+/** Asks the node of a PVC (NAMESPACE/NAME), or the peer that works for that node, to back it up now. */
 export const backUpStream = new PeerStream<string, Update>({
   purpose: 'volume-backup',
   maxLineBytes: 64 * 1024,
@@ -14,3 +11,8 @@ export const backUpStream = new PeerStream<string, Update>({
   encodeItem: (update) => JSON.stringify(update),
   decodeItem: (line) => JSON.parse(line),
 })
+
+/** With the passwords that the recovery key has opened on the calling node. */
+export type PlacedRestore = RestoreRequest & { claim: string; node: string; passwords?: Record<string, string> }
+
+export const restoreJob = new JobCall<PlacedRestore, Update>('volume-restore')

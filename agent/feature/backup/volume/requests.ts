@@ -8,11 +8,14 @@ import { storeSettings } from '../settings/stored.ts'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
 import type { Engine } from './engine.ts'
-import { isRepositoryPath, type Progress } from './model/backup.ts'
-import type { BackupListing, RestoreRequest, Update, VolumeSchedule } from './model/rpc.ts'
+import { progressCall } from './job/peer-rpc.ts'
+import { claimOf, isRepositoryPath, type Progress } from './model/backup.ts'
+import { agentOf } from './model/placement.ts'
+import type { BackupListing, Update, Verdict, VolumeSchedule } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
-import { backUpStream, progressCall } from './peer-rpc.ts'
-import { noDestination } from './store/stores.ts'
+import { nodeFacts } from './node-facts.ts'
+import { backUpStream } from './peer-rpc.ts'
+import { firstWorking, lacksKeys, noDestination } from './store/stores.ts'
 
 export async function changeSettings(
   engine: Engine,
@@ -38,39 +41,66 @@ export async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<Update> {
   const volumes = claim ? [volumeOf(context, claim)] : context.volumes().filter(({ isExcluded }) => !isExcluded)
+  const nodes = await nodeFacts(context)
   for (const volume of volumes) {
     try {
-      if (volume.node === context.nodeName) yield* backups.jobs.follow(backups.backUp(volume))
-      else yield* backUpStream.ask(context.peers.tunnels, keyOf(context, volume.node), volume.claim, signal)
+      const node = nodes.find(({ name }) => name === volume.node)
+      if (!node) throw new Error(notMember)
+      const agent = agentOf(nodes, node)
+      if (!agent || agent.name === context.nodeName) yield* backups.jobs.follow(node.name, backups.backUp(volume))
+      else yield* backUpStream.ask(context.peers.tunnels, agent.key, volume.claim, signal)
     } catch (error) {
       yield { outcome: { claim: volume.claim, problem: problemWith(volume.node, error) } }
     }
   }
 }
 
-export async function* restore(
-  { context, restores }: Engine,
-  { claim, to, ...choice }: RestoreRequest,
-  signal: AbortSignal,
-): AsyncGenerator<Update> {
-  const [invalid] = settingsSchema.inspect({ rate: choice.rate ?? 'none' }).problems
-  if (invalid) throw new AdminRefusal(`--rate: ${invalid.message}`)
-  assertClaim(claim)
-  if (to !== undefined && !isRepositoryPath(to, 1))
-    throw new AdminRefusal("the new PVC's name must consist of lower-case letters, digits, '-' and '.'")
-  if (claim && to) return yield* restores.jobs.follow(restores.intoNewClaim(claim, to, choice, signal))
-  const volumes = claim
-    ? [volumeOf(context, claim, 'restore its backup into a new PVC with --to')]
-    : context.volumes().filter((volume) => !volume.isExcluded && restores.isLost(volume))
-  for (const volume of volumes) yield* restores.jobs.follow(restores.inPlace(volume, choice, signal))
+/** Reads every repository in every destination. */
+export async function* verify(
+  { stores, passwords }: Engine,
+  only: string | undefined,
+): AsyncGenerator<{ verdict?: Verdict }> {
+  assertClaim(only)
+  const all = await stores.all()
+  if (all.size === 0) throw new AdminRefusal(noDestination)
+  for (const [destination, routes] of all) {
+    let repositories: string[] = []
+    const store = await firstWorking(routes, async (route) => {
+      repositories = await route.repositories(only)
+    }).catch((error: Error) => error)
+    if (store instanceof Error) {
+      yield { verdict: { destination, problem: store.message } }
+      continue
+    }
+    for (const repository of repositories) {
+      const result = passwords.opens(repository)
+        ? store.verify(repository).then(
+            ({ damage, incomplete }) => ({ damage, incomplete: incomplete.length }),
+            ({ message }: Error) => ({ problem: message }),
+          )
+        : Promise.resolve({ problem: `it ${lacksKeys}` })
+      while (!(await Promise.race([result, Bun.sleep(1000)]))) yield {}
+      yield { verdict: { claim: claimOf(repository), repository, destination, ...(await result) } }
+    }
+  }
+}
+
+export async function passwordFiles({ stores }: Engine, fingerprint: string): Promise<Record<string, string>> {
+  const files = {}
+  const problems = await stores.visit(
+    async (store) => void Object.assign(files, await store.passwordFiles(fingerprint)),
+  )
+  if (Object.keys(files).length === 0 && problems.length > 0) throw new AdminRefusal(problems.join('; '))
+  return files
 }
 
 export async function list(engine: Engine, only: string | undefined): Promise<BackupListing> {
   assertClaim(only)
   if (only) {
     if ((await engine.stores.all()).size === 0) throw new AdminRefusal(noDestination)
-    const { backups, problems } = await engine.stores.find(only)
-    return { volumes: [], backups: backups.map(({ files: _, ...backup }) => backup), problems }
+    const { backups, unreadable, problems } = await engine.stores.find(only)
+    const listed = backups.map(({ files: _files, store: _store, ...backup }) => backup)
+    return { volumes: [], backups: listed, problems: [...problems, ...unreadable.map(({ reason }) => reason)] }
   }
   const rows = new Map<string, BackupListing['volumes'][number]>()
   const rowOf = (claim: string) => rows.get(claim) ?? rows.set(claim, { claim, destinations: [] }).get(claim)!
@@ -78,7 +108,7 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
     Object.assign(rowOf(claim), { node, lastBackup: lastBackupMs && new Date(lastBackupMs).toISOString() })
   }
   const unlisted = await engine.stores.visit(async (store) => {
-    const claims = (await store.repositories()).map((repository) => repository.split('/', 2).join('/'))
+    const claims = (await store.repositories()).map(claimOf)
     for (const claim of new Set(claims)) rowOf(claim).destinations.push(store.name)
   })
   const { running, problems } = await askHolders(engine)
@@ -87,6 +117,7 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
 }
 
 export async function forget({ stores }: Engine, claim: string, keep: number): Promise<{ removed: number }> {
+  assertClaim(claim)
   if (!Number.isInteger(keep) || keep < 0) throw new AdminRefusal('--keep: expected a whole number')
   if (stores.own.length === 0)
     throw new AdminRefusal(
@@ -103,7 +134,7 @@ async function askHolders({
   backups,
   restores,
 }: Engine): Promise<{ running: Progress[]; problems: string[] }> {
-  const running = [backups, restores].flatMap(({ jobs }) => jobs.progress ?? [])
+  const running = [backups, restores].flatMap(({ jobs }) => jobs.progress)
   const problems: string[] = []
   const others = context.volumes().filter(({ node, isExcluded }) => !isExcluded && node !== context.nodeName)
   const ask = async (node: string) => {
@@ -124,13 +155,15 @@ export function volumeOf({ volumes }: BackupContext, claim: string, advice = 'se
 }
 
 /** The name becomes part of a path in the destinations. */
-function assertClaim(claim: string | undefined): void {
+export function assertClaim(claim: string | undefined): void {
   if (claim !== undefined && !isRepositoryPath(claim, 2)) throw new AdminRefusal('expected a PVC as NAMESPACE/NAME')
 }
 
+const notMember = 'this node is not a member of the cluster'
+
 function keyOf({ nodes }: BackupContext, node: string): string {
   const member = nodes().find(({ name }) => name === node)
-  if (!member) throw new Error('this node is not a member of the cluster')
+  if (!member) throw new Error(notMember)
   return member.key
 }
 

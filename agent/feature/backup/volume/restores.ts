@@ -1,206 +1,198 @@
-import { existsSync } from 'node:fs'
-import { mkdir, rename, statfs } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { provisionsFolders } from '../../../../api/object/local-path.ts'
-import { volumeDriver } from '../../../../api/object/volume-kind.ts'
-import {
-  persistentvolumeclaims,
-  persistentvolumes,
-  storageclasses,
-} from '../../../../api/schema/generated/resources.ts'
-import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
-import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
+import { join } from 'node:path'
+import { persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
-import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
-import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { manifestFor } from '../../../worker/volume/local-path/folder-manifest.ts'
 import { moveVolume } from '../../../worker/volume/local-path/move-volume.ts'
-import { storageOf } from '../../../worker/volume/local-path/node-path.ts'
-import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
+import { ownerOf } from '../../../worker/volume/local-path/volume-origin.ts'
 import type { RestoreBackup } from '../../volumes/index.ts'
 import { holderAnnotation, type LocalVolume } from '../shared/volume.ts'
-import { type BackupContext, hasData, isHere } from './context.ts'
-import { download } from './download.ts'
-import { Jobs } from './jobs.ts'
-import { chooseBackup, type ReportProgress } from './model/backup.ts'
+import { type EngineParts, hasData } from './context.ts'
+import type { Installed, InstallJob } from './disk/disk.ts'
+import { download } from './disk/download.ts'
+import { Jobs } from './job/jobs.ts'
+import { claimOf, type ReportProgress } from './model/backup.ts'
+import { chooseBackup } from './model/choice.ts'
 import type { Outcome, RestoreRequest } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
-import type { Restic } from './restic/restic.ts'
-import type { FoundBackups, Stores } from './store/stores.ts'
+import { assertSameTenant, assertUnused, classNamed, needsImage } from './restore/checks.ts'
+import { Diagnosis } from './restore/diagnosis.ts'
+import { swapClaim } from './restore/swap-claim.ts'
+import type { Found } from './store/stores.ts'
 
-type Found = FoundBackups['backups'][number]
-type Choice = Omit<RestoreRequest, 'claim' | 'to'>
+/** `node` is this node, or an edge node. */
+export type Order = RestoreRequest & { node: string; signal: AbortSignal; isAutomatic?: boolean }
+type Running = Order & { progress: ReportProgress }
+type Details = Pick<Installed, 'leftOut' | 'trashed'>
 
 const sourceOf = ({ repository, id }: Found) => ({ kind: 'backup', volume: repository, backup: id }) as const
 
-/**
- * Restores volumes onto this node. A volume's folder appears by one rename, after all its data is on the disk. Until
- * then the worker refuses to mount the volume, as it does for any missing folder. A replicated volume is filled by its holder, which
- * calls `fill`.
- */
+/** Restores volumes onto this node and onto edge nodes. A replicated volume is filled by its holder, which calls `fill`. */
 export class Restores {
   readonly jobs = new Jobs(10_000)
-  readonly #context: BackupContext & { restic: Restic; stores: Stores }
-  /** The rate that the running job was given. */
+  readonly #parts: EngineParts
+  readonly #diagnosis = new Diagnosis()
+  /** The rate that this node's running job was given. */
   #rate: string | undefined
-  readonly #limit = new RateLimit(
-    () => (this.#rate ? settingsSchema.inspect({ rate: this.#rate }).values : this.#context.settings()).rate,
-  )
+  readonly #limit = new RateLimit(() => this.#rateOf(this.#rate))
 
-  constructor(context: BackupContext & { restic: Restic; stores: Stores }) {
-    this.#context = context
+  constructor(parts: EngineParts) {
+    this.#parts = parts
   }
 
   /** Whether the volume's node has left the cluster, or is this node and lacks the data. */
   isLost(volume: LocalVolume): boolean {
-    const { nodeName, nodes } = this.#context
+    const { nodeName, nodes, isAwaited } = this.#parts
     const { node } = volume
-    return node === nodeName ? !hasData(this.#context, volume) : !nodes().some(({ name }) => name === node)
+    if (node === nodeName) return !hasData(this.#parts, volume)
+    return !isAwaited(node) && !nodes().some(({ name }) => name === node)
+  }
+
+  /** The backup for a request. Only the volume's own backups count for a lost volume, unless the request names an ID. */
+  async choose(claim: string, request: RestoreRequest, lost?: LocalVolume): Promise<Found> {
+    const { stores, clock } = this.#parts
+    const found = await stores.find(claim, request.id === undefined ? lost?.repository : undefined)
+    const { lastBackup, lastBackupMs } = lost ?? {}
+    const backup = chooseBackup(found, { ...request, lastBackup, lastBackupMs, nowMs: clock.nowMs() })
+    if (!request.allowsRecreatedNamespace) await assertSameTenant(this.#parts, backup)
+    if (backup.damage === 'certain' && !request.isPartial) throw this.#diagnosis.damaged(backup)
+    return backup
   }
 
   /** Restores into a new PVC in the namespace of the original, which need not exist any more. */
-  intoNewClaim(claim: string, to: string, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
-    const { client, stores, storage, nodeName, replicatedData } = this.#context
+  intoNewClaim(claim: string, to: string, order: Order): Promise<Outcome[]> {
+    const { client, replicatedData } = this.#parts
     const namespace = claim.split('/')[0]!
     const claims = client.resource(persistentvolumeclaims, namespace)
-    return this.#run(`${namespace}/${to}`, choice, async (progress) => {
+    return this.#run(`${namespace}/${to}`, order, async (running) => {
       if ((await claims.list({ fieldSelector: `metadata.name=${to}` })).items.length > 0) {
-        throw new Error('this PVC exists already: choose another name')
+        throw new Error('this PVC exists already: choose another name, or put the backup into it with --replace')
       }
-      const backup = chooseBackup(await stores.find(claim), choice)
-      const { storageClass: storageClassName = backup.spec.storageClassName, size = backup.spec.storage } = choice
+      const backup = await this.choose(claim, order)
+      const { storageClass: storageClassName = backup.spec.storageClassName, size = backup.spec.storage } = order
       const wanted = { ...backup.spec, namespace, name: to, storageClassName, storage: size }
-      if (await this.#needsImage(backup, choice)) {
-        await replicatedData.untilFilled(await replicatedData.createClaim(wanted, sourceOf(backup)), progress, signal)
-        return [this.#outcome(`${namespace}/${to}`, backup)]
+      if (await needsImage(client, backup, order)) {
+        this.#assertImagePossible(order)
+        const created = await replicatedData.createClaim(wanted, sourceOf(backup))
+        await replicatedData.untilFilled(created, running.progress, order.signal)
+        return [backup]
       }
       const name = `pvc-${crypto.randomUUID()}`
-      const nodePath = (await this.#classNamed(storageClassName))?.parameters?.nodePath
-      const path = join(storageOf(nodePath && join(nodePath, name), storage), name)
-      const [volume, newClaim] = manifestFor({ name, path }, wanted, nodeName)
-      await claims.create(newClaim, { dryRun: true })
-      await this.#download(backup, path, progress, signal)
-      await claims.create(newClaim).catch(async (error) => {
-        await new OwnDirectory(dirname(path)).remove(path)
-        throw error
+      const manifest = (path: string) => manifestFor({ name, path }, wanted, order.node)
+      const nodePath = (await classNamed(client, storageClassName))?.parameters?.nodePath
+      await claims.create(manifest('')[1], { dryRun: true })
+      const place = { name, namespace, claimName: to, path: nodePath && join(nodePath, name) }
+      const installed = await this.#install(backup, place, running, async (path) => {
+        await claims.create(manifest(path)[1])
       })
-      await client.resource(persistentvolumes).create(volume)
-      return [this.#outcome(`${namespace}/${to}`, backup)]
+      await client.resource(persistentvolumes).create(manifest(installed.path)[0])
+      return [backup, installed]
     })
   }
 
-  /** Gives a lost volume its data back, under the same PVC. Never replaces a folder, or data that may be newer. */
-  inPlace(
-    { claim, name, path: formerPath }: LocalVolume,
-    choice: Choice,
-    signal: AbortSignal,
-    isRequested = true,
-  ): Promise<Outcome[]> {
-    const { client, stores, storage, nodeName, peers, users, volumes, replicatedData } = this.#context
-    const path = join(storageOf(formerPath, storage), name)
-    const stillLost = () => {
+  /** Restores under the same PVC. Data that is present is replaced only if the order says so. */
+  inPlace({ claim, name }: LocalVolume, order: Order): Promise<Outcome[]> {
+    const { client, volumes, replicatedData, disks, nodes, nodeName } = this.#parts
+    const { node, signal, isAutomatic } = order
+    const look = async () => {
       const volume = volumes().find((other) => other.name === name && other.claim === claim)
-      if (!volume || !this.isLost(volume)) {
-        throw new Error(
-          "the volume is not lost, or its node is still a member: restore into a new PVC with --to, or run this on the volume's node",
-        )
-      }
-      return volume
+      if (!volume) throw new Error('the PVC was deleted: restore into a new PVC with --to')
+      const isOnEdge = volume.node === node && node !== nodeName
+      const isLost = isOnEdge ? !(await disks.of(node).has(volume)) : this.isLost(volume)
+      if (!isLost && !(order.replaces && volume.node === node))
+        throw new Error('the volume is not lost: restore into a new PVC with --to, or over its data with --replace')
+      if (!isLost && !volume.replicated && !(await disks.of(node).has(volume)))
+        throw new Error(`${volume.path} is not in the node's data directory: restore into a new PVC with --to`)
+      if (!isLost) await assertUnused(client, volume)
+      return { ...volume, isLost }
     }
-    return this.#run(claim, choice, async (progress) => {
-      const { repository, lastBackupMs, namespace, claimName, replicated } = stillLost()
-      await replicatedData.checkRestore(name, isRequested)
-      const found = await stores.find(claim, choice.id === undefined ? repository : undefined)
-      const backup = chooseBackup(found, { ...choice, lastBackupMs })
-      if (replicated) {
-        await replicatedData.refill(name, sourceOf(backup), backup.spec.storage, isRequested)
-        await replicatedData.untilFilled(name, progress, signal)
-      } else {
-        await this.#download(backup, path, progress, signal, async () => {
-          const volume = stillLost()
-          if (existsSync(path)) throw new Error(`${path} exists and may hold newer data: move it away, or use --to`)
-          if (!isHere(this.#context, volume)) await moveVolume(client, volume.object, nodeName, path)
+    return this.#run(claim, order, async (running) => {
+      const volume = await look()
+      if (volume.replicated) this.#assertImagePossible(order)
+      const emptyEdge = volume.node === node && node !== nodeName ? node : undefined
+      if (volume.isLost) await replicatedData.checkRestore(name, !isAutomatic, emptyEdge)
+      const backup = await this.choose(claim, order, volume.isLost ? volume : undefined)
+      let details: Details | undefined
+      if (!volume.replicated) {
+        const job = { ...volume, replaces: order.replaces }
+        details = await this.#install(backup, job, running, async (path) => {
+          const now = await look()
+          if (now.node !== node || (now.isLost && now.path !== path)) await moveVolume(client, now.object, node, path)
         })
+      } else if (!volume.isLost) return [backup, await this.#replaceImage(volume, backup, running)]
+      else {
+        await replicatedData.refill(name, sourceOf(backup), backup.spec.storage, !isAutomatic)
+        await replicatedData.untilFilled(name, running.progress, signal)
+        this.#parts.users.retryMounts(volume.namespace, volume.claimName)
       }
-      users.retryMounts(namespace, claimName)
-      const metadata = { annotations: { [holderAnnotation]: peers.links.self } }
+      const metadata = { annotations: { [holderAnnotation]: nodes().find((one) => one.name === node)?.key } }
       // The next backup records the holder too.
       await client
         .resource(persistentvolumes)
         .patch(name, { metadata }, { type: 'merge' })
         .catch(() => {})
-      return [this.#outcome(claim, backup)]
+      return [backup, details]
     })
   }
 
   readonly fill: RestoreBackup = async ({ volume: repository, backup: id }, target, progress, signal) => {
-    const { stores, restic } = this.#context
-    const backup = chooseBackup(await stores.find(repository.split('/', 2).join('/'), repository), { id })
-    return download(restic, backup, { target, limit: this.#limit, progress, signal })
+    const { stores, restic, clock } = this.#parts
+    const backup = chooseBackup(await stores.find(claimOf(repository), repository), { id, nowMs: clock.nowMs() })
+    const result = download(restic, backup, { target, limit: this.#limit, progress, signal })
+    return (await this.#diagnosis.explaining(result, backup, progress)).folder
   }
 
-  #run(claim: string, { rate }: Choice, work: (progress: ReportProgress) => Promise<Outcome[]>): Promise<Outcome[]> {
-    return this.jobs.run(claim, (progress) => {
-      this.#rate = rate
-      return work(progress).finally(() => {
-        this.#rate = undefined
-      })
-    })
-  }
-
-  async #classNamed(name: string | undefined): Promise<StorageClass | undefined> {
-    return name ? this.#context.client.resource(storageclasses).get(name).catch(ignoreNotFound) : undefined
-  }
-
-  /** Whether the new PVC is copied or mirrored. Throws if the class or size that was asked for cannot work. */
-  async #needsImage({ spec, sizeBytes }: Found, { storageClass, size }: Choice): Promise<boolean> {
-    if (size !== undefined && !(parseQuantity(size) && quantityValue(size) > 0))
-      throw new Error('--size: expected a quantity such as 10Gi')
-    const name = storageClass ?? spec.storageClassName
-    const found = await this.#classNamed(name)
-    if (found?.provisioner !== volumeDriver) {
-      if (storageClass === undefined || provisionsFolders(found?.provisioner)) return false
-      throw new Error('--class: expected local-path, copied, mirrored, or another StorageClass of their provisioners')
-    }
-    // The size of a backup counts holes, so a size that was given, or that held the data before, is tried.
-    if (size !== undefined || name === spec.storageClassName || sizeBytes <= quantityValue(spec.storage ?? '0'))
-      return true
-    throw new Error(
-      `the backup has ${Math.ceil(sizeBytes / 2 ** 20)}Mi, and its PVC only ${spec.storage}: give a larger --size`,
-    )
-  }
-
-  async #download(
-    backup: Found,
-    path: string,
-    progress: ReportProgress,
-    signal: AbortSignal,
-    beforeRename?: () => Promise<void>,
-  ): Promise<void> {
-    const { restic } = this.#context
-    const storage = dirname(path)
-    const staging = join(storage, '.restore')
-    const clear = () => new OwnDirectory(storage).remove(staging)
-    await clear()
-    const { bavail, bsize } = await statfs(storage)
-    if (backup.sizeBytes > bavail * bsize) {
-      throw new Error(`the backup needs ${Math.ceil(backup.sizeBytes / 1e6)} MB: free some space in ${storage}`)
-    }
-    // The restic of a killed agent may still be writing to its own target.
-    const target = join(staging, crypto.randomUUID())
-    await mkdir(target, { recursive: true, mode: 0o700 })
+  /** The PVC keeps its present volume until the new one is complete. */
+  async #replaceImage(volume: LocalVolume, backup: Found, { progress, signal }: Running): Promise<Details> {
+    const { client, replicatedData } = this.#parts
+    const { namespace, claimName: name, object } = volume
+    const temporary = `${name.slice(0, 230)}-restoring-${crypto.randomUUID().slice(0, 4)}`
+    const volumeName = await replicatedData.createClaim({ ...ownerOf(object)!, name: temporary }, sourceOf(backup))
     try {
-      const folder = await download(restic, backup, { target, limit: this.#limit, progress, signal })
-      await beforeRename?.()
-      await rename(folder, path)
-      await syncDirectory(storage)
-    } finally {
-      await clear()
+      await replicatedData.untilFilled(volumeName, progress, signal)
+      await assertUnused(client, volume)
+    } catch (error) {
+      await client.resource(persistentvolumeclaims, namespace).delete(temporary)
+      throw error
     }
+    await swapClaim(client, namespace, { name, temporary, volumeName })
+    return { trashed: volume.name }
   }
 
-  #outcome(claim: string, { destination, time, consistency, sizeBytes }: Found): Outcome {
-    this.#context.log.info('volume restored', { claim, destination, taken: time })
-    return { claim, destination, backup: { time, consistency, sizeBytes } }
+  #install(
+    backup: Found,
+    { name, namespace, claimName, path, replaces }: Omit<InstallJob, 'id' | 'sizeBytes'>,
+    { node, isPartial, rate, progress, signal }: Running,
+    approve: (path: string) => Promise<void>,
+  ): Promise<Installed> {
+    const { id, sizeBytes, files } = backup
+    const job = { name, namespace, claimName, path, replaces, id, sizeBytes, isPartial, rate: this.#rateOf(rate) }
+    const result = this.#parts.disks.of(node).install(job, { files, progress, signal }, approve)
+    return this.#diagnosis.explaining(result, backup, progress, isPartial)
+  }
+
+  #assertImagePossible({ node, isPartial }: Order): void {
+    const advice = 'restore into a new PVC with --to and --class local-path'
+    if (node !== this.#parts.nodeName) throw new Error(`an edge node has no copied or mirrored volumes: ${advice}`)
+    if (isPartial) throw new Error(`--partial cannot fill a copied or mirrored volume: ${advice}`)
+  }
+
+  #rateOf(rate: string | undefined): number | undefined {
+    return (rate ? settingsSchema.inspect({ rate }).values : this.#parts.settings()).rate
+  }
+
+  #run(claim: string, order: Order, work: (running: Running) => Promise<[Found, Details?]>): Promise<Outcome[]> {
+    const { node } = order
+    const isOwn = node === this.#parts.nodeName
+    return this.jobs.run(node, claim, async (progress) => {
+      if (isOwn) this.#rate = order.rate
+      const [{ destination, time, consistency, sizeBytes }, { leftOut, trashed } = {}] = await work({
+        ...order,
+        progress,
+      }).finally(() => {
+        if (isOwn) this.#rate = undefined
+      })
+      this.#parts.log.info('volume restored', { claim, node, destination, taken: time, leftOut: leftOut?.count })
+      return [{ claim, node, destination, backup: { time, consistency, sizeBytes }, leftOut, trashed }]
+    })
   }
 }

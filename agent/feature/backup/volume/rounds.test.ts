@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
 import type { Engine } from './engine.ts'
-import { Jobs } from './jobs.ts'
+import { Jobs } from './job/jobs.ts'
 import { backupRound } from './rounds.ts'
 
 test("scheduled backups begin only in the site's hours, and the rest wait for the next ones", async () => {

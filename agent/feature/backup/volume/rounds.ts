@@ -2,12 +2,10 @@
 import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
 import { type BackupContext, hasData, isHere } from './context.ts'
 import type { Engine } from './engine.ts'
-import type { Jobs } from './jobs.ts'
+import type { Jobs } from './job/jobs.ts'
+import type { Lazy } from './job/lazy.ts'
 
-export interface LazyEngine {
-  loaded?: Engine
-  open(): Promise<Engine>
-}
+export type LazyEngine = Lazy<Engine>
 
 /** Backs up the volumes whose last backup is older than the cluster's newest snapshot, or has failed. */
 export async function backupRound(context: BackupContext, engine: LazyEngine): Promise<number | undefined> {
@@ -43,7 +41,8 @@ export async function restoreRound(context: BackupContext, engine: LazyEngine): 
   if (wanted().length === 0) return undefined
   const { restores } = await engine.open()
   return workThrough(wanted, restores.jobs, async (volume) => {
-    const error = restores.jobs.note(volume.name, await restores.inPlace(volume, {}, signal, false))
+    const order = { node: context.nodeName, signal, isAutomatic: true }
+    const error = restores.jobs.note(volume.name, await restores.inPlace(volume, order))
     if (error && !signal.aborted)
       log.warn('a lost volume was not restored; trying again', { claim: volume.claim, error })
   })

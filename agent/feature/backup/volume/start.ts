@@ -1,44 +1,48 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { configmaps, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
-import type { PodStreams } from '../../../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { Membership } from '../../../../mesh/identity/membership.ts'
 import { type AdminHandler, handle } from '../../../framework/admin-rpc.ts'
-import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { Peer, Peers } from '../../../framework/peer-rpc.ts'
 import { Reconciler, type Requeue } from '../../../framework/reconciler.ts'
 import type { SettingsData } from '../../../framework/settings.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
-import type { VolumeUsers } from '../../../worker/volume-users.ts'
 import { type LocalVolume, localVolumes } from '../shared/volume.ts'
+import { CheckRound } from './check-round.ts'
 import type { BackupContext } from './context.ts'
-import type { Engine } from './engine.ts'
-import { backUpCall, forgetCall, listBackupsCall, restoreCall, volumeScheduleCall } from './model/rpc.ts'
+import { type DiskContext, type DiskNeeds, diskContext, wasInterrupted } from './disk/context.ts'
+import { Sessions } from './edge/sessions.ts'
+import { EdgeRound } from './edge-round.ts'
+import { lazy } from './job/lazy.ts'
+import { progressCall } from './job/peer-rpc.ts'
+import {
+  backUpCall,
+  forgetCall,
+  listBackupsCall,
+  passwordFilesCall,
+  restoreCall,
+  unlockCall,
+  verifyCall,
+  volumeScheduleCall,
+} from './model/rpc.ts'
 import { settingsObject, settingsSchema } from './model/settings.ts'
+import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
-import { backUpStream, progressCall } from './peer-rpc.ts'
+import { backUpStream, restoreJob } from './peer-rpc.ts'
 import { backupRound, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
 import { serveStores } from './store/peer-rpc.ts'
 
-interface Needs extends Pick<BackupContext, 'liveKeyring' | 'payload' | 'snapshots' | 'replicatedData' | 'log'> {
-  directory: DataDirectory
-  assignment: { nodeName: string }
+interface Needs extends DiskNeeds, Pick<BackupContext, 'liveKeyring' | 'snapshots' | 'replicatedData'> {
   mesh: Omit<Peers, 'members'> & { consensus: { clock: Clock } }
-  cluster: { membership: Record<'members' | 'nodes', readonly Peer[]> }
+  cluster: { membership: Record<'members' | 'nodes' | 'awaited', readonly Peer[]> & Pick<Membership, 'onChange'> }
   attribution: TrafficAttribution
   localApi: LocalApi
-  podStreams: Pick<PodStreams, 'exec'>
-  volumeUsers: VolumeUsers
 }
-
-/** For post-backup commands. Those that are not done by then run again at the next start. */
-const stopTimeoutMs = 3000
 
 /** Watches the volumes and the settings. Without work it has no timer and sends nothing. */
 export async function start(node: Needs): Promise<Started> {
@@ -54,10 +58,10 @@ export async function start(node: Needs): Promise<Started> {
   let replicated: Informer<ReplicatedVolume> | undefined
   let cached: LocalVolume[] | undefined
   const context: BackupContext = {
+    ...diskContext(node, node.mesh.consensus.clock, stopping.signal),
     ...partsOf(node),
+    clock: node.mesh.consensus.clock,
     client,
-    log,
-    signal: stopping.signal,
     settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
     volumes: () =>
       (cached ??= localVolumes(
@@ -66,14 +70,17 @@ export async function start(node: Needs): Promise<Started> {
         (name) => replicated?.get(name),
       )),
   }
-  const engine = lazyEngine(context)
+  const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
+  const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
   const works: (() => Promise<Requeue>)[] = [
     async () => {
-      if ([context.releaseFile, join(context.storage, '.restore')].some(existsSync)) await engine.open()
+      if (wasInterrupted(context)) await engine.open()
       await announceStores(client, context.nodeName, node.snapshots.destinations)
     },
     () => backupRound(context, engine),
     () => restoreRound(context, engine),
+    () => edges.run(),
+    () => checks.run(),
   ]
   const failed = ({ message }: Error) => log.info('volume backups were not checked; trying again', { error: message })
   const reconcilers = works.map(
@@ -92,6 +99,12 @@ export async function start(node: Needs): Promise<Started> {
   node.replicatedData.serveBackups(async (...request) => (await engine.open()).restores.fill(...request))
   node.snapshots.onStatus = wake
   stopping.signal.addEventListener('abort', node.attribution.bulk.onHoursChange(wake))
+  const unwatchMembers = onJoinOrRemoval(node.cluster.membership, () => {
+    // A failed restore may have waited for that node.
+    engine.loaded?.restores.jobs.retryNow()
+    wake()
+  })
+  stopping.signal.addEventListener('abort', unwatchMembers)
   wake()
   servePeers(context, engine)
   return {
@@ -99,68 +112,45 @@ export async function start(node: Needs): Promise<Started> {
     async stop() {
       stopping.abort(new Error('the agent was stopped'))
       for (const part of [...reconcilers, ...informers, replicated]) void part?.stop()
-      const { backups, restores } = engine.loaded ?? {}
-      if (backups)
-        await Promise.race([Promise.all([backups.jobs.idle(), restores?.jobs.idle()]), Bun.sleep(stopTimeoutMs)])
+      await Promise.all([engine.loaded?.backups.jobs.stopped(), engine.loaded?.restores.jobs.stopped()])
     },
-    warnings: () =>
-      warningsOf(context, engine.loaded, Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0),
+    warnings: () => [
+      ...warningsOf(context, engine.loaded, Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0),
+      ...[...checks.failures].map(([claim, reason]) => volumeBackupFailed(claim, reason)),
+    ],
     metrics: () => metricsOf(context, engine.loaded),
     admin: adminHandlers(context, engine, () => stored.list()[0]?.data),
   }
 }
 
-function partsOf({
-  directory,
-  mesh,
-  cluster,
-  attribution,
-  podStreams,
-  liveKeyring,
-  payload,
-  snapshots,
-  ...node
-}: Needs): Omit<BackupContext, 'client' | 'log' | 'signal' | 'settings' | 'volumes'> {
-  return {
-    liveKeyring,
-    payload,
-    snapshots,
-    nodeName: node.assignment.nodeName,
-    storage: directory.volumes,
-    directory: join(directory.worker, 'backup'),
-    releaseFile: join(directory.worker, 'backup', 'release.json'),
-    socketDirectory: join(directory.run, 'restic'),
-    peers: {
-      links: mesh.links,
-      tunnels: attribution.tunnels(mesh.tunnels, 'backups'),
-      members: () => cluster.membership.members,
-    },
-    nodes: () => cluster.membership.nodes,
-    runTransfer: attribution.transfers('backups'),
-    isInHours: () => attribution.bulk.isInHours,
-    replicatedData: node.replicatedData,
-    users: node.volumeUsers,
-    exec: (pod, options) => podStreams.exec(pod, options),
-    clock: mesh.consensus.clock,
-  }
+function onJoinOrRemoval(membership: Needs['cluster']['membership'], changed: () => void): () => void {
+  const keys = () => [membership.nodes, membership.awaited].map((all) => all.map(({ key }) => key)).join(' ')
+  let known = keys()
+  return membership.onChange(() => {
+    if (known === keys()) return
+    known = keys()
+    changed()
+  })
 }
 
-function lazyEngine(context: BackupContext): LazyEngine {
-  let opening: Promise<Engine> | undefined
-  const engine: LazyEngine = {
-    async open() {
-      opening ??= import('./engine.ts').then(({ openEngine }) => openEngine(context))
-      engine.loaded = await opening.catch((error) => {
-        opening = undefined
-        throw error
-      })
-      return engine.loaded
-    },
+function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' | 'settings' | 'volumes'> {
+  const { mesh, cluster, attribution, liveKeyring, snapshots, replicatedData } = node
+  const tunnels = attribution.tunnels(mesh.tunnels, 'backups')
+  return {
+    liveKeyring,
+    snapshots,
+    replicatedData,
+    peers: { links: mesh.links, tunnels, members: () => cluster.membership.members },
+    nodes: () => cluster.membership.nodes,
+    isAwaited: (node) => cluster.membership.awaited.some(({ name }) => name === node),
+    sessions: new Sessions(tunnels),
+    runTransfer: attribution.transfers('backups'),
+    isInHours: (site) => attribution.bulk.policy?.isInHours(site) ?? true,
   }
-  return engine
 }
 
 const requests = () => import('./requests.ts')
+const restoreRequests = () => import('./restore-request.ts')
 
 function servePeers(context: BackupContext, engine: LazyEngine): void {
   const { tunnels } = context.peers
@@ -172,7 +162,11 @@ function servePeers(context: BackupContext, engine: LazyEngine): void {
   progressCall.serve(tunnels, async () => progressOf(engine.loaded))
   backUpStream.serve(tunnels, async function* (claim) {
     const [{ backups }, { volumeOf }] = await Promise.all([engine.open(), requests()])
-    for await (const update of backups.jobs.follow(backups.backUp(volumeOf(context, claim)))) yield [update]
+    const volume = volumeOf(context, claim)
+    for await (const update of backups.jobs.follow(volume.node, backups.backUp(volume))) yield [update]
+  })
+  restoreJob.serve(tunnels, async function* (request, gone) {
+    yield* (await restoreRequests()).restoreHere(await engine.open(), request, gone)
   })
 }
 
@@ -193,7 +187,12 @@ function adminHandlers(
       yield* (await requests()).backUp(await open(), claim, signal)
     }),
     handle(restoreCall, async function* (request, signal) {
-      yield* (await requests()).restore(await open(), request, signal)
+      yield* (await restoreRequests()).restore(await open(), request, signal)
     }),
+    handle(verifyCall, async function* ({ claim }) {
+      yield* (await requests()).verify(await open(), claim)
+    }),
+    handle(passwordFilesCall, async ({ fingerprint }) => (await requests()).passwordFiles(await open(), fingerprint)),
+    handle(unlockCall, async ({ passwords }) => (await open()).passwords.add(passwords)),
   ]
 }

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { configmaps, nodes } from '../../../../api/schema/generated/resources.ts'
 import { scheduleObject } from '../scheduled/settings.ts'
 import { backUpCall, forgetCall, listBackupsCall, restoreCall, volumeScheduleCall } from './model/rpc.ts'
 import { backupLab } from './test/backup-lab.ts'
@@ -100,30 +100,24 @@ test("a lost node's volume moves to another node, from an inconsistent backup on
   const [, consistent] = await listed()
   rmSync(folder, { recursive: true })
   lab.membership.members.splice(1, 1)
-  // An edge node is a member too.
-  expect(await s1.run(restoreCall, {})).toEqual([])
-  lab.membership.nodes.splice(1, 1)
+  lab.membership.awaited.push(...lab.membership.nodes.splice(1, 1))
+  for (const request of [{}, { claim }])
+    expect(await s1.run(restoreCall, request)).toEqual([{ claim, problem: expect.stringContaining('node remove s2') }])
+  lab.membership.awaited.length = 0
   expect((await s1.run(restoreCall, { claim }))[0]!.problem).toContain('is inconsistent')
   expect((await s1.run(restoreCall, { claim, id: consistent!.id }))[0]!.problem).toBeUndefined()
   expect(await lab.folderOf('data')).toStartWith(join(lab.root, 's1'))
   expect(readFileSync(join(await lab.folderOf('data'), 'word'), 'utf8')).toBe('second\n')
 })
 
-test('the first backup of a week finds damage, and nothing is pruned until the check passes', async () => {
+test('a backup after the move continues the same repository', async () => {
   lab.users.length = 0
-  lab.time.aheadMs = 8 * 24 * 3600_000
-  const packs = [...new Bun.Glob('**/data/??/*').scanSync({ cwd: lab.destination, absolute: true })]
-  const pack = packs.find((path) => statSync(path).size > 1e6)!
-  const content = readFileSync(pack)
-  writeFileSync(pack, Buffer.from(content).fill(0, 100, 200))
-  expect((await backUp()).problem).toContain('restic check failed')
-  writeFileSync(pack, content)
-  expect((await backUp()).problem).toBeUndefined()
+  expect((await backUp()).backup!.uploadedBytes).toBeLessThan(20_000)
 })
 
 test('only the node with the destination removes backups', async () => {
   await expect(s2.admin.call(forgetCall, { claim, keep: 0 })).rejects.toThrow('only a node with --snapshots')
-  expect(await s1.admin.call(forgetCall, { claim, keep: 0 })).toEqual({ removed: 3 })
+  expect(await s1.admin.call(forgetCall, { claim, keep: 0 })).toEqual({ removed: 2 })
   expect(await listed()).toEqual([])
 })
 
@@ -136,4 +130,28 @@ test('a restore checks its class, size and rate', async () => {
   expect(await problem({ size: '-1' })).toContain('--size')
   expect(await problem({ rate: 'fast' }).catch(String)).toContain('--rate')
   expect(await problem({ rate: '1M', size: '2Gi' })).toBeUndefined()
+})
+
+test('--replace puts an earlier state into the PVC, and the present data into the trash', async () => {
+  const [claim, folder] = ['shop/orders', await lab.addVolume('orders', 's1')]
+  writeFileSync(join(folder, 'word'), 'monday')
+  const asOfMs = Date.parse((await lab.backUp(claim)).time)
+  writeFileSync(join(folder, 'word'), 'tuesday')
+  const replace = async () => (await s1.run(restoreCall, { claim, asOfMs, replaces: true }))[0]!
+  useBy('', {})
+  expect((await replace()).problem).toContain('the pod db uses this PVC')
+  lab.users.length = 0
+  const { problem, trashed } = await replace()
+  expect([problem, readFileSync(join(folder, 'word'), 'utf8')]).toEqual([undefined, 'monday'])
+  expect(s1.trash.list()).toMatchObject([{ id: trashed, owner: { namespace: 'shop', name: 'orders' } }])
+  expect(readFileSync(join(s1.trash.directory, '.trash', trashed!, 'data/word'), 'utf8')).toBe('tuesday')
+})
+
+test('--lost reports the volumes of a member that does not respond', async () => {
+  const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] }
+  await lab.client.resource(nodes).patch('s3', { status }, { type: 'merge' }, 'status')
+  expect(await s1.run(restoreCall, {})).toContainEqual({
+    claim: 'shop/old',
+    problem: expect.stringContaining('s3 does not respond'),
+  })
 })

@@ -16,3 +16,9 @@ export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).r
 
 /** `volume` is a PV that `skein volumes convert` has moved out of its folder. */
 export const trashConvertedCall = adminCall('trash-converted', { volume: field.string }).returns<void>()
+
+/** `folder` has the data that a restore has replaced in the PV `volume`. */
+export const trashReplacedCall = adminCall('trash-replaced', {
+  volume: field.string,
+  folder: field.string,
+}).returns<void>()

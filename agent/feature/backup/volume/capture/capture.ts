@@ -10,7 +10,7 @@ import type { Consistency, ReportProgress } from '../model/backup.ts'
 import type { Outcome } from '../model/rpc.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
 import type { Restic } from '../restic/restic.ts'
-import { backUpFolder, tagsOf } from '../restic/snapshots.ts'
+import { backUpFolder } from '../restic/snapshots.ts'
 import { markBusyFiles } from './busy-files.ts'
 import type { Exec } from './hooks.ts'
 import { Quiescence } from './quiescence.ts'
@@ -24,9 +24,20 @@ export interface CaptureOptions {
   directory: string
   /** See `Release`. */
   releaseFile: string
-  clock: Clock
+  clock: Pick<Clock, 'nowMs'>
   signal: AbortSignal
 }
+
+/** What to back up, and how to label it. It is also sent to edge nodes: fields are only added. */
+export interface CaptureJob extends Pick<LocalVolume, 'name' | 'namespace' | 'claimName' | 'path'> {
+  /** See `tagsOf`. */
+  tags: string
+  /** A whole backup in the same repository, whose unchanged files are not read again. */
+  baseId?: string
+}
+
+/** Without a base, restic would choose one by its time, even one that lacks data. */
+export const baseFlag = (baseId: string | undefined): string => (baseId ? `--parent=${baseId}` : '--force')
 
 /** With a `problem`, the backup is stored but a post-backup command has failed. */
 export type Captured = Required<Pick<Outcome, 'backup'>> & Pick<Outcome, 'problem'>
@@ -36,7 +47,7 @@ const maxSpoolBytes = 2 * 1024 ** 3
 /** Makes one backup of a volume. DESIGN.md explains the two passes. */
 export async function capture(
   options: CaptureOptions,
-  volume: LocalVolume,
+  volume: CaptureJob,
   files: RepositoryFiles,
   progress: ReportProgress,
 ): Promise<Captured> {
@@ -58,20 +69,22 @@ export async function capture(
   try {
     // File timestamps are coarse, and a write may have begun earlier.
     const sinceMs = Date.now() - 10_000
-    const first = new Quiescence(options, usersNow).disturbsPods ? await pass('copying', []) : undefined
+    const first = new Quiescence(options, usersNow).disturbsPods
+      ? await pass('copying', [baseFlag(volume.baseId)])
+      : undefined
     for (const { freezer } of usersNow()) await markBusyFiles(dirname(freezer), (await stat(path)).dev, sinceMs)
     const { bavail, bsize } = await statfs(directory)
     if (first) spool.holdData(Math.min(maxSpoolBytes, (bavail * bsize) / 8))
     const pods = new Quiescence(options, usersNow)
     spool.beforeReading = () => pods.freeze()
     spool.afterReading = () => pods.thaw()
-    const flags = [`--tag=${tagsOf(volume, pods.expected)}`, ...(first ? [`--parent=${first.id}`] : [])]
+    const flags = [`--tag=${pods.expected},${volume.tags}`, baseFlag(first?.id ?? volume.baseId)]
     const { id, isIncomplete, ...facts } = await pods.withHooks(() =>
       pass(first ? 'copying changes' : 'copying', flags),
     )
     const consistency: Consistency = isIncomplete ? 'inconsistent' : pods.achieved
     if (first) await spool.remove(`snapshots/${first.id}`)
-    if (consistency !== pods.expected) await restic.run(spool, ['tag', `--set=${tagsOf(volume, consistency)}`, id])
+    if (consistency !== pods.expected) await restic.run(spool, ['tag', `--set=${consistency},${volume.tags}`, id])
     await spool.flush((done, total) => progress('uploading changes', done, total), signal)
     return {
       backup: { ...facts, consistency, uploadedBytes: spool.uploadedBytes, frozenMs: pods.frozenMs },

@@ -1,7 +1,7 @@
 import { tableText } from '../../../../framework/command/table-text.ts'
 import { sizeText } from '../../shared/snapshots.ts'
 import type { Progress } from '../model/backup.ts'
-import type { BackupListing, Outcome } from '../model/rpc.ts'
+import type { BackupListing, Outcome, Verdict } from '../model/rpc.ts'
 
 const timeText = (time: string): string => `${time.slice(0, 19)}Z`
 
@@ -9,14 +9,22 @@ export function progressText({ step, doneBytes = 0, totalBytes }: Progress): str
   return totalBytes ? `${step}, ${sizeText(doneBytes)} of ${sizeText(totalBytes)}` : step
 }
 
-export function outcomeText({ claim, destination, backup, problem }: Outcome, verb: string): string {
+export function outcomeText(outcome: Outcome, verb: string): string {
+  const { claim, destination, backup, problem, node, leftOut, trashed } = outcome
   const lines = problem ? [`! ${[claim, destination, problem].filter(Boolean).join(': ')}`] : []
   if (backup) {
     const { time, consistency, sizeBytes, uploadedBytes, frozenMs } = backup
     const facts = [`${sizeText(sizeBytes)} as of ${timeText(time)}`, consistency]
     if (uploadedBytes !== undefined) facts.push(`${sizeText(uploadedBytes)} uploaded`)
     if (frozenMs) facts.push(`frozen for ${(frozenMs / 1000).toFixed(1)} s`)
+    if (node) facts.push(`now on ${node}`)
     lines.unshift(`${claim} ${verb} ${destination}: ${facts.join(', ')}`)
+  }
+  if (trashed) lines.push(`its previous data is kept as ${trashed}: run skein volumes list on ${node}`)
+  if (leftOut) {
+    const more = leftOut.count - leftOut.paths.length
+    const paths = [...leftOut.paths.map((path) => JSON.stringify(path)), ...(more > 0 ? [`and ${more} more`] : [])]
+    lines.push('! these files and directories are damaged, and were left out:', ...paths.map((path) => `  ${path}`))
   }
   return lines.join('\n')
 }
@@ -29,11 +37,11 @@ export function listingText({ volumes, backups, problems }: BackupListing): stri
     destinations.join(', ') || '-',
     progress ? progressText(progress) : '-',
   ])
-  const ofBackups = backups.map(({ id, time, sizeBytes, consistency, repository, destination }) => [
+  const ofBackups = backups.map(({ id, time, sizeBytes, consistency, damage, repository, destination }) => [
     id.slice(0, 8),
     timeText(time),
     sizeText(sizeBytes),
-    consistency,
+    damage ? `${consistency}, ${damage === 'certain' ? 'damaged' : 'may be damaged'}` : consistency,
     repository.split('/')[2]!,
     destination,
   ])
@@ -41,4 +49,11 @@ export function listingText({ volumes, backups, problems }: BackupListing): stri
   if (volumes.length > 0) table = tableText(['PVC', 'NODE', 'LAST BACKUP', 'WHERE', 'RUNNING'], ofVolumes)
   if (backups.length > 0) table = tableText(['ID', 'TAKEN', 'SIZE', 'CONSISTENCY', 'PV', 'WHERE'], ofBackups)
   return [table, ...problems.map((problem) => `! ${problem}`)].join('\n')
+}
+
+export function verdictText({ claim, repository, destination, damage, incomplete, problem }: Verdict): string {
+  const subject = repository ? `${repository} in ${destination}` : destination
+  if (problem) return `! ${subject} was not checked: ${problem}`
+  if (damage) return `! ${subject} is damaged: ${damage}\n  skein volumes backup ${claim} repairs it`
+  return `${subject} is intact${incomplete ? `, apart from earlier backups that are marked as damaged (${incomplete})` : ''}`
 }

@@ -1,4 +1,4 @@
-/** The backups of a volume: how they are named, which are kept, and which one a restore takes. Pure. */
+/** The backups of a volume, and how they are named. Pure. */
 import type { FolderOwner } from '../../../../worker/volume/local-path/folder-owner.ts'
 
 /**
@@ -6,6 +6,21 @@ import type { FolderOwner } from '../../../../worker/volume/local-path/folder-ow
  * `inconsistent`: the freeze failed or ended early, or some files could not be read.
  */
 export type Consistency = 'consistent' | 'unfrozen' | 'inconsistent'
+
+/** A backup's place among the backups of its PVC. The backups of one round in several destinations share it. */
+export interface Lineage {
+  uid: string
+  /** One more than that of the highest parent. It can repeat, if a destination was unreachable. */
+  generation: number
+  parents: string[]
+}
+
+/** Where the volume was, and whose it was. */
+export interface Origin {
+  node?: string
+  site?: string
+  namespaceUid?: string
+}
 
 /** One restic snapshot. */
 export interface Backup {
@@ -16,11 +31,38 @@ export interface Backup {
   sizeBytes: number
   /** For a new PVC like the original. */
   spec: Omit<FolderOwner, 'namespace' | 'name'>
+  /** Release 0.3.0 writes neither `lineage` nor `origin`. */
+  lineage?: Lineage
+  origin?: Origin
+  /** `possible`: its repository awaits a repair. `certain`: it still lacks data after the repair. */
+  damage?: 'possible' | 'certain'
 }
 
 export interface LocatedBackup extends Backup {
   repository: string
   destination: string
+}
+
+/** What the destinations hold of one PVC. */
+export interface Findings<T extends LocatedBackup = LocatedBackup> {
+  backups: readonly T[]
+  /** restic snapshots whose file is damaged, or whose key is missing. */
+  unreadable: readonly { ids: string[]; reason: string }[]
+  /** The destinations that could not be listed. */
+  problems: readonly string[]
+}
+
+/** What the checks have found in a repository. */
+export interface Health {
+  /** Set until a backup has uploaded the damaged data again. */
+  damage?: string
+  /** The IDs of earlier backups that the repair could not complete. */
+  incomplete: string[]
+}
+
+export function withHealth(backup: Backup, { damage, incomplete }: Health): Backup {
+  if (incomplete.includes(backup.id)) return { ...backup, damage: 'certain' }
+  return damage ? { ...backup, damage: 'possible' } : backup
 }
 
 /** A step of a running backup or restore. */
@@ -42,6 +84,9 @@ export function isRepositoryPath(path: string, depth = 3): boolean {
   return names.length === depth && names.every(isName)
 }
 
+/** NAMESPACE/NAME. */
+export const claimOf = (repository: string): string => repository.split('/', 2).join('/')
+
 /** The folder of a cluster's repositories in a destination. */
 export const volumesFolder = (fingerprint: string): string => `skein-${fingerprint}-volumes`
 export const passwordFile = '_password'
@@ -54,53 +99,4 @@ export const withKeyId = (name: string, keyId: string | undefined): string => (k
 export function splitKeyId(repository: string): { volume: string; keyId?: string } {
   const keyId = /_([0-9a-f]{8})$/.exec(repository)?.[1]
   return { volume: keyId ? repository.slice(0, -keyId.length - 1) : repository, keyId }
-}
-
-export function newestFirst<T extends Backup>(backups: readonly T[]): T[] {
-  return backups.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time))
-}
-
-/**
- * The backups beyond `keep`, oldest first. Unless `keep` is 0, the newest backup that is not inconsistent stays too.
- * Backups that a wrong clock has dated in the future do not count.
- */
-export function surplusBackups(backups: readonly Backup[], keep: number, nowMs: number): Backup[] {
-  if (keep === 0) return [...backups]
-  const dated = newestFirst(backups).filter(({ time }) => Date.parse(time) <= nowMs + 60_000)
-  const lastGood = dated.find(({ consistency }) => consistency !== 'inconsistent')
-  return dated
-    .slice(keep)
-    .filter((backup) => backup !== lastGood)
-    .reverse()
-}
-
-export interface Choice {
-  /** A prefix of the backup's ID. It overrides all doubts. */
-  id?: string
-  asOfMs?: number
-  /** The cluster's record of the last backup. */
-  lastBackupMs?: number
-}
-
-/** Throws instead of guessing if the best backup may be elsewhere or damaged. */
-export function chooseBackup<T extends Backup>(
-  { backups, problems }: { backups: readonly T[]; problems: readonly string[] },
-  { id, asOfMs, lastBackupMs = 0 }: Choice,
-): T {
-  const chosen = newestFirst(backups).find((backup) =>
-    id === undefined ? Date.parse(backup.time) <= (asOfMs ?? Number.POSITIVE_INFINITY) : backup.id.startsWith(id),
-  )
-  const advice =
-    'list the backups with skein volumes backups NAMESPACE/PVC, and choose one with skein volumes restore --id'
-  if (chosen !== undefined && id !== undefined) return chosen
-  if (problems.length > 0) throw new Error(`${problems.join('; ')}${chosen ? `. Correct that, or ${advice}` : ''}`)
-  if (backups.length === 0) throw new Error('no destination has a backup of this volume')
-  if (chosen === undefined)
-    throw new Error(`no backup ${id === undefined ? 'is that old' : `has the ID ${id}`}: ${advice}`)
-  if (chosen.consistency === 'inconsistent') throw new Error(`the backup of ${chosen.time} is inconsistent: ${advice}`)
-  if (asOfMs === undefined && Date.parse(chosen.time) < lastBackupMs) {
-    const last = new Date(lastBackupMs).toISOString()
-    throw new Error(`the last backup, of ${last}, is in none of the destinations: add its destination, or ${advice}`)
-  }
-  return chosen
 }

@@ -1,34 +1,11 @@
 import { expect, test } from 'bun:test'
 import { isDue, isInherited, type LocalVolume } from '../../shared/volume.ts'
-import { type Backup, type Consistency, chooseBackup, surplusBackups } from './backup.ts'
+import { agentOf, chooseNode, type NodeFacts } from './placement.ts'
 import { podPolicy } from './pod-policy.ts'
 import { type Coverage, coverageWarnings } from './report.ts'
 
 const dayMs = 24 * 3600_000
-const on = (day: number, consistency: Consistency = 'consistent'): Backup => ({
-  id: `${day}`,
-  time: new Date(day * dayMs).toISOString(),
-  consistency,
-  sizeBytes: 0,
-  spec: {},
-})
 const volume = (more: Partial<LocalVolume> = {}) => ({ claim: 'a/b', node: 's1', createdMs: 0, ...more }) as LocalVolume
-
-test('retention keeps the last good backup, and does not count those of the future', () => {
-  const surplus = (...backups: Backup[]) => surplusBackups(backups, 1, 9 * dayMs).map(({ id }) => id)
-  expect(surplus(on(1))).toEqual([])
-  expect(surplus(on(2), on(1), on(3), on(99))).toEqual(['1', '2'])
-  expect(surplus(on(1), on(2, 'inconsistent'), on(3, 'inconsistent'))).toEqual(['2'])
-})
-
-test('a restore does not guess', () => {
-  const found = { backups: [on(1), on(2, 'inconsistent'), on(3)], problems: [] }
-  expect([{}, { asOfMs: dayMs }, { id: '2' }].map((choice) => chooseBackup(found, choice).id)).toEqual(['3', '1', '2'])
-  expect(() => chooseBackup(found, { asOfMs: 2 * dayMs })).toThrow('inconsistent')
-  expect(() => chooseBackup(found, { asOfMs: 0 })).toThrow('that old')
-  expect(() => chooseBackup(found, { lastBackupMs: 4 * dayMs })).toThrow('none of the destinations')
-  expect(() => chooseBackup({ ...found, problems: ['unreachable'] }, {})).toThrow('unreachable')
-})
 
 test('a backup is due once for each snapshot, also after a wrong clock', () => {
   expect([1, 2, 99].map((day) => isDue(volume({ lastBackupMs: day * dayMs }), 2 * dayMs, 3 * dayMs))).toEqual([
@@ -55,7 +32,10 @@ test.each<[Partial<Coverage>, string[]]>([
   [{ volumes: [volume({ isExcluded: true })] }, []],
   [{ enabled: true }, ['volume-backup-overdue']],
   [{ enabled: true, sinceMs: dayMs }, []],
+  [{ enabled: true, everyMs: 'never', volumes: [volume({ lastBackupMs: 1 })] }, ['volume-backup-overdue']],
+  [{ enabled: true, everyMs: 'never', volumes: [volume({ lastBackupMs: dayMs })] }, []],
   [{ volumes: [volume({ lastBackupMs: dayMs })], members: [] }, ['volume-node-lost']],
+  [{ volumes: [volume({ lastBackupMs: dayMs })], members: [], isAwaited: () => true }, []],
 ])('warnings for %j', (more, codes) => {
   const usual = { volumes: [volume()], members: ['s1'], sinceMs: 0, everyMs: dayMs, nowMs: 2 * dayMs }
   expect(coverageWarnings({ ...usual, ...more }).map(({ code }) => code)).toEqual(codes)
@@ -81,4 +61,34 @@ test('a volume without a backup is reported only if no other member has a copy',
   const codes = (...members: string[]) =>
     coverageWarnings({ volumes, members, sinceMs: 0, nowMs: 2 * dayMs }).map(({ code }) => code)
   expect([codes('s1', 's2'), codes('s1')]).toEqual([[], ['volumes-without-backup']])
+})
+
+const node = (name: string, site: string, more: Partial<NodeFacts> = {}): NodeFacts => ({
+  name,
+  key: name,
+  site,
+  isEdge: false,
+  isReady: true,
+  destinations: 0,
+  ...more,
+})
+
+test("a restore stays in the volume's site, or asks", () => {
+  const [office, till] = [node('o1', 'office'), node('till', 'shop', { isEdge: true })]
+  const nodes = [office, node('a1', 'shop'), node('a2', 'shop'), till]
+  expect(chooseNode(nodes, 'o1', { node: 'a2' })).toBe('a2')
+  expect(chooseNode(nodes, 'a1', { node: 'a2' })).toBe('a1')
+  expect(chooseNode(nodes, 'a1', { node: 'till' })).toBe('till')
+  expect(chooseNode(nodes, 'o1', { node: 'gone', site: 'shop' })).toBe('a1')
+  expect(chooseNode([office], 'o1', { node: 'gone', site: 'shop' })).toBe('o1')
+  expect(() => chooseNode(nodes, 'o1', {})).toThrow('--node')
+  expect(() => chooseNode([office, till], 'o1', { node: 'gone', site: 'shop' })).toThrow('--node')
+  expect(() => chooseNode([office, node('a1', 'shop', { isReady: false })], 'o1', { node: 'a1' })).toThrow('--node')
+})
+
+test('a ready peer with a destination works for an edge node, if possible in its site', () => {
+  const till = node('till', 'shop', { isEdge: true })
+  const [office, near] = [node('o1', 'office', { destinations: 2 }), node('a1', 'shop', { destinations: 1 })]
+  const peers = [[office, near], [office, { ...near, isReady: false }], [node('a2', 'shop')]]
+  expect(peers.map((nodes) => agentOf([...nodes, till], till)?.name)).toEqual(['a1', 'o1', undefined])
 })

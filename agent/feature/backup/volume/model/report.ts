@@ -6,18 +6,28 @@ import { volumeBackupInconsistent, volumeBackupOverdue, volumeNodeLost, volumesW
 export interface Coverage {
   volumes: readonly LocalVolume[]
   members: readonly string[]
+  /** Such a node may return with its volumes, so they are not lost. */
+  isAwaited?(node: string): boolean
   enabled?: boolean
   /** When the settings were created. */
   sinceMs: number
-  /** The interval of scheduled snapshots, if there are any. */
-  everyMs?: number
+  /** The interval of scheduled snapshots. Undefined until it is known. */
+  everyMs?: number | 'never'
   nowMs: number
 }
 
 const hourMs = 3600_000
 const maxNamed = 5
 
-export function coverageWarnings({ volumes, members, enabled, sinceMs, everyMs, nowMs }: Coverage): Warning[] {
+export function coverageWarnings({
+  volumes,
+  members,
+  isAwaited,
+  enabled,
+  sinceMs,
+  everyMs,
+  nowMs,
+}: Coverage): Warning[] {
   const warn = (raise: (list: string) => Warning, applies: (volume: LocalVolume) => boolean) => {
     const names = volumes
       .filter((volume) => !volume.isExcluded && applies(volume))
@@ -29,8 +39,10 @@ export function coverageWarnings({ volumes, members, enabled, sinceMs, everyMs, 
   const isForgotten = ({ lastBackupMs, createdMs }: LocalVolume) => !lastBackupMs && nowMs - createdMs > 24 * hourMs
   const isOverdue = (volume: LocalVolume) => {
     if (everyMs === undefined) return isForgotten(volume)
+    // Without snapshots there are no scheduled backups, so manual ones are expected daily.
+    const expectedMs = everyMs === 'never' ? 24 * hourMs : everyMs
     const ageMs = nowMs - Math.max(volume.lastBackupMs ?? volume.createdMs, sinceMs)
-    return ageMs > everyMs + Math.max(hourMs, everyMs / 2)
+    return ageMs > expectedMs + Math.max(hourMs, expectedMs / 2)
   }
   const hasCopy = ({ node, replicated }: LocalVolume) =>
     replicated?.holders.some((holder) => holder !== node && members.includes(holder))
@@ -38,6 +50,9 @@ export function coverageWarnings({ volumes, members, enabled, sinceMs, everyMs, 
     ...(enabled === undefined ? warn(volumesWithoutBackup, (volume) => isForgotten(volume) && !hasCopy(volume)) : []),
     ...(enabled ? warn(volumeBackupOverdue, isOverdue) : []),
     ...(enabled ? warn(volumeBackupInconsistent, ({ isInconsistent }) => isInconsistent) : []),
-    ...warn(volumeNodeLost, ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node)),
+    ...warn(
+      volumeNodeLost,
+      ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node) && !isAwaited?.(node),
+    ),
   ]
 }

@@ -9,6 +9,24 @@ export interface Outcome {
   destination?: string
   backup?: { time: string; consistency: Consistency; sizeBytes: number; uploadedBytes?: number; frozenMs?: number }
   problem?: string
+  /** Of a restore: the node that has the data now. */
+  node?: string
+  /** Of a partial restore: the number of damaged files and directories, and the first of their paths. */
+  leftOut?: { count: number; paths: string[] }
+  /** Of a restore that has replaced data: the name of that data in `skein volumes list`. */
+  trashed?: string
+}
+
+/** The result of reading all data of one repository. */
+export interface Verdict {
+  claim?: string
+  repository?: string
+  destination?: string
+  damage?: string
+  /** The number of earlier backups that lack data which no later backup could supply. */
+  incomplete?: number
+  /** Why it was not checked. */
+  problem?: string
 }
 
 /** An item with neither field is a heartbeat. */
@@ -28,6 +46,7 @@ export interface BackupListing {
 export type VolumeSchedule = VolumeSettings & { problems: string[] }
 
 const optionalText = field.optional(field.string)
+const optionalSwitch = field.optional(field.boolean)
 
 /** Changes the given settings, and returns all of them. */
 export const volumeScheduleCall = adminCall('volume-backup-schedule', {
@@ -40,7 +59,7 @@ export const backUpCall = adminCall('volume-backup', { claim: optionalText }).st
 
 export const listBackupsCall = adminCall('volume-backup-list', { claim: optionalText }).returns<BackupListing>()
 
-/** Restores onto this node: into the new PVC `to`, or else in place of a lost volume. Without `claim`, all lost volumes. */
+/** Restores into the new PVC `to`, or else under the existing PVC. Without `claim`, all lost volumes. */
 export const restoreCall = adminCall('volume-restore', {
   claim: optionalText,
   to: optionalText,
@@ -51,6 +70,13 @@ export const restoreCall = adminCall('volume-restore', {
   size: optionalText,
   /** As in the settings, whose rate is the default. */
   rate: optionalText,
+  /** By default, a node of the volume's own site. */
+  node: optionalText,
+  /** Moves the PVC's present data to the trash. */
+  replaces: optionalSwitch,
+  /** Restores the intact files of a damaged backup. */
+  isPartial: optionalSwitch,
+  allowsRecreatedNamespace: optionalSwitch,
 }).streams<Update>()
 
 export type RestoreRequest = RequestOf<typeof restoreCall>
@@ -59,3 +85,14 @@ export type RestoreRequest = RequestOf<typeof restoreCall>
 export const forgetCall = adminCall('volume-backup-forget', { claim: field.string, keep: field.number }).returns<{
   removed: number
 }>()
+
+/** Reads all backups of one PVC, or of all. An item without a verdict is a heartbeat. */
+export const verifyCall = adminCall('volume-backup-verify', { claim: optionalText }).streams<{ verdict?: Verdict }>()
+
+/** See `BackupStore.passwordFiles`. The command decrypts them, so that the recovery key never reaches a node. */
+export const passwordFilesCall = adminCall('volume-backup-password-files', { fingerprint: field.string }).returns<
+  Record<string, string>
+>()
+
+/** Gives the node restic passwords by the ID of their key set, until it stops. */
+export const unlockCall = adminCall('volume-backup-unlock', { passwords: field.record(field.string) }).returns<void>()

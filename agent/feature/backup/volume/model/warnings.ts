@@ -49,12 +49,11 @@ export const volumeNodeLost = defineWarning(
     severity: 'critical',
     scope: 'cluster',
     summary: 'Some volumes belong to nodes that are not members of the cluster.',
-    remedy: 'Join a server under the same name, or run skein volumes restore --lost on another node.',
+    remedy: 'Join a server under the same name, or run skein volumes restore --lost.',
   },
   (list: string) => ({
     text: `the nodes of these volumes are not members of the cluster (${list})`,
-    remedy:
-      'join servers under those names, or run skein volumes restore --lost on the node that should take the volumes',
+    remedy: 'join servers under those names, or run skein volumes restore --lost --node NODE',
   }),
 )
 
@@ -67,6 +66,22 @@ export const volumeBackupFailed = defineWarning(
     remedy: 'Correct the stated cause, and run skein volumes backup.',
   },
   (claim: string, reason: string) => ({ subject: claim, text: `the backup of the PVC ${claim} has failed: ${reason}` }),
+)
+
+export const volumeBackupDamaged = defineWarning(
+  {
+    code: 'volume-backup-damaged',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'Files of a volume backup are damaged or missing in the destination.',
+    remedy:
+      "Run skein volumes backup, which repairs it, and check the destination's disk. For a deleted PVC, save the intact files with skein volumes restore --partial, and run skein volumes forget.",
+  },
+  (claim: string, destination: string, reason: string) => ({
+    subject: claim,
+    text: `the backups of the PVC ${claim} in ${destination} are damaged: ${reason}`,
+    remedy: `run skein volumes backup ${claim}, which repairs them, or skein volumes forget if the PVC was deleted`,
+  }),
 )
 
 export const volumeRestoreFailed = defineWarning(

@@ -1,3 +1,4 @@
+import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import type { ByteRange, StoredFile } from '../../destination/destination.ts'
 
 /** The files of one restic repository, named as in restic's REST protocol: `config`, or `TYPE/SHA256`. */
@@ -24,4 +25,15 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer
     parts.push(chunk)
   }
   return Buffer.concat(parts)
+}
+
+export function pacedReads(files: RepositoryFiles, limit: RateLimit, signal?: AbortSignal): RepositoryFiles {
+  return {
+    ...files,
+    async read(file, range) {
+      const content = await files.read(file, range)
+      for await (const _ of limit.paced(content)) signal?.throwIfAborted()
+      return content
+    },
+  }
 }

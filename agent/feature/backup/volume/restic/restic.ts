@@ -1,4 +1,6 @@
+import { mkdtemp } from 'node:fs/promises'
 import { join } from 'node:path'
+import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
 import { linesOf } from '../../../../framework/admin-socket/client.ts'
 import type { RepositoryFiles } from './files.ts'
@@ -19,6 +21,10 @@ export interface RunOptions {
   cwd?: string
   signal?: AbortSignal
   progress?(doneBytes: number, totalBytes: number): void
+  /** Gets the lines of output that are not JSON. */
+  onText?(line: string): void
+  /** Gets the path of each file that restic failed to process. */
+  onFailedItem?(path: string): void
 }
 
 export interface RunResult {
@@ -40,6 +46,17 @@ const commonFlags = [
 
 class LockedError extends Error {}
 
+/** restic itself has failed, although the destination answered all its requests. */
+export class ResticError extends Error {
+  constructor(
+    command: string,
+    override readonly cause: string,
+    readonly output: string,
+  ) {
+    super(`restic ${command} failed: ${cause}`)
+  }
+}
+
 /** Runs restic. It reaches a repository only through this process, and never sees a destination's credentials. */
 export class Restic {
   readonly #options: ResticOptions
@@ -57,6 +74,13 @@ export class Restic {
       await this.#runOnce(files, ['unlock'], options)
       return this.#runOnce(files, args, options)
     }
+  }
+
+  /** Gives `work` a private directory, and removes it afterwards. */
+  async inScratch<T>(work: (directory: string) => Promise<T>): Promise<T> {
+    const { socketDirectory: parent } = this.#options
+    const scratch = await mkdtemp(join(parent, 'scratch-'))
+    return work(scratch).finally(() => new OwnDirectory(parent).remove(scratch))
   }
 
   async #runOnce(files: RepositoryFiles, args: string[], options: RunOptions): Promise<RunResult> {
@@ -91,24 +115,27 @@ export class Restic {
       )
       const [output, reason, code] = await Promise.all([
         readOutput(child.stdout, options),
-        readReason(child.stderr),
+        readReason(child.stderr, options),
         child.exited,
       ])
       signal.throwIfAborted()
       const isIncomplete = code === exitCodes.incomplete && args[0] === 'backup'
       if (code === 0 || isIncomplete) return { output, isIncomplete }
       const message = `restic ${args[0]} failed: ${reason || (child.signalCode ?? `exit status ${code}`)}`
-      throw code === exitCodes.locked ? new LockedError(message) : new Error(message)
+      if (code === exitCodes.locked) throw new LockedError(message)
+      // A restic that was killed, for example for lack of memory, has found nothing wrong.
+      throw child.signalCode || !reason ? new Error(message) : new ResticError(args[0]!, reason, output)
     } finally {
       await stopServing()
     }
   }
 }
 
-async function readOutput(stream: AsyncIterable<Uint8Array>, { progress }: RunOptions): Promise<string> {
+async function readOutput(stream: AsyncIterable<Uint8Array>, { progress, onText }: RunOptions): Promise<string> {
   let output = ''
   for await (const line of linesOf(stream)) {
     const message = parsed(line)
+    if (message === undefined) onText?.(line)
     if (message?.message_type !== 'status') output = line
     else progress?.(message.bytes_done ?? message.bytes_restored ?? 0, message.total_bytes ?? 0)
   }
@@ -116,10 +143,11 @@ async function readOutput(stream: AsyncIterable<Uint8Array>, { progress }: RunOp
 }
 
 /** The first error, which is usually the cause, and the last one. */
-async function readReason(stream: AsyncIterable<Uint8Array>): Promise<string> {
+async function readReason(stream: AsyncIterable<Uint8Array>, { onFailedItem }: RunOptions): Promise<string> {
   const reasons: string[] = []
   for await (const line of linesOf(stream)) {
     const message = parsed(line)
+    if (message?.item) onFailedItem?.(message.item)
     const text = (message?.error?.message ?? message?.message ?? line)
       .slice(0, 300)
       .replace(/\p{Cc}/gu, ' ')
@@ -135,6 +163,7 @@ interface Message {
   bytes_restored?: number
   total_bytes?: number
   message?: string
+  item?: string
   error?: { message?: string }
 }
 

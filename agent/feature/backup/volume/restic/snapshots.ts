@@ -1,7 +1,8 @@
 /** A backup's facts are tags of its restic snapshot, so that they survive the cluster and plain restic shows them. */
 
 import type { LocalVolume } from '../../shared/volume.ts'
-import { type Backup, type Consistency, newestFirst } from '../model/backup.ts'
+import { uidLength } from '../model/ancestry.ts'
+import type { Backup, Lineage, Origin } from '../model/backup.ts'
 import type { RepositoryFiles } from './files.ts'
 import type { Restic, RunOptions } from './restic.ts'
 
@@ -12,10 +13,20 @@ interface Snapshot {
   summary?: { total_bytes_processed?: number }
 }
 
-/** Separated by commas, as restic's flags take them. */
-export function tagsOf({ object: { spec = {} } }: LocalVolume, consistency: Consistency): string {
-  const modes = (spec.accessModes ?? []).map((mode) => `mode=${mode}`)
-  return [consistency, `storage=${spec.capacity?.storage}`, `class=${spec.storageClassName ?? ''}`, ...modes].join()
+/** All tags but the consistency, separated by commas, as restic's flags take them. */
+export function tagsOf({ object: { spec = {} } }: LocalVolume, lineage: Lineage, origin: Origin): string {
+  const tags = [
+    ['storage', spec.capacity?.storage],
+    ['class', spec.storageClassName ?? ''],
+    ...(spec.accessModes ?? []).map((mode) => ['mode', mode]),
+    ['uid', lineage.uid],
+    ['generation', lineage.generation],
+    ...lineage.parents.map((parent) => ['parent', parent]),
+    ['node', origin.node],
+    ['site', origin.site],
+    ['namespace-uid', origin.namespaceUid],
+  ]
+  return tags.flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`)).join()
 }
 
 interface FolderBackup extends Omit<RunOptions, 'cwd'> {
@@ -38,21 +49,37 @@ export async function backUpFolder(
   return { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
 }
 
-/** Newest first. */
-export async function listBackups(restic: Restic, files: RepositoryFiles): Promise<Backup[]> {
-  if ((await files.list('snapshots')).length === 0) return []
+/** A snapshot's ID is the hash of its content. Each run of restic takes half a second of CPU time to derive its key. */
+const known = new Map<string, Backup>()
+const maxKnown = 2000
+
+export const snapshotIds = async (files: RepositoryFiles): Promise<string[]> =>
+  (await files.list('snapshots')).map(({ name }) => name)
+
+/** In no particular order. Leaves out the snapshots that restic cannot read. */
+export async function listBackups(restic: Restic, files: RepositoryFiles, ids?: string[]): Promise<Backup[]> {
+  const cached = (ids ?? (await snapshotIds(files))).map((id) => known.get(id))
+  if (cached.every((backup) => backup !== undefined)) return cached
   const { output } = await restic.run(files, ['snapshots', '--no-lock'])
-  return newestFirst((JSON.parse(output) as Snapshot[]).map(backupOf))
+  const backups = (JSON.parse(output) as Snapshot[]).map(backupOf)
+  if (known.size > maxKnown) known.clear()
+  for (const backup of backups) known.set(backup.id, backup)
+  return backups
 }
 
 function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
   const values = (key: string) =>
     tags.filter((tag) => tag.startsWith(`${key}=`)).map((tag) => tag.slice(key.length + 1))
+  const [[uid = ''], generation] = [values('uid'), Number(values('generation')[0])]
+  const isUid = (text: string) => text.length === uidLength && /^[0-9a-f]+$/.test(text)
+  const hasLineage = isUid(uid) && Number.isInteger(generation) && generation > 0 && generation < 1e8
   return {
     id,
     time: new Date(time).toISOString(),
     consistency: (['consistent', 'unfrozen'] as const).find((tag) => tags.includes(tag)) ?? 'inconsistent',
     sizeBytes: summary?.total_bytes_processed ?? 0,
     spec: { storage: values('storage')[0], storageClassName: values('class')[0], accessModes: values('mode') },
+    lineage: hasLineage ? { uid, generation, parents: values('parent').filter(isUid) } : undefined,
+    origin: { node: values('node')[0], site: values('site')[0], namespaceUid: values('namespace-uid')[0] },
   }
 }

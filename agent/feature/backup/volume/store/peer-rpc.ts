@@ -3,11 +3,12 @@
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { send, TunnelReader } from '../../../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import type { ByteRange, StoredFile } from '../../destination/destination.ts'
-import { splitKeyId } from '../model/backup.ts'
+import { type Health, splitKeyId } from '../model/backup.ts'
 import { collect } from '../restic/files.ts'
 import type { BackupStore } from './store.ts'
 
@@ -26,6 +27,12 @@ const repositoriesCall = new PeerCall<{ store: string; claim?: string }, string[
 )
 const prepareCall = new PeerCall<InRepository, void>('volume-store-prepare', queuedMs)
 const maintainCall = new PeerCall<InRepository, void>('volume-store-maintain', queuedMs)
+const healthCall = new PeerCall<InRepository, Health>('volume-store-health', requestMs)
+const verifyCall = new PeerCall<InRepository, Health>('volume-store-verify', 7 * 24 * 3600_000)
+const passwordsCall = new PeerCall<{ store: string; fingerprint: string }, Record<string, string>>(
+  'volume-store-passwords',
+  requestMs,
+)
 const listCall = new PeerCall<InRepository & { type: string }, StoredFile[]>('volume-store-list', requestMs)
 const sizeCall = new PeerCall<OfFile, number | null | undefined>('volume-store-size', requestMs)
 const readCall = new PeerCall<OfFile & { range?: ByteRange }>('volume-store-read', 3 * requestMs)
@@ -38,6 +45,9 @@ export function serveStores(tunnels: Tunnels, open: (name: string) => Promise<Ba
   repositoriesCall.serve(tunnels, async ({ store, claim }) => (await open(store)).repositories(claim))
   prepareCall.serve(tunnels, async ({ store, repository }) => (await open(store)).prepare(repository))
   maintainCall.serve(tunnels, async ({ store, repository }) => (await open(store)).maintain(repository))
+  healthCall.serve(tunnels, async ({ store, repository }) => (await open(store)).health(repository))
+  verifyCall.serve(tunnels, async ({ store, repository }) => (await open(store)).verify(repository))
+  passwordsCall.serve(tunnels, async ({ store, fingerprint }) => (await open(store)).passwordFiles(fingerprint))
   listCall.serve(tunnels, async (request) => (await filesOf(request)).list(request.type))
   sizeCall.serve(tunnels, async (request) => (await filesOf(request)).sizeOf(request.file))
   removeCall.serve(tunnels, async (request) => (await filesOf(request)).remove(request.file))
@@ -63,6 +73,13 @@ export function remoteStore(tunnels: Tunnels, peer: string, store: string, limit
     repositories: (claim) => repositoriesCall.ask(tunnels, peer, { store, claim }),
     prepare: (repository) => prepareCall.ask(tunnels, peer, { store, repository }),
     maintain: (repository) => maintainCall.ask(tunnels, peer, { store, repository }),
+    health: (repository) =>
+      healthCall.ask(tunnels, peer, { store, repository }).catch((error) => {
+        if (error instanceof UnknownPurposeError) return { incomplete: [] }
+        throw error
+      }),
+    verify: (repository) => verifyCall.ask(tunnels, peer, { store, repository }).catch(needsUpgrade),
+    passwordFiles: (fingerprint) => passwordsCall.ask(tunnels, peer, { store, fingerprint }).catch(needsUpgrade),
     files: (repository) => ({
       keyId: splitKeyId(repository).keyId,
       list: (type) => listCall.ask(tunnels, peer, { store, repository, type }),
@@ -85,6 +102,10 @@ export function remoteStore(tunnels: Tunnels, peer: string, store: string, limit
   }
 }
 
+function needsUpgrade(error: unknown): never {
+  throw error instanceof UnknownPurposeError ? new Error('the node with this destination needs an upgrade') : error
+}
+
 const stalled = (): Error => new Error('an upload between nodes has stalled')
 
 async function sendAll(tunnel: Tunnel, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -92,9 +113,9 @@ async function sendAll(tunnel: Tunnel, chunks: AsyncIterable<Uint8Array>): Promi
   tunnel.end(null)
 }
 
-async function* chunksOf(reader: TunnelReader): AsyncGenerator<Uint8Array> {
+export async function* chunksOf(reader: TunnelReader, timeoutMs = requestMs): AsyncGenerator<Uint8Array> {
   for (;;) {
-    const chunk = await within(requestMs, reader.chunk(), stalled)
+    const chunk = await within(timeoutMs, reader.chunk(), stalled)
     if (chunk === undefined) return
     yield chunk
   }

@@ -2,15 +2,15 @@ import type { Client } from '../../../../../api/client/client.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { backoffMs } from '../../../../../mesh/clock/backoff.ts'
 import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
-import { keySetWithId } from '../../../../../mesh/identity/keys/key-sets.ts'
-import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
-import { type LocatedBackup, newestFirst, splitKeyId } from '../model/backup.ts'
+import { newestFirst } from '../model/ancestry.ts'
+import { type Findings, type LocatedBackup, splitKeyId, withHealth } from '../model/backup.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
-import type { Restic } from '../restic/restic.ts'
-import { listBackups } from '../restic/snapshots.ts'
+import { type Restic, ResticError } from '../restic/restic.ts'
+import { listBackups, snapshotIds } from '../restic/snapshots.ts'
 import { announcedStores } from './announcement.ts'
 import type { LocalStore } from './local-store.ts'
+import type { Passwords } from './passwords.ts'
 import { remoteStore } from './peer-rpc.ts'
 import type { BackupStore } from './store.ts'
 
@@ -23,13 +23,10 @@ export interface StoresOptions {
   peers: Peers
   limit: RateLimit
   restic: Restic
-  liveKeyring: LiveKeyring
+  passwords: Passwords
 }
 
-export interface FoundBackups {
-  backups: (LocatedBackup & { files: RepositoryFiles })[]
-  problems: string[]
-}
+export type Found = LocatedBackup & { files: RepositoryFiles; store: BackupStore }
 
 /** All destinations of the cluster. */
 export class Stores {
@@ -69,26 +66,48 @@ export class Stores {
   }
 
   /** The backups of all PVCs that have had this name, or of one volume among them. Newest first. */
-  async find(claim: string, only?: string): Promise<FoundBackups> {
-    const backups: FoundBackups['backups'] = []
-    const unreadable = new Set<string>()
+  async find(claim: string, only?: string): Promise<Findings<Found>> {
+    const parts: Survey[] = []
     const problems = await this.visit(async (store) => {
-      const found: typeof backups = []
+      const found: Survey[] = []
       for (const repository of await store.repositories(claim)) {
-        const { volume, keyId } = splitKeyId(repository)
-        if (only !== undefined && volume !== splitKeyId(only).volume) continue
-        if (keySetWithId(this.#options.liveKeyring.current, keyId) === undefined) {
-          unreadable.add(`${store.name}: ${repository} is encrypted with keys from a rotation that this cluster lacks`)
-          continue
-        }
-        const place = { repository, destination: store.name, files: withRetries(store.files(repository)) }
-        for (const backup of await listBackups(this.#options.restic, place.files)) found.push({ ...backup, ...place })
+        if (only === undefined || splitKeyId(repository).volume === splitKeyId(only).volume)
+          found.push(await this.#survey(store, repository))
       }
-      backups.push(...found)
+      parts.push(...found)
     })
-    return { backups: newestFirst(backups), problems: [...problems, ...unreadable] }
+    const backups = newestFirst(parts.flatMap((part) => part.backups))
+    return { backups, unreadable: parts.flatMap((part) => part.unreadable), problems }
+  }
+
+  async #survey(store: BackupStore, repository: string): Promise<Survey> {
+    const { restic, passwords } = this.#options
+    const files = withRetries(store.files(repository))
+    const ids = await snapshotIds(files)
+    const unreadable = (ids: string[], why: string) =>
+      ids.length === 0 ? [] : [{ ids, reason: `${store.name}: ${repository} ${why}` }]
+    if (!passwords.opens(repository)) return { backups: [], unreadable: unreadable(ids, lacksKeys) }
+    const listed = await listBackups(restic, files, ids).catch((error) => {
+      if (error instanceof ResticError) return error
+      throw error
+    })
+    if (listed instanceof ResticError)
+      return { backups: [], unreadable: unreadable(ids, `cannot be opened: ${listed.cause}`) }
+    const health = await store.health(repository)
+    const place = { repository, destination: store.name, files, store }
+    // Retention may have removed a backup meanwhile.
+    const missing = ids.filter((id) => !listed.some((backup) => backup.id === id))
+    const damaged = missing.length === 0 ? [] : (await snapshotIds(files)).filter((id) => missing.includes(id))
+    return {
+      backups: listed.map((backup) => ({ ...withHealth(backup, health), ...place })),
+      unreadable: unreadable(damaged, 'has a damaged backup whose time is unknown'),
+    }
   }
 }
+
+type Survey = Omit<Findings<Found>, 'problems'>
+
+export const lacksKeys = 'is encrypted with keys from a rotation that this cluster lacks (--recovery-key-file opens it)'
 
 /** The first route to a destination on which `work` succeeds. Throws the first error if there is none. */
 export async function firstWorking(

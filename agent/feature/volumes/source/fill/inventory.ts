@@ -31,14 +31,19 @@ export async function evidenceFrom(
 }
 
 /** See `ReplicatedData.checkRestore`. Returns the highest epoch that any image of the volume has seen. */
-export async function checkRestore(context: SourceContext, name: string, isRequested: boolean): Promise<number> {
+export async function checkRestore(
+  context: SourceContext,
+  name: string,
+  isRequested: boolean,
+  emptyEdge?: string,
+): Promise<number> {
   const { client, peers, nodeName } = context
   const { spec } = await client.resource(persistentvolumes).get(name)
   const isReplicated = spec?.csi?.driver === volumeDriver
   const state = isReplicated ? (await client.resource(replicatedVolumes).get(name)).status : undefined
   const own = state?.primary ?? spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
   const members = peers.members().map((member) => member.name)
-  const lostNode = isRequested && own && !members.includes(own) ? own : undefined
+  const lostNode = isRequested && own && !members.includes(own) ? own : emptyEdge
   const named = [nodeName, ...(state ? namedNodes(state) : own ? [own] : [])]
   const need = restoreNeed({ isRequested, lostNode })
   const from = async (asked: string[]) => {

@@ -17,8 +17,9 @@ export interface ReplicatedData {
   /**
    * For a lost volume of any class. Throws with advice while any place may have newer data than a backup.
    * @param isRequested by a person, which gives up the volume's node if that is not a member
+   * @param emptyEdge the volume's edge node, if it has just reported that it lacks the folder
    */
-  checkRestore(volume: string, isRequested: boolean): Promise<unknown>
+  checkRestore(volume: string, isRequested: boolean, emptyEdge?: string): Promise<unknown>
   /** Makes this node the primary of a volume that has lost all its data. Throws like `checkRestore`. */
   refill(volume: string, source: BackupSource, leastSize?: string, isRequested?: boolean): Promise<void>
   /** Rejects when an attempt fails. The node keeps trying. */

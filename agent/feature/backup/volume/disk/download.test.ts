@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
-import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
+import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
+import type { RepositoryFiles } from '../restic/files.ts'
+import type { Restic } from '../restic/restic.ts'
 import { download } from './download.ts'
-import type { RepositoryFiles } from './restic/files.ts'
-import type { Restic } from './restic/restic.ts'
 
 test('what restic reads passes the rate limit, and a waiting read can be aborted', async () => {
   const stopping = new AbortController()

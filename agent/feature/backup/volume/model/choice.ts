@@ -1,0 +1,95 @@
+/** Which backups are kept, and which one a restore takes. Pure. */
+import type { BackupRecord } from '../../shared/volume.ts'
+import { isAmong, isInFuture, newestFirst, parentsOf, ranksOf, shortId, tipsOf, uidOf } from './ancestry.ts'
+import { type Backup, type Findings, type LocatedBackup, splitKeyId } from './backup.ts'
+
+const isGood = ({ consistency, damage }: Backup): boolean => consistency !== 'inconsistent' && damage !== 'certain'
+
+/**
+ * The backups beyond `keep`, oldest first. Unless `keep` is 0, the newest backup that is whole and not inconsistent stays too.
+ * A backup whose only place in the order is a date in the future does not count.
+ */
+export function surplusBackups(backups: readonly Backup[], keep: number, nowMs: number): Backup[] {
+  if (keep === 0) return [...backups]
+  const parents = parentsOf(backups)
+  const ordered = newestFirst(backups).filter((one) => one.lineage || isAmong(one, parents) || !isInFuture(one, nowMs))
+  const lastGood = ordered.find(isGood)
+  return ordered
+    .slice(keep)
+    .filter((backup) => backup !== lastGood)
+    .reverse()
+}
+
+export interface Choice {
+  /** A prefix of the backup's ID. It overrides all doubts. */
+  id?: string
+  asOfMs?: number
+  /** The cluster's record of the last backup. Earlier releases record only the time. */
+  lastBackup?: BackupRecord
+  lastBackupMs?: number
+  nowMs: number
+}
+
+const advice =
+  'list the backups with skein volumes backups NAMESPACE/PVC, and choose one with skein volumes restore --id'
+
+/** Throws instead of guessing if the best backup may be another one. */
+export function chooseBackup<T extends LocatedBackup>(found: Findings<T>, choice: Choice): T {
+  const { id, asOfMs } = choice
+  const backups = newestFirst(found.backups)
+  const chosen = id === undefined ? newestAsOf(backups, asOfMs) : backups.find((one) => one.id.startsWith(id))
+  if (chosen !== undefined && id !== undefined) return chosen
+  const older = parentsOf(chosen ? backups.slice(backups.findIndex((one) => uidOf(one) === uidOf(chosen))) : [])
+  const unknown = found.unreadable.filter(({ ids }) => !ids.every((one) => older.has(shortId(one))))
+  const problems = [...found.problems, ...unknown.map(({ reason }) => reason)]
+  if (problems.length > 0) throw new Error(`${problems.join('; ')}${chosen ? `. Correct that, or ${advice}` : ''}`)
+  if (backups.length === 0) throw new Error('no destination has a backup of this volume')
+  if (chosen === undefined)
+    throw new Error(`no backup ${id === undefined ? 'is that old' : `has the ID ${id}`}: ${advice}`)
+  if (chosen.consistency === 'inconsistent') throw new Error(`the backup of ${chosen.time} is inconsistent: ${advice}`)
+  const doubt = asOfMs === undefined ? doubtAbout(chosen, found, choice) : undefined
+  if (doubt) throw new Error(`${doubt} ${advice}`)
+  return chosen
+}
+
+/** Of the copies that one round has made in several destinations, this takes the best. */
+function newestAsOf<T extends Backup>(backups: readonly T[], asOfMs: number | undefined): T | undefined {
+  const timeOf = ({ time }: Backup): number => Date.parse(time)
+  const matching =
+    asOfMs === undefined
+      ? backups
+      : backups.filter((one) => timeOf(one) <= asOfMs).sort((a, b) => timeOf(b) - timeOf(a))
+  const round = matching.filter((one) => uidOf(one) === uidOf(matching[0]!))
+  return round.find((one) => isGood(one) && !one.damage) ?? round.find(isGood) ?? round[0]
+}
+
+/** The reason why the backup that comes first may not be the last one that was made. */
+function doubtAbout(chosen: LocatedBackup, found: Findings, choice: Choice): string | undefined {
+  const { backups } = found
+  const { lastBackup, lastBackupMs = 0, nowMs } = choice
+  // If all backups seem to be of the future, it is this node's clock that is wrong.
+  if (!chosen.lineage && isInFuture(chosen, nowMs) && !backups.every((one) => isInFuture(one, nowMs)))
+    return `the backup of ${chosen.time} is dated in the future, so it may not be the newest:`
+  const [rankOf, parents] = [ranksOf(backups), parentsOf(backups)]
+  const rival = tipsOf(found).find(
+    (tip) =>
+      tip.lineage &&
+      uidOf(tip) !== uidOf(chosen) &&
+      splitKeyId(tip.repository).volume === splitKeyId(chosen.repository).volume &&
+      !isAmong(tip, parents) &&
+      rankOf(tip) >= Math.max(lastBackup?.generation ?? 0, chosen.lineage ? 0 : rankOf(chosen)),
+  )
+  if (rival) return `neither of the backups of ${chosen.time} and ${rival.time} descends from the other:`
+  const lacksUid =
+    lastBackup &&
+    rankOf(chosen) <= lastBackup.generation &&
+    !parents.has(lastBackup.uid) &&
+    !backups.some((one) => uidOf(one) === lastBackup.uid)
+  const lacksTime =
+    Date.parse(chosen.time) < lastBackupMs &&
+    !backups.some(({ time }) => Date.parse(time) === lastBackupMs) &&
+    !(chosen.lineage && lastBackupMs > nowMs)
+  if (!lacksUid && !lacksTime) return undefined
+  const last = new Date(lastBackupMs).toISOString()
+  return `the last backup, of ${last}, is in none of the destinations: add its destination, or`
+}
