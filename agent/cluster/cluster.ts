@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { voterCounts } from '../../mesh/consensus/members.ts'
 import { voterRules } from '../../mesh/consensus/voter-selection.ts'
 import { Absence } from '../../mesh/identity/absence.ts'
@@ -5,7 +6,8 @@ import { admitFounder } from '../../mesh/identity/admission.ts'
 import { KeyringFollower } from '../../mesh/identity/keys/keyring-follower.ts'
 import type { LiveKeyring } from '../../mesh/identity/keys/live-keyring.ts'
 import { Membership, type NodeDirectory } from '../../mesh/identity/membership.ts'
-import { JoinService } from '../../mesh/identity/serve-joins.ts'
+import { RejoinService } from '../../mesh/identity/rejoin/serve-rejoins.ts'
+import { JoinService, type JoinServiceOptions } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import { anyRole } from '../../mesh/link/links.ts'
 import { initialFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
@@ -129,10 +131,13 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     leads: () => consensus.leadership.role === 'leader',
   })
   mesh.membership = membership
-  mesh.joins = joinService(options, membership)
+  const admission = admissionOptions(options, membership)
+  mesh.joins = new JoinService(admission)
+  // The real cluster's nodes must not find a practice cluster.
+  if (!existsSync(directory.practice)) mesh.rejoins = new RejoinService(admission)
   const stop = async () => {
     stopping.abort()
-    mesh.joins = undefined
+    mesh.joins = mesh.rejoins = undefined
     await keeper.stop()
     await absence.stop()
     membership.stop()
@@ -152,7 +157,8 @@ function reachedEdges({ edgesAlive, clock }: Mesh): PeerKey[] {
   return [...edgesAlive()].flatMap(([key, atMs]) => (clock.monotonicMs() - atMs < edgeFreshMs ? [key] : []))
 }
 
-function joinService({ liveKeyring, assignment, mesh, log }: ClusterOptions, membership: Membership) {
+function admissionOptions(options: ClusterOptions, membership: Membership): JoinServiceOptions {
+  const { liveKeyring, assignment, mesh, log } = options
   const { links, consensus } = mesh
   const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = assignment
   const settings: ClusterSettings = {
@@ -166,7 +172,7 @@ function joinService({ liveKeyring, assignment, mesh, log }: ClusterOptions, mem
       return assignment.secondary
     },
   }
-  return new JoinService({
+  return {
     liveKeyring,
     membership,
     settings,
@@ -175,7 +181,7 @@ function joinService({ liveKeyring, assignment, mesh, log }: ClusterOptions, mem
     checkName: nodeName,
     featureLevel: () => consensus.status.featureLevel,
     isAlive: (key) => key === links.self || checkLink(links, key),
-  })
+  }
 }
 
 /** Whether the peer is connected. An idle link does not tell, so it is opened and a later call has the answer. */

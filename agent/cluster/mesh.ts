@@ -8,6 +8,7 @@ import type { Keyring } from '../../mesh/identity/keyring.ts'
 import type { Membership } from '../../mesh/identity/membership.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
+import { lineageOf } from '../../mesh/identity/rejoin/invitation.ts'
 import type { JoinService } from '../../mesh/identity/serve-joins.ts'
 import { closeQuietly } from '../../mesh/link/first-to-open.ts'
 import type { PeerKey } from '../../mesh/link/links.ts'
@@ -28,9 +29,10 @@ export class Mesh extends NodeMesh {
   readonly checksums: ChecksumExchange
   readonly consensus: Consensus
   readonly clock: Clock
-  /** The members, and the service that admits joining nodes. Both are set once the store is open. */
+  /** The members, and the services that admit new and former nodes. All are set once the store is open. */
   membership: Membership | undefined
   joins: JoinService | undefined
+  rejoins: GuestService | undefined
   /** Serves the clients of `skein connect`. */
   userGuests: GuestService | undefined
   /** On the leader: when each edge node was last known to work (`clock.monotonicMs()`). */
@@ -73,7 +75,8 @@ export class Mesh extends NodeMesh {
   static async open(sources: MeshSources, failed: (error: Error) => void): Promise<Mesh> {
     await createPrivateDirectory(dirname(sources.directory.view))
     let mesh: Mesh | undefined
-    const serviceOf = (key: Buffer) => [mesh?.lockedGuests, mesh?.userGuests].find((one) => one?.isAllowed(key))
+    const serviceOf = (key: Buffer) =>
+      [mesh?.lockedGuests, mesh?.userGuests, mesh?.rejoins].find((one) => one?.isAllowed(key))
     const opened = await openTransports(sources, {
       keyPair: clusterKeyPair(sources.keyring),
       isAllowed: (key) => Boolean(mesh?.joins?.isKnownToken(key.toString('hex')) || serviceOf(key)),
@@ -114,6 +117,7 @@ export function logIdentity(nodeKey: NodeKey, keyring: Keyring) {
     id: keyPair(Buffer.from(nodeKey.seed, 'hex')).publicKey.toString('hex'),
     seed: Buffer.from(seed, 'hex'),
     generation,
+    lineage: lineageOf(keyring),
     secret: digest('skein raft log', nodeKey.seed),
     cluster: clusterKeyPair(keyring).publicKey.toString('hex'),
   }

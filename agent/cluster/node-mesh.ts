@@ -35,6 +35,8 @@ export interface TransportSources {
   assignment: NodeAssignment
   nodeKey: NodeKey
   log: Logger
+  /** See `DiskGuard`. Absent while the mesh only probes other nodes. */
+  diskGuard?: { serve(opened: Pick<Transports, 'links' | 'remembered'>): void }
 }
 
 const aliveForMs = 20_000
@@ -123,6 +125,11 @@ export abstract class NodeMesh {
   /** A member's name. Undefined until the store is open. */
   nameOf(key: PeerKey): string | undefined {
     return this.membership?.node(key)?.name
+  }
+
+  /** The nodes with this cluster's key on the local network, whether they are members or not. */
+  get neighbours(): Peers {
+    return this.#multicast.peers
   }
 
   /** How others find this node. */
@@ -285,6 +292,7 @@ export async function openTransports(sources: TransportSources, guests?: Guests)
     clock: systemClock,
     random: Math.random,
   })
+  sources.diskGuard?.serve({ links, remembered })
   relay.serveOn(links)
   return { links, swarm, webSocket, isInside, dht, remembered, meshOptions }
 }

@@ -32,6 +32,8 @@ export interface DataDirectory {
   pageCertificate: string
   operationsLog: string
   view: string
+  /** The history of this disk, and what this node remembers of its peers' disks. It is deleted with the view. */
+  ancestry: string
   /** A temporary copy of the log and the view for a support bundle. It contains Secrets, so it stays in the data directory. */
   stateCopy: string
   /** The changes that this node's site made while it was cut off, until they are merged. */
@@ -101,6 +103,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     pageCertificate: below('identity', 'page-serving.json'),
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
+    ancestry: below('view', 'ancestry.json'),
     stateCopy: below('view', 'support-copy'),
     branch: below('branch'),
     recoveryOrder: below('view', 'recover.json'),

@@ -9,6 +9,7 @@ import { lock, lockShares } from '../feature/lock/feature.ts'
 import { edgeManifests } from '../feature/manifests/feature.ts'
 import { edgeMonitoring } from '../feature/monitoring/feature.ts'
 import { edgeRegistries } from '../feature/registries/feature.ts'
+import { edgeRejoin } from '../feature/rejoin/feature.ts'
 import { sharedFlags } from '../feature/shared-flags/feature.ts'
 import { supportBundle } from '../feature/support-bundle/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
@@ -34,6 +35,7 @@ export const edgeFeatures = FeatureList.of<NodeContext>()
   .with(core.networkLinks)
   .with(edgeMembership)
   .with(supportBundle)
+  .with(edgeRejoin)
   .with(core.adminSocket)
   .with(edgeClient)
   .with(lock)

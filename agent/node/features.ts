@@ -30,6 +30,7 @@ import { nodeRemoval } from '../feature/node-removal/feature.ts'
 import { oidc } from '../feature/oidc/feature.ts'
 import { publish } from '../feature/publish/feature.ts'
 import { registries } from '../feature/registries/feature.ts'
+import { rejoin } from '../feature/rejoin/feature.ts'
 import { secrets } from '../feature/secrets/feature.ts'
 import { sharedFlags } from '../feature/shared-flags/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
@@ -92,6 +93,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.recovery)
   .with(snapshotSave)
   .with(supportBundle)
+  .with(rejoin)
   .with(core.adminSocket)
   .with(core.localApi)
   .with(users)

@@ -31,6 +31,8 @@ export interface ConsensusOptions extends Pick<FeedPolicy, 'mayDelay' | 'isSecre
   /** The keyring's 32 secret bytes for the operations core, and their generation. */
   seed: Uint8Array
   generation: number
+  /** See LogIdentity. */
+  lineage?: string
   /** 32 secret bytes of this node alone. */
   secret: Uint8Array
   /** Who the cluster is; no secret. */

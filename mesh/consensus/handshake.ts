@@ -4,6 +4,8 @@ export interface LogIdentity {
   cluster: string
   /** The generation of the operations core. `recover` and `restore` increment it. */
   generation: number
+  /** Tells two restores with the same generation apart. Earlier releases send none. */
+  lineage?: string
 }
 
 export interface Handshake extends LogIdentity {
@@ -16,8 +18,9 @@ export interface Handshake extends LogIdentity {
 /** The first byte of a handshake. JSON follows, and fields may only be added. */
 const format = 1
 
-export function encodeHandshake({ cluster, generation }: LogIdentity): Uint8Array {
-  const body = new TextEncoder().encode(JSON.stringify({ cluster, generation, takesBundles: true, isQuiet: true }))
+export function encodeHandshake({ cluster, generation, lineage }: LogIdentity): Uint8Array {
+  const handshake: Handshake = { cluster, generation, lineage, takesBundles: true, isQuiet: true }
+  const body = new TextEncoder().encode(JSON.stringify(handshake))
   const bytes = new Uint8Array(body.byteLength + 1)
   bytes[0] = format
   bytes.set(body, 1)
@@ -29,9 +32,9 @@ export function decodeHandshake(bytes: Uint8Array): Handshake | undefined {
   if (bytes[0] === undefined || bytes[0] < format) return undefined
   try {
     const text = new TextDecoder().decode(bytes.subarray(1))
-    const { cluster, generation, takesBundles, isQuiet } = JSON.parse(text) as Partial<Handshake>
+    const { cluster, generation, lineage, takesBundles, isQuiet } = JSON.parse(text) as Partial<Handshake>
     if (typeof cluster !== 'string' || !Number.isSafeInteger(generation)) return undefined
-    return { cluster, generation: generation!, takesBundles: takesBundles === true, isQuiet: isQuiet === true }
+    return { cluster, generation: generation!, lineage, takesBundles: takesBundles === true, isQuiet: isQuiet === true }
   } catch {
     return undefined
   }
@@ -42,7 +45,12 @@ export function mismatch(own: LogIdentity, theirs: LogIdentity | undefined): str
   if (theirs === undefined) return 'it did not greet as a node of ours does'
   if (theirs.cluster !== own.cluster)
     return `its log is of cluster ${theirs.cluster.slice(0, 80)}, ours of ${own.cluster}`
-  if (theirs.generation === own.generation) return undefined
+  if (theirs.generation === own.generation) {
+    const isOther = own.lineage !== undefined && theirs.lineage !== undefined && own.lineage !== theirs.lineage
+    return isOther
+      ? 'its log is from another restore or recovery of this cluster: one node has to join again'
+      : undefined
+  }
   const [behind, what] =
     theirs.generation < own.generation ? ['its', 'it has to join again'] : ['our', 'this node has to join again']
   const numbers = `its generation is ${theirs.generation}, ours ${own.generation}`

@@ -56,14 +56,14 @@ export async function openOperations(
 }
 
 /** What a request says of the log that it is about. */
-export function metadataOf({ cluster, generation }: LogIdentity): Record<string, string> {
-  return { cluster, generation: `${generation}` }
+export function metadataOf({ cluster, generation, lineage }: LogIdentity): Record<string, string> {
+  return { cluster, generation: `${generation}`, ...(lineage !== undefined && { lineage }) }
 }
 
 /** Throws when that is another log than this node's. */
 export function assertSameLog(identity: LogIdentity, metadata: TunnelRequest['metadata']): void {
-  const { cluster = '', generation = '' } = metadata ?? {}
-  const reason = mismatch(identity, { cluster, generation: Number(generation) })
+  const { cluster = '', generation = '', lineage } = metadata ?? {}
+  const reason = mismatch(identity, { cluster, generation: Number(generation), lineage })
   if (reason !== undefined) throw new Error(reason)
 }
 

@@ -23,8 +23,6 @@ export interface Applicant {
   replace: boolean
   /** The role that it expects; by default a full peer. The token's record decides. */
   role?: Role
-  /** The number that it had before a restore, which its running pods' addresses depend on. */
-  number?: number
 }
 
 /** Why a node cannot be a member, in words for the person who started it. Nothing was changed. */
@@ -69,7 +67,7 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
   const taken = holder && nameTaken(holder, membership, applicant, liveness)
   if (taken !== undefined) return { value: taken }
   const { key, name } = applicant
-  const number = holder?.number ?? numberFor(membership, name, applicant.number)
+  const number = holder?.number ?? numberFor(membership, name)
   const member: Member = { format: 1, key, name, role, number, joinedMs: liveness.nowMs, token: token!.key }
   const used = { ...token!, uses: token!.uses + 1 }
   const changes: Change[] = [
@@ -152,10 +150,10 @@ function returned(former: FormerMember): Change {
 }
 
 /** An awaited name keeps its number, unless a peer of an earlier release has given the number away. */
-function numberFor(membership: Membership, name: string, wanted?: number): number {
+function numberFor(membership: Membership, name: string): number {
   const others = [...membership.nodes, ...membership.awaited.filter((node) => node.name !== name)]
-  const isFree = (number: number | undefined) => number !== undefined && !others.some((node) => node.number === number)
-  return [wanted, membership.awaitedNamed(name)?.number].find(isFree) ?? freeNumber(others)
+  const kept = membership.awaitedNamed(name)?.number
+  return kept === undefined || others.some(({ number }) => number === kept) ? freeNumber(others) : kept
 }
 
 const wrongRole: AdmissionRefusal = {

@@ -43,6 +43,10 @@ export interface Joined {
   members: { member: Member; addresses: PeerAddresses }[]
   /** Settings for the new node. They are opaque to the mesh. */
   settings: unknown
+  /** See `lineageOf`. */
+  lineage?: string
+  /** For a former member: the revision from which the cluster continued without it. */
+  restoredRevision?: number
 }
 
 const maxMessageBytes = 4 * 1024 * 1024
@@ -82,7 +86,7 @@ export class JoinMessages {
     stream.on('close', () => this.#ended(new Error('the other end closed the connection')))
   }
 
-  send(message: MemberProof | JoinRequest | JoinResponse): void {
+  send<T extends { format: 1 } = MemberProof | JoinRequest | JoinResponse>(message: NoInfer<T>): void {
     this.#stream.write(Buffer.from(JSON.stringify(message)))
   }
 

@@ -83,8 +83,17 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
 
 async function joinOnce(options: JoinOptions): Promise<Joined> {
   const { token, diallers, signal } = options
-  const keys = tokenKeyPair(token)
-  const stream = await firstToOpen({
+  return converse(await dialMember(token, tokenKeyPair(token), diallers, signal), options)
+}
+
+/** Connects to the first member that accepts these keys, over any of the transports. */
+export function dialMember(
+  token: JoinToken,
+  keys: ReturnType<typeof tokenKeyPair>,
+  diallers: readonly JoinDialler[],
+  signal: AbortSignal,
+): Promise<NoiseSecretStream> {
+  return firstToOpen({
     dials: diallers.map((dialler) => (given) => dialler.dial(token, keys, given)),
     streamOf: (opened: NoiseSecretStream) => opened,
     none: 'the token contains no usable address of a member',
@@ -93,7 +102,6 @@ async function joinOnce(options: JoinOptions): Promise<Joined> {
     const errors: unknown[] = error instanceof AggregateError ? error.errors : []
     throw errors.find((each) => each instanceof TokenNotKnown) ?? error
   })
-  return converse(stream, options)
 }
 
 async function converse(stream: NoiseSecretStream, { token, nodeKey, name, replace }: JoinOptions): Promise<Joined> {

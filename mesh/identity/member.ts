@@ -1,8 +1,6 @@
 import b4a from 'b4a'
 import type { PeerAddresses, PeerKey, Role } from '../link/links.ts'
 import type { DiscoveryInfo } from '../link/single-points-of-failure.ts'
-import type { KeyRecord } from './keys/rotation-record.ts'
-import type { FormerMember } from './rejoin/former-member.ts'
 
 /** One node of the cluster, as all know it. Fields only get added. */
 export interface Member {
@@ -101,9 +99,7 @@ export interface Gone {
   toldMs: number
 }
 
-export function encodeRecord(
-  record: Member | TokenRecord | MemberAddresses | DesiredVoters | MemberSites | Gone | KeyRecord | FormerMember,
-): Uint8Array {
+export function encodeRecord<T extends { format: 1 }>(record: T): Uint8Array {
   return Buffer.from(JSON.stringify(record))
 }
 

@@ -76,9 +76,8 @@ export function decryptWith(recoveryKey: RecoveryKey, sealed: Uint8Array): Uint8
   if (sealed[0] !== format)
     throw new Error(`encrypted in format ${sealed[0]}, this build supports ${format}: use a newer skein`)
   const sender = sealed.subarray(1, 1 + keyBytes)
-  const secret = Buffer.from(recoveryKey.text.slice(prefix.length, prefix.length + 2 * keyBytes), 'hex')
   try {
-    const shared = diffieHellman({ privateKey: privateKeyOf(secret), publicKey: publicKeyOf(sender) })
+    const shared = sharedSecret(recoverySecret(recoveryKey), sender)
     const { key, nonce } = derive(shared, sender, Buffer.from(recoveryKey.publicKey, 'hex'))
     const decipher = createDecipheriv('aes-256-gcm', key, nonce)
     decipher.setAuthTag(sealed.subarray(-tagBytes))
@@ -88,6 +87,15 @@ export function decryptWith(recoveryKey: RecoveryKey, sealed: Uint8Array): Uint8
       'the recovery key cannot decrypt this data: the key belongs to another cluster, or to a time before or after a key rotation, or the data was modified',
     )
   }
+}
+
+export function recoverySecret({ text }: RecoveryKey): Uint8Array {
+  return Buffer.from(text.slice(prefix.length, prefix.length + 2 * keyBytes), 'hex')
+}
+
+/** X25519 of two raw keys. */
+export function sharedSecret(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
+  return diffieHellman({ privateKey: privateKeyOf(secret), publicKey: publicKeyOf(publicKey) })
 }
 
 function derive(shared: Uint8Array, sender: Uint8Array, receiver: Uint8Array): { key: Uint8Array; nonce: Uint8Array } {

@@ -15,9 +15,11 @@ import {
 } from './join-protocol.ts'
 import { keySets } from './keys/key-sets.ts'
 import type { LiveKeyring } from './keys/live-keyring.ts'
+import type { Member } from './member.ts'
 import type { Membership } from './membership.ts'
+import { lineageOf } from './rejoin/invitation.ts'
 
-interface JoinServiceOptions {
+export interface JoinServiceOptions {
   liveKeyring: LiveKeyring
   membership: Membership
   clock: Clock
@@ -82,25 +84,15 @@ export class JoinService {
     if (!isSignedConnection('node', handshakeHash, signature, nodeKey)) throw new Error('it did not prove its key')
     const token = stream.remotePublicKey.toString('hex')
     const answer =
-      this.#refusalOfRelease(request) ??
+      refusalOfRelease(request, this.#options.featureLevel()) ??
       (await this.#answer({ key: nodeKey, name, token, role: request.role, replace }))
     messages.send(answer)
     if ('joined' in answer) log.info('a node joined', { name, key: nodeKey.slice(0, 8) })
     else log.warn('a node was refused', { name, reason: 'refused' in answer ? answer.refused : answer.later })
   }
 
-  /** Such a node would get the keys and a membership, and then stop at the first entry that it cannot read. */
-  #refusalOfRelease({ featureLevel = keyManagementLevel - 1 }: Partial<JoinRequest>): JoinResponse | undefined {
-    const needed = this.#options.featureLevel()
-    if (featureLevel >= needed) return undefined
-    return {
-      format: 1,
-      refused: `this release of skein is too old for the cluster, which needs feature level ${needed}: install the release that the other nodes run, then join again with the same token`,
-    }
-  }
-
   async #answer(applicant: Applicant): Promise<JoinResponse> {
-    const { membership, liveKeyring, clock, settings, isAlive, checkName } = this.#options
+    const { membership, clock, isAlive, checkName } = this.#options
     try {
       checkName(applicant.name)
     } catch (error) {
@@ -112,13 +104,37 @@ export class JoinService {
         admit(membership, applicant, liveness()),
       )
       if (!('member' in admission)) return { format: 1, ...admission }
-      const members = membership.members.map((member) => ({ member, addresses: membership.addresses(member.key) }))
-      const { member } = admission
-      if (member.role !== 'peer') return { format: 1, joined: { member, members, settings } }
-      return { format: 1, joined: { member, keyring: liveKeyring.current, members, settings } }
+      return joinedResponse(this.#options, admission.member)
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       return { format: 1, later: `the cluster cannot accept a new node at the moment: ${error.message}` }
     }
   }
+}
+
+/** Such a node would get the keys and a membership, and then stop at the first entry that it cannot read. */
+export function refusalOfRelease(
+  { featureLevel = keyManagementLevel - 1 }: { featureLevel?: number },
+  needed: number,
+): JoinResponse | undefined {
+  if (featureLevel >= needed) return undefined
+  return {
+    format: 1,
+    refused: `this release of skein is too old for the cluster, which needs feature level ${needed}: install the release that the other nodes run, then join again with the same token`,
+  }
+}
+
+/** Only a full peer gets the keyring. */
+export function joinedResponse(
+  { membership, liveKeyring, settings }: Pick<JoinServiceOptions, 'membership' | 'liveKeyring' | 'settings'>,
+  member: Member,
+): JoinResponse {
+  const joined = {
+    member,
+    members: membership.members.map((member) => ({ member, addresses: membership.addresses(member.key) })),
+    settings,
+    lineage: lineageOf(liveKeyring.current),
+    restoredRevision: membership.former.find((former) => former.member.key === member.key)?.revision,
+  }
+  return { format: 1, joined: member.role === 'peer' ? { ...joined, keyring: liveKeyring.current } : joined }
 }

@@ -18,7 +18,7 @@ import { create } from '../storage/copied-volumes.ts'
 
 /** All that an edge node may use. Before you add a name, consider what root on a stolen edge node could do with it. */
 const allowed = {
-  protocols: ['edge', 'network', 'network-packets', 'pod-reports', 'relay', 'tunnel'],
+  protocols: ['ancestry', 'edge', 'network', 'network-packets', 'pod-reports', 'relay', 'tunnel'],
   purposes: [
     'api-tls',
     'bandwidth-use',

@@ -31,7 +31,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close(), 300_000)
 
-test('after a restore on the second server, the Nodes have their new ranges and pods reach each other', async () => {
+test('after a restore on the second server, the Nodes keep their ranges and pods reach each other', async () => {
   await s1.kubectl(['label', 'node', 's2', 'shop=north'])
   const snapshot = join(s2.directory, 'snapshot')
   await s1.ask('snapshot', 'save', snapshot, '--plain')
@@ -41,7 +41,7 @@ test('after a restore on the second server, the Nodes have their new ranges and 
   await startAnew(s1, '--join', await s2.token())
   await deployEverywhere(s2)
   await untilAllReach([s1, s2])
-  expect(await nodeOf(s2)).toMatchObject({ metadata: { labels: { shop: 'north' } }, spec: { podCIDR: '10.42.0.0/24' } })
+  expect(await nodeOf(s2)).toMatchObject({ metadata: { labels: { shop: 'north' } }, spec: { podCIDR: '10.42.1.0/24' } })
   await untilEqual('the probes', () => probedOn(s1), { s2: 'ok' })
   expect(await exitCodeOf(s1, 'status', '--strict')).toBe(0)
 }, 300_000)
@@ -52,7 +52,7 @@ test("forwarding, the route to Services and a pod's route are restored", async (
   await s1.host.output([
     'sh',
     '-ec',
-    'sysctl -qw net.ipv4.ip_forward=0; ip route del 10.43.0.0/16; ip route del 10.42.1.2',
+    'sysctl -qw net.ipv4.ip_forward=0; ip route del 10.43.0.0/16; ip route del 10.42.0.2',
   ])
   await untilEqual('the routes', routes, before)
   await untilAllReach([s1, s2])

@@ -71,28 +71,28 @@ describe('pods reach each other when member numbers change', () => {
   }, 600_000)
 
   test.each([
-    ['s1', ['0', '1', '2']],
-    ['s2', ['1', '0', '2']],
-    ['s3', ['1', '2', '0']],
+    ['s1', ['s2', 's3']],
+    ['s3', []],
   ])(
-    'a restore on %s',
-    async (name, ranges) => {
+    'a restore on %s, which gives up %j and keeps the other ranges',
+    async (name, givenUp) => {
       const first = servers.find((server) => server.name === name)!
       const snapshot = join(first.directory, 'snapshot')
       await first.ask('snapshot', 'save', snapshot, '--plain')
       await Promise.all(servers.map(wipe))
       await first.ask('snapshot', 'restore', snapshot, '--name', name)
       await startAnew(first)
+      for (const other of givenUp) await first.ask('node', 'remove', other, '--force')
       await joinAll(
         first,
         servers.filter((server) => server !== first),
       )
-      await whole(...ranges)
+      await whole('0', '1', '2')
     },
     600_000,
   )
 
-  test('skein recover on s2, after which s1 and s3 join in the other order', async () => {
+  test('skein recover on s2, after which s1 and s3 join in the other order and keep their ranges', async () => {
     const [s1, s2, s3] = servers
     await until('three voters', async () => (await s2.status())?.quorum?.voters.length === 3, 300_000)
     for (const server of [s1, s3]) await server.end('SIGKILL')
@@ -105,8 +105,8 @@ describe('pods reach each other when member numbers change', () => {
     )
     await s2.end('SIGTERM')
     await s2.up()
-    await joinAll(s2, [s1, s3])
-    await whole('0', '2', '1')
+    await joinAll(s2, [s3, s1])
+    await whole('0', '1', '2')
   }, 900_000)
 })
 

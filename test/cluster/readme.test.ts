@@ -81,6 +81,8 @@ describe('the commands of README and docs', () => {
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
       'skein recover --from-this-node': 'the cluster has quorum',
+      'skein node admit server-2': 'is already a member',
+      'skein node rejoin ./skein.token': 'token',
       'skein site lost shop': 'there is no site',
       'skein lock enable neighbour': 'the recovery key is required',
       'skein lock add tpm': 'not encrypted',

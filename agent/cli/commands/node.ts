@@ -1,11 +1,14 @@
 import {
+  type AwaitedNode,
   drainAndRemoveCall,
   type ListedNode,
+  listAwaitedCall,
   listNodesCall,
   removeNodeCall,
   type VotersView,
   votersCall,
 } from '../../cluster/rpc.ts'
+import { rejoinSubcommands } from '../../feature/rejoin/subcommands.ts'
 import {
   askNode,
   declareDataDirectory,
@@ -16,13 +19,16 @@ import { tableText } from '../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
 import { durationMs } from '../../framework/duration.ts'
 
-const list: Subcommand<RunningNodeFlags> = {
+const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   name: 'list',
   summary: 'list the members of the cluster, and whether this node is connected to them',
   examples: { 'skein node list': 'Show each node with its state and addresses.' },
   ignoredArguments: 1,
+  declare(command) {
+    command.option('--awaited', 'list the former members that have not rejoined since a restore or recovery')
+  },
   async run(flags, _args, context) {
-    const nodes = await askNode(flags, listNodesCall)
+    const nodes = await (flags.awaited ? askNode(flags, listAwaitedCall) : askNode(flags, listNodesCall))
     context.print(context.output === 'json' ? JSON.stringify(nodes, undefined, 2) : nodesText(nodes))
     return 0
   },
@@ -30,7 +36,7 @@ const list: Subcommand<RunningNodeFlags> = {
 
 const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; timeout?: string }> = {
   name: 'remove',
-  summary: 'remove a node from the cluster',
+  summary: 'remove a node from the cluster, or give up an awaited node',
   description: 'Run this on another node. Then run skein uninstall on the removed server, if it still exists.',
   examples: {
     'skein node remove server-3 --drain': 'Move the pods away, remove the node, and delete its Node object.',
@@ -87,7 +93,10 @@ const voters: Subcommand<RunningNodeFlags> = {
   },
 }
 
-export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, remove, voters] }
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [list, remove, voters, ...rejoinSubcommands],
+}
 
 function votersText({ wanted, members, voters }: VotersView): string {
   const possible = Math.min(wanted, members % 2 === 1 ? members : members - 1)
@@ -96,7 +105,7 @@ function votersText({ wanted, members, voters }: VotersView): string {
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`
 }
 
-function nodesText(nodes: ListedNode[]): string {
+function nodesText(nodes: (ListedNode | AwaitedNode)[]): string {
   const hasEdges = nodes.some(({ role }) => role === 'edge')
   const rows = nodes.map(({ name, role = 'peer', state, key, joined, addresses }) => {
     return [name, ...(hasEdges ? [role] : []), state, key.slice(0, 8), joined, addresses.join(' ')]

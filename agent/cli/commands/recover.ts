@@ -11,7 +11,7 @@ interface RecoverFlags extends RunningNodeFlags {
 
 export const command: CommandModule<RecoverFlags> = {
   description:
-    'Use this only if most voters will never return. Writes that this node has not received are lost, and all other nodes must join again. The command shows what would happen and asks for confirmation. The recovery takes place when you restart the node.',
+    'Use this only if most voters will never return. Writes that this node has not received are lost, and all other nodes must rejoin. The command shows what would happen and asks for confirmation. The recovery takes place when you restart the node.',
   examples: { 'skein recover --from-this-node': "Continue the cluster from this node's data." },
   declare(command) {
     declareDataDirectory(command)
@@ -45,7 +45,7 @@ function warning({ clusterName, voters, revision }: RecoveryPreview): string {
     `The cluster would continue from this node's data: revision ${revision}, and any later entries in its log.`,
     'Acknowledged writes that this node never received will be lost. The change history is reset, and existing watches end.',
     "This node's current state is kept beside the new state.",
-    'The other nodes have to join again. If one of the voters above comes back later with its old data, it is refused.',
+    'The other nodes are refused until you admit them with skein node admit, or they join with a token.',
   ].join('\n')
 }
 

@@ -2,6 +2,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { raisePriority } from '../../../mesh/thread/priority.ts'
 import { isMember, otherNode, otherNodeReason, plannedStartMode } from '../../cluster/first-start.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
+import { NodeFencedError } from '../../cluster/recovery/disk-guard.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/lock/index.ts'
 import { restartForUpgrade, superviseUpgrade } from '../../feature/upgrade/index.ts'
@@ -119,9 +120,10 @@ function assertUnchanged(atStart: Configuration, now: Configuration): void {
     throw new Error('its configuration has changed since it started: restart the node, or undo the change')
 }
 
-/** A removed node exits with a status that tells systemd not to restart it. */
+/** A removed or fenced node exits with a status that tells systemd not to restart it. */
 function failure(error: unknown): unknown {
-  return error instanceof NodeRemovedError ? new CommandError(error.message, permanentFailure) : error
+  const isPermanent = error instanceof NodeRemovedError || error instanceof NodeFencedError
+  return isPermanent ? new CommandError(error.message, permanentFailure) : error
 }
 
 function firstSecretsText({ recoveryKey, joinToken }: NonNullable<Node['firstSecrets']>): string {

@@ -91,7 +91,7 @@ async function refuseUnmerged(root: string): Promise<void> {
   const { branch } = dataDirectoryAt(root)
   if (!existsSync(branch) || (await countUnmergedRecords(branch)) === 0) return
   throw new CommandError(
-    'this node holds changes that were made while its site was cut off, and may have the only copy: let it run until they are merged, or add --discard-unmerged',
+    'this node holds changes that were made while its site was cut off, and may have the only copy: let it run until they are merged, or add --discard-unmerged. If its cluster was restored or recovered, use skein node admit there or skein node rejoin here, which keep them',
   )
 }
 

@@ -17,6 +17,8 @@ export interface NodeAssignment extends ClusterSettings {
   isFounder: boolean
   /** After a restore or recovery: the feature level that the state needs, to which the new log is raised. */
   featureLevel?: number
+  /** The restores and recoveries that this node has followed. It never follows one of them again. */
+  lineages?: string[]
   /**
    * Set after removal from the cluster. `leaving`: it is still handing over leadership. `gone`: it must not start
    * again.

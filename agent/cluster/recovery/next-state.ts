@@ -9,11 +9,13 @@ import {
   syncDirectory,
   writePrivateFile,
 } from '../../../mesh/identity/private-file.ts'
+import type { PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
 import { keyManagementLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import { type NodeAssignment, writeAssignment } from '../assignment/node-assignment.ts'
+import { maxRendezvous, writeKnownPeers } from '../known-peers.ts'
 
 /** The keys and assignment with which a node starts a new generation of its cluster, after a restore or recovery. */
 export interface NextGeneration {
@@ -29,6 +31,27 @@ interface LifeFile {
   /** The name of the folder to which the replaced state is moved. */
   before: string
 }
+
+/** A start without a state, which the node then fetches from its peers. What is absent here stays as it is. */
+export interface EmptyState {
+  assignment?: NodeAssignment
+  keyring?: Keyring
+  /** The text of an edge node's roster. */
+  roster?: string
+  peers?: [PeerKey, PeerAddresses][]
+  rendezvous?: string[]
+  /** Writes a snapshot of the present state, which is kept with the replaced files. */
+  saveState?(file: string): Promise<unknown>
+}
+
+/** The content of `life.json` for an `EmptyState`. */
+interface EmptyLifeFile extends Omit<EmptyState, 'saveState'> {
+  format: 2
+  before: string
+}
+
+const snapshotName = 'state.snapshot'
+const folderName = (): string => new Date().toISOString().replace(/[:.]/g, '-')
 
 /** How many replaced states are kept. */
 const keptStates = 2
@@ -48,24 +71,45 @@ export async function prepareNextState(
   generation: NextGeneration,
   makeView: (viewFile: string) => Promise<{ featureLevel: number }>,
 ): Promise<void> {
+  await prepare(directory, async (making): Promise<LifeFile> => {
+    const { featureLevel } = await makeView(join(making, basename(directory.view)))
+    // Read only now: building the view can add keys.
+    const { keyring, assignment } = generation
+    return {
+      format: 1,
+      // The new state has no record of a running rotation, so no leader would retire them.
+      keyring: retireExposedKeys(keyring),
+      // The features of lower levels raise them again when they are used.
+      place: featureLevel >= keyManagementLevel ? { ...assignment, featureLevel } : assignment,
+      before: folderName(),
+    }
+  })
+}
+
+/** Makes the next start set this node's log and database aside. Volumes and unmerged changes stay in place. */
+export function prepareEmptyState(directory: DataDirectory, { saveState, ...state }: EmptyState): Promise<void> {
+  return prepare(directory, async (making): Promise<EmptyLifeFile> => {
+    await saveState?.(join(making, snapshotName))
+    return { format: 2, ...state, before: folderName() }
+  })
+}
+
+/** The newest snapshot that `EmptyState.saveState` wrote, while it is kept. */
+export async function keptSnapshot(directory: DataDirectory): Promise<{ file: string; savedMs: number } | undefined> {
+  const { before } = placesOf(directory)
+  const files = (await readdir(before).catch(() => [])).sort().map((name) => join(before, name, snapshotName))
+  const file = files.findLast((path) => existsSync(path))
+  return file === undefined ? undefined : { file, savedMs: (await stat(file)).mtimeMs }
+}
+
+async function prepare(directory: DataDirectory, build: (folder: string) => Promise<object>): Promise<void> {
   const { making, next } = placesOf(directory)
   const own = new OwnDirectory(directory.root)
   // An interrupted attempt may have left it.
   await own.remove(making)
   await createPrivateDirectory(making)
   try {
-    const { featureLevel } = await makeView(join(making, basename(directory.view)))
-    // Read only now: building the view can add keys.
-    const { keyring, assignment } = generation
-    const file: LifeFile = {
-      format: 1,
-      // The new state has no record of a running rotation, so no leader would retire them.
-      keyring: retireExposedKeys(keyring),
-      // The features of lower levels raise them again when they are used.
-      place: featureLevel >= keyManagementLevel ? { ...assignment, featureLevel } : assignment,
-      before: new Date().toISOString().replace(/[:.]/g, '-'),
-    }
-    await writePrivateFile(join(making, 'life.json'), `${JSON.stringify(file)}\n`)
+    await writePrivateFile(join(making, 'life.json'), `${JSON.stringify(await build(making))}\n`)
   } catch (error) {
     await own.remove(making)
     throw error
@@ -75,17 +119,54 @@ export async function prepareNextState(
 }
 
 /**
- * Switches to the state that `prepareNextState` completed, and returns undefined if there is none. The old state is
+ * Switches to the state that was prepared, and returns it if it is a new generation. The old state is
  * kept in a folder whose path is logged. Resumes after an interruption.
  */
 export async function activateNextState(directory: DataDirectory, logger: Logger): Promise<NextGeneration | undefined> {
   const { next, before } = placesOf(directory)
   const text = await readPrivateFile(join(next, 'life.json'))
   if (text === undefined) return undefined
-  const { format, keyring, place: assignment, before: name } = JSON.parse(text) as LifeFile
-  if (format !== 1) throw new Error(`${next} has format ${format}, this build supports 1: upgrade this node`)
-  const kept = join(before, name)
-  const view = join(next, basename(directory.view))
+  const file = JSON.parse(text) as LifeFile | EmptyLifeFile
+  const { format } = file
+  if (format !== 1 && format !== 2)
+    throw new Error(`${next} has format ${format}, this build supports 1 and 2: upgrade this node`)
+  const kept = join(before, file.before)
+  if (file.format === 1) await activateGeneration(directory, file, kept)
+  else await activateEmptyState(directory, file, kept)
+  // The recovery request belongs to the replaced state.
+  for (const path of [`${directory.recoveryOrder}.image`, directory.recoveryOrder]) await rm(path, { force: true })
+  const own = new OwnDirectory(directory.root)
+  await own.remove(next)
+  if (existsSync(kept))
+    logger.warn("this node's previous state is kept: remove it when it is no longer needed", { kept })
+  // A state with a snapshot has changes that the cluster lacks, so only a person deletes it.
+  const others = (await readdir(before).catch(() => [])).filter((name) => !existsSync(join(before, name, snapshotName)))
+  for (const old of others.sort().slice(0, -keptStates)) await own.remove(join(before, old))
+  return file.format === 1 ? { keyring: file.keyring, assignment: file.place } : undefined
+}
+
+async function activateEmptyState(directory: DataDirectory, file: EmptyLifeFile, kept: string): Promise<void> {
+  const { assignment, keyring, roster, peers, rendezvous = [] } = file
+  await setAside(directory, kept)
+  const snapshot = join(placesOf(directory).next, snapshotName)
+  if (existsSync(snapshot)) {
+    await createPrivateDirectory(kept)
+    await rename(snapshot, join(kept, snapshotName))
+    await syncDirectory(kept)
+  }
+  if (assignment === undefined) return
+  await writeAssignment(directory.assignment, assignment)
+  if (keyring !== undefined) await writeKeyring(directory.keyring, keyring)
+  if (roster !== undefined) await writePrivateFile(directory.roster, roster)
+  await writeKnownPeers(directory.peers, { peers: new Map(peers), rendezvous: rendezvous.slice(0, maxRendezvous) })
+  // These were derived from the replaced state, or signed with keys that the restored cluster may lack.
+  const { apiCache, servingCertificate, kubeconfig, branch } = directory
+  for (const path of [apiCache, servingCertificate, kubeconfig, join(branch, 'base')]) await rm(path, { force: true })
+}
+
+async function activateGeneration(directory: DataDirectory, file: LifeFile, kept: string): Promise<void> {
+  const { keyring, place: assignment } = file
+  const view = join(placesOf(directory).next, basename(directory.view))
   // If the new database has already been moved, the old state has been set aside too.
   if (existsSync(view)) {
     await setAside(directory, kept)
@@ -95,16 +176,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
   await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await writePrivateFile(directory.snapshotDue, '')
-  // The recovery request and the known peers belong to the replaced state.
-  for (const path of [directory.peers, `${directory.recoveryOrder}.image`, directory.recoveryOrder])
-    await rm(path, { force: true })
-  const own = new OwnDirectory(directory.root)
-  await own.remove(next)
-  if (existsSync(kept))
-    logger.warn("this node's previous state is kept: remove it when it is no longer needed", { kept })
-  for (const old of (await readdir(before).catch(() => [])).sort().slice(0, -keptStates))
-    await own.remove(join(before, old))
-  return { keyring, assignment }
+  await rm(directory.peers, { force: true })
 }
 
 /** Moves the log and the database. The keyring and assignment are copied, so the node never seems to be new. */

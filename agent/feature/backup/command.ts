@@ -248,7 +248,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
   context.print(
     context.output === 'json'
       ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })
-      : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; the other nodes must join again\nit was restored from ${file}`,
+      : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; then skein status shows the nodes that it awaits\nit was restored from ${file}`,
   )
   context.log.warn(
     'users and certificates that were revoked after this snapshot have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',

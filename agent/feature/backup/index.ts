@@ -1,2 +1,3 @@
+export { saveEncryptedSnapshot } from './archive/snapshot.ts'
 export { takeSnapshotCall } from './rpc.ts'
 export { volumeBackupSubcommands } from './volume/command/subcommands.ts'

@@ -1,12 +1,15 @@
+import { systemClock } from '../../../mesh/clock/clock.ts'
 import { anyRole, peersOnly } from '../../../mesh/link/links.ts'
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
+import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
+import { RestartRequested } from '../../feature/upgrade/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter } from '../../framework/metrics.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { linkMetrics } from '../metrics/mesh.ts'
 import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { damageWarnings } from '../status/stored-data.ts'
-import { logMissing } from '../status/warnings.ts'
+import { logMissing, nodeCloned, nodeRolledBack } from '../status/warnings.ts'
 import { refusedAddress } from './refused-address.ts'
 
 interface Needs extends MeshSources {
@@ -14,22 +17,40 @@ interface Needs extends MeshSources {
   ended(error: Error): void
 }
 
+/** The stopped machine cannot say when it has been dealt with, so the warning ends by itself. */
+const cloneWarningMs = 3600_000
+
 /** Opens the transports to other nodes. No link is established before the store starts. */
 export async function start(node: Needs): Promise<Started<{ mesh: Mesh; attribution: TrafficAttribution }>> {
   const failed = (cause: Error) =>
     node.ended(new Error(`${cause.message}; correct the problem, then start the node again`, { cause }))
-  const mesh = await Mesh.open(node, failed).catch((error) => {
+  const diskGuard = await DiskGuard.open({
+    ...node,
+    role: 'peer',
+    halt: (reason) => mesh.state.store?.stop(reason),
+    restart: () => node.ended(new RestartRequested()),
+  })
+  const mesh: Mesh = await Mesh.open({ ...node, diskGuard }, failed).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })
   const { links, consensus } = mesh
   const named = (roles = anyRole) => namedLinks(links.status(roles), (key) => mesh.nameOf(key))
+  consensus.onCheck(() => mesh.state.store && diskGuard.check(mesh.state.store.durableRevision))
+  const diskWarnings = () =>
+    diskGuard.findings.flatMap(({ node: key, kind, atMs }) => {
+      const name = mesh.nameOf(key)
+      if (name === undefined) return []
+      if (kind === 'rolled-back') return [nodeRolledBack(name)]
+      return systemClock.monotonicMs() - atMs < cloneWarningMs ? [nodeCloned(name)] : []
+    })
   return {
     gives: { mesh, attribution: new TrafficAttribution() },
-    stop: () => mesh.stop(),
+    stop: () => mesh.stop().finally(() => diskGuard.stop()),
     status: () => ({ clusterTime: new Date(consensus.clock.nowMs()).toISOString(), links: named() }),
     warnings: () => [
       ...linkWarnings(named(peersOnly)),
       ...(consensus.waitsForQuorum ? [logMissing()] : []),
+      ...diskWarnings(),
       ...damageWarnings(consensus.damage.status),
     ],
     metrics: () => [

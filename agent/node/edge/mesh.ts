@@ -1,5 +1,7 @@
 import { anyRole } from '../../../mesh/link/links.ts'
+import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { EdgeMesh, type EdgeMeshSources } from '../../feature/edge/node/edge-mesh.ts'
+import { RestartRequested } from '../../feature/upgrade/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { refusedAddress } from '../components/refused-address.ts'
@@ -8,9 +10,11 @@ import { namedLinks } from '../status/link-status.ts'
 
 /** Opens an edge node's transports. No link is established before its membership starts. */
 export async function start(
-  node: EdgeMeshSources,
+  node: EdgeMeshSources & { ended(error: Error): void },
 ): Promise<Started<{ mesh: EdgeMesh; attribution: TrafficAttribution }>> {
-  const mesh = await EdgeMesh.open(node).catch((error) => {
+  const restart = () => node.ended(new RestartRequested())
+  const diskGuard = await DiskGuard.open({ ...node, role: 'edge', halt() {}, restart })
+  const mesh = await EdgeMesh.open({ ...node, diskGuard }).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })
   const nameOf = (key: string) => mesh.nameOf(key)

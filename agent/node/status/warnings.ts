@@ -129,6 +129,36 @@ export const logMissing = defineWarning(
   }),
 )
 
+export const nodeCloned = defineWarning(
+  {
+    code: 'node-cloned',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'Two machines ran with the same node key in the last hour, and one of them was stopped.',
+    remedy: 'Run skein uninstall --state on the machine whose agent has stopped. Its pods may still be running.',
+  },
+  (node: string) => ({
+    subject: node,
+    text: `two machines ran as ${node} with the same key, so one disk is a clone, and the agent of one has stopped`,
+    remedy: 'run skein uninstall --state on that machine, whose pods may still be running',
+  }),
+)
+
+export const nodeRolledBack = defineWarning(
+  {
+    code: 'node-rolled-back',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'A node started from an older copy of its disk, or from a clone, and has not come back.',
+    remedy: "Read the agent's log on that node. If it is the only voter, run skein recover on another node.",
+  },
+  (node: string) => ({
+    subject: node,
+    text: `${node} started from an older copy of its disk or from a clone, and has left the cluster`,
+    remedy: "if it does not come back, read its agent's log; if it is the only voter, run skein recover here",
+  }),
+)
+
 export const storeFailing = defineWarning(
   {
     code: 'store',

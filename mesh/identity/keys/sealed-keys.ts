@@ -45,7 +45,8 @@ export function unsealKeys({ sets, envelopes }: SealedKeys, { seed }: Pick<NodeK
   return JSON.parse(text.toString())
 }
 
-function boxPublicKey(signingPublicKey: Buffer): Buffer {
+/** The X25519 form of a node's public key. */
+export function boxPublicKey(signingPublicKey: Buffer): Buffer {
   const converted = Buffer.alloc(keyBytes)
   sodium.crypto_sign_ed25519_pk_to_curve25519(converted, signingPublicKey)
   return converted

@@ -4,6 +4,7 @@ import { consensusMain } from '../../../../mesh/branch/adapter/consensus-main.ts
 import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
 import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transport.ts'
 import { Branch } from '../../../../mesh/branch/branch.ts'
+import { isTrustedFormer } from '../../../../mesh/identity/rejoin/serve-rejoins.ts'
 import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -54,7 +55,8 @@ export class SiteBranch {
       registry: node.localApi.registry,
       authorizer: node.apiServers.main.authorizer,
       siteName,
-      isMember: (key) => cluster.membership.member(key) !== undefined,
+      // After a restore, a node may rejoin before the neighbour whose journal it holds.
+      isMember: (key) => cluster.membership.member(key) !== undefined || isTrustedFormer(cluster.membership, key),
       isDead: (name) => this.#follower.isDead(name),
       isReachable: (name) =>
         [mesh.links.self, ...this.#branch.status.members, ...this.#linkedNeighbours()].map(this.#nameOf).includes(name),

@@ -19,7 +19,7 @@ import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { assertUnlocked, type DataDirectory, dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { release } from '../../../framework/release.ts'
 import { assertNoneRuns } from '../../../framework/status.ts'
-import { type DecryptionKey, decryptSnapshot, isEncrypted } from './encryption.ts'
+import { type DecryptionKey, decryptSnapshot, encryptSnapshot, isEncrypted } from './encryption.ts'
 
 export interface SnapshotSources {
   store: ReplicatedStore
@@ -88,6 +88,11 @@ export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: str
     await handle.close()
   }
   return sizeBytes
+}
+
+/** Saves the current state in the format of scheduled snapshots, which a cluster without a recovery key can write too. */
+export function saveEncryptedSnapshot(sources: SnapshotSources, file: string): Promise<number> {
+  return writeSnapshot(encryptSnapshot(snapshotImage(sources, true), sources.liveKeyring.current), file)
 }
 
 export interface RestoreOptions {

@@ -7,12 +7,13 @@ import { assertAgrees } from '../../../cluster/assignment/requested-assignment.t
 import { recordMembership } from '../../../cluster/first-start.ts'
 import { assertTokenFits, type JoinOrCreateOptions, joinWith } from '../../../cluster/join-or-create.ts'
 import { NodeRemovedError } from '../../../cluster/leave.ts'
+import { activateNextState } from '../../../cluster/recovery/next-state.ts'
 import { findToken, namedToken } from '../../../cluster/token-source.ts'
 import { assertFreeSpace } from '../../../framework/disk-space.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { RunningFeatures } from '../../../framework/running-features.ts'
 import { ClusterRanges } from '../../../network/address/cluster-ranges.ts'
-import { StoredRoster } from './stored-roster.ts'
+import { firstRoster, StoredRoster } from './stored-roster.ts'
 
 type Needs = Omit<JoinOrCreateOptions, 'nodeKey'> & { running: RunningFeatures }
 
@@ -26,6 +27,7 @@ export async function start(
   node: Needs,
 ): Promise<Started<Joined & { nodeKey: NodeKey; addresses: ClusterAddresses; ranges: ClusterRanges }>> {
   const nodeKey = await openNodeKey(node.directory.nodeKey)
+  await activateNextState(node.directory, node.log)
   const { assignment, roster } =
     (await resume(node)) ?? (await explainingJoin(node, (retrying) => join({ ...node, nodeKey, retrying })))
   await recordMembership({ ...node, assignment })
@@ -58,8 +60,8 @@ async function join(enter: JoinOrCreateOptions): Promise<Joined> {
   const token = await findToken(sources)
   if (token === undefined) throw new Error(`${directory.assignment} is missing: join again with an edge token`)
   const roster = new StoredRoster(directory.roster, parseToken(token.text).clusterKey, { revision: 0, entries: [] })
-  const { assignment } = await joinWith(enter, token, ({ member, members }) => {
-    roster.update({ revision: 0, entries: [...members, { member, addresses: { udp: [], webSocket: [] } }] })
+  const { assignment } = await joinWith(enter, token, (joined) => {
+    roster.update(firstRoster(joined))
     return roster.save()
   })
   return { assignment, roster }

@@ -1,3 +1,4 @@
+import type { Joined } from '../../../../mesh/identity/join-protocol.ts'
 import type { Member } from '../../../../mesh/identity/member.ts'
 import type { NodeDirectory } from '../../../../mesh/identity/membership.ts'
 import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
@@ -8,6 +9,11 @@ interface RosterFile extends Roster {
   format: 1
   /** The public key that identifies the cluster. */
   clusterKey: string
+}
+
+/** What a node knows after its join. Its uplink's roster replaces it. */
+export function firstRoster({ member, members }: Joined): Roster {
+  return { revision: 0, entries: [...members, { member, addresses: { udp: [], webSocket: [] } }] }
 }
 
 /** The members as an edge node knows them, also after a start without a connection. */
@@ -39,16 +45,23 @@ export class StoredRoster implements NodeDirectory {
   }
 
   save(): Promise<void> {
-    const file: RosterFile = { format: 1, clusterKey: this.clusterKey, ...this.current }
-    return writePrivateFile(this.path, `${JSON.stringify(file)}\n`)
+    return writePrivateFile(this.path, this.#textOf(this.current))
+  }
+
+  /** The file's content for the first start in the cluster that this node has joined. */
+  textAfter(joined: Joined): string {
+    return this.#textOf({ ...firstRoster(joined), recoveryPublicKey: this.current.recoveryPublicKey })
+  }
+
+  setRecoveryPublicKey(recoveryPublicKey: string): void {
+    if (recoveryPublicKey !== this.current.recoveryPublicKey) this.#replace({ ...this.current, recoveryPublicKey })
   }
 
   update(update: RosterUpdate): void {
     const next = updatedRoster(this.current, update)
     if (next === undefined) return
-    this.current = next
-    this.#index()
-    for (const changed of this.#watchers) changed()
+    const { recoveryPublicKey } = this.current
+    this.#replace({ ...next, ...(recoveryPublicKey !== undefined && { recoveryPublicKey }) })
   }
 
   get nodes(): Member[] {
@@ -74,6 +87,17 @@ export class StoredRoster implements NodeDirectory {
   onChange(changed: () => void): () => void {
     this.#watchers.add(changed)
     return () => this.#watchers.delete(changed)
+  }
+
+  #replace(roster: Roster): void {
+    this.current = roster
+    this.#index()
+    for (const changed of this.#watchers) changed()
+  }
+
+  #textOf(roster: Roster): string {
+    const file: RosterFile = { format: 1, clusterKey: this.clusterKey, ...roster }
+    return `${JSON.stringify(file)}\n`
   }
 
   #index(): void {

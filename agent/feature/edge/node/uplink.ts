@@ -144,7 +144,7 @@ export class Uplink {
     }
   }
 
-  #received(session: Session, { status, roster }: PeerMessage): void {
+  #received(session: Session, { status, roster, recoveryPublicKey }: PeerMessage): void {
     const { clock } = this.#options
     const isUplink = session.channel.peer === this.peer
     if (status !== undefined) {
@@ -158,6 +158,7 @@ export class Uplink {
     // Not within the link's own call, because a roster may close that link.
     queueMicrotask(() => {
       if (roster !== undefined && isUplink) this.#options.roster.update(roster)
+      if (recoveryPublicKey !== undefined && isUplink) this.#options.roster.setRecoveryPublicKey(recoveryPublicKey)
       this.review()
     })
   }

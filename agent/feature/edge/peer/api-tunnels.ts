@@ -2,6 +2,7 @@ import { connect } from 'node:net'
 import type { KubeletPort } from '../../../../api/server/monitoring/kubelet-port.ts'
 import type { ApiMonitoring } from '../../../../api/server/monitoring/monitoring.ts'
 import type { ApiServer } from '../../../../api/server/server.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Member } from '../../../../mesh/identity/member.ts'
 import type { PeerKey } from '../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -18,6 +19,7 @@ export interface PeerSources {
   ranges: ClusterRanges
   mesh: Mesh
   cluster: OpenCluster
+  liveKeyring: LiveKeyring
   apiServers: { main: Pick<ApiServer, 'serveNode'> }
   apiMonitoring: ApiMonitoring
   edgeApiEndpoint: { host: string; port: number }

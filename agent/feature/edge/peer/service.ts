@@ -26,6 +26,7 @@ export class EdgeService {
       membership,
       log,
       revision: () => store.revision,
+      recoveryPublicKey: () => node.liveKeyring.current.recoveryPublicKey,
       status: () => ({
         timeMs: Math.round(mesh.clock.nowMs()),
         level: mesh.featureLevel,

@@ -10,6 +10,7 @@ import { digestOf, type Roster, rosterDelta } from '../protocol/roster.ts'
 export interface SessionSources {
   membership: Pick<Membership, 'read' | 'isQuarantined' | 'nodes' | 'edge' | 'addresses' | 'finding' | 'announce'>
   revision(): number
+  recoveryPublicKey(): string | undefined
   status(): NonNullable<PeerMessage['status']>
   heard(edge: PeerKey): void
   setEdges(edges: Map<PeerKey, PeerAddresses>): void
@@ -26,7 +27,7 @@ const maxQueuedBytes = 1024 * 1024
 /** A full peer's end of the `edge` protocol: it answers heartbeats, sends the roster and stores announced addresses. */
 export class EdgeSessions {
   /** The edge nodes that use this peer as their uplink. */
-  readonly followers = new Map<PeerKey, { channel: Channel; warnings: string[] }>()
+  readonly followers = new Map<PeerKey, { channel: Channel; warnings: string[]; recoveryPublicKey?: string }>()
   readonly #sources: SessionSources
   readonly #pending = new Map<PeerKey, Announcement>()
   readonly #leaving = new Set<PeerKey>()
@@ -102,14 +103,20 @@ export class EdgeSessions {
     if (membership.edge(key) === undefined || membership.isQuarantined(key)) return
     const { roster: digest, isAlive, announcement } = decodeHeartbeat(bytes)
     if (isAlive) heard(key)
+    const known = this.followers.get(key)
+    const recoveryPublicKey = digest === undefined ? undefined : this.#sources.recoveryPublicKey()
     if (digest === undefined) this.followers.delete(key)
-    else this.followers.set(key, { channel, warnings: (announcement ?? this.followers.get(key))?.warnings ?? [] })
+    else this.followers.set(key, { channel, warnings: (announcement ?? known)?.warnings ?? [], recoveryPublicKey })
     if (announcement !== undefined) {
       this.#pending.set(key, announcement)
       this.#announcer.wake()
     }
     const isOutdated = digest !== undefined && digest !== this.#digest
-    send(channel, { status: status(), roster: isOutdated ? { ...this.#roster, revision: revision() } : undefined })
+    send(channel, {
+      status: status(),
+      roster: isOutdated ? { ...this.#roster, revision: revision() } : undefined,
+      recoveryPublicKey: recoveryPublicKey === known?.recoveryPublicKey ? undefined : recoveryPublicKey,
+    })
   }
 
   async #announce(): Promise<void> {

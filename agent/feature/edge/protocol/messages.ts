@@ -70,6 +70,8 @@ export type Heartbeat = ReturnType<typeof heartbeat>
 export interface PeerMessage {
   status?: { timeMs: number; level: number; hasLeader: boolean }
   roster?: RosterUpdate
+  /** Sent by the uplink once in a session, and after a change. */
+  recoveryPublicKey?: string
 }
 
 export const encodeMessage = (message: Heartbeat | PeerMessage): Buffer => Buffer.from(JSON.stringify(message))

@@ -18,6 +18,8 @@ export interface Roster {
   entries: RosterEntry[]
   /** Set if the cluster gained IPv6 after it was created. */
   addedRanges?: FamilyRanges
+  /** Only in an edge node's own copy, which verifies an invitation with it. See `PeerMessage.recoveryPublicKey`. */
+  recoveryPublicKey?: string
 }
 
 /** A whole roster, or the entries that differ from the roster with the digest `base`. */

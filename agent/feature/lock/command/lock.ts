@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from '../../../framework/command/recovery-input.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import {
   type CommandContext,
@@ -18,7 +19,6 @@ import {
   testLockCall,
 } from '../state/rpc.ts'
 import { awaitConversion, readLockStatus } from './progress.ts'
-import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from './recovery-input.ts'
 import { lockText } from './text.ts'
 
 type ChoiceFlags = RunningNodeFlags & { keyFile?: string }

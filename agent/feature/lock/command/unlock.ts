@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { tryLockDirectory } from '../../../../mesh/concurrency/directory-lock.ts'
 import { realPathOf } from '../../../cluster/node-record.ts'
+import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from '../../../framework/command/recovery-input.ts'
 import { declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { type CommandContext, CommandError, type CommandModule } from '../../../framework/command.ts'
 import { isLocked } from '../../../framework/data-directory.ts'
@@ -10,7 +11,6 @@ import { openRecoverySlot } from '../method/wrapping.ts'
 import { installDiskKey } from '../state/disk-key.ts'
 import { bootFile, hasHeader, readHeader } from '../state/header.ts'
 import { readVolumeSlot } from '../state/volume-slot.ts'
-import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from './recovery-input.ts'
 
 export const command: CommandModule<RunningNodeFlags & RecoveryFlags> = {
   description:

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
-import { parseRecoveryKey, type RecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
-import { CommandError, usageStatus } from '../../../framework/command.ts'
+import { parseRecoveryKey, type RecoveryKey } from '../../../mesh/identity/recovery-key.ts'
+import { CommandError, usageStatus } from '../command.ts'
 
 export interface RecoveryFlags {
   recoveryKeyFile?: string

@@ -1,0 +1,1 @@
+export type { EdgeMesh } from './node/edge-mesh.ts'
