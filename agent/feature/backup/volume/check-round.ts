@@ -1,5 +1,7 @@
 import type { BackupContext } from './context.ts'
 import { claimOf } from './model/backup.ts'
+import { checkerOf } from './model/placement.ts'
+import { nodeFacts } from './node-facts.ts'
 import type { LazyEngine } from './rounds.ts'
 import type { LocalStore } from './store/local-store.ts'
 
@@ -17,7 +19,7 @@ export class CheckRound {
   ) {}
 
   async run(): Promise<number | undefined> {
-    const { snapshots, settings, volumes, clock, isInHours } = this.context
+    const { snapshots, settings, volumes, clock, isInHours, nodeName } = this.context
     const isInUse = settings().enabled || volumes().some(({ lastBackupMs }) => lastBackupMs)
     if (snapshots.destinations.every(({ isReadOnly }) => isReadOnly) || !isInUse) return undefined
     const { stores, passwords } = await this.engine.open()
@@ -27,7 +29,8 @@ export class CheckRound {
     if (sinceMs < intervalMs) return intervalMs - sinceMs
     if (!isInHours()) return undefined
     this.failures.clear()
-    for (const store of stores.own) {
+    const nodes = await nodeFacts(this.context)
+    for (const store of stores.own.filter(({ name }) => (checkerOf(nodes, name) ?? nodeName) === nodeName)) {
       // Backups report a destination that is unreachable.
       for (const repository of await store.repositories().catch(() => [])) {
         if (!isInHours()) return undefined

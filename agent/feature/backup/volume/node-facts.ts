@@ -20,7 +20,7 @@ export async function nodeFacts(context: BackupContext): Promise<NodeFacts[]> {
         site: siteOf(object),
         isEdge: isEdge(context, name),
         isReady: name === context.nodeName || (object !== undefined && !isSilent),
-        destinations: object ? announcedStores(object).length : 0,
+        destinations: object ? announcedStores(object) : [],
       }
     })
 }

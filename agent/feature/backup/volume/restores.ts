@@ -54,7 +54,7 @@ export class Restores {
     const { lastBackup, lastBackupMs } = lost ?? {}
     const backup = chooseBackup(found, { ...request, lastBackup, lastBackupMs, nowMs: clock.nowMs() })
     if (!request.allowsRecreatedNamespace) await assertSameTenant(this.#parts, backup)
-    if (backup.damage === 'certain' && !request.isPartial) throw this.#diagnosis.damaged(backup)
+    if (!request.isPartial) this.#diagnosis.assertRestorable(backup)
     return backup
   }
 
@@ -137,6 +137,7 @@ export class Restores {
   readonly fill: RestoreBackup = async ({ volume: repository, backup: id }, target, progress, signal) => {
     const { stores, restic, clock } = this.#parts
     const backup = chooseBackup(await stores.find(claimOf(repository), repository), { id, nowMs: clock.nowMs() })
+    this.#diagnosis.assertRestorable(backup)
     const result = download(restic, backup, { target, limit: this.#limit, progress, signal })
     return (await this.#diagnosis.explaining(result, backup, progress)).folder
   }

@@ -25,6 +25,7 @@ import {
   listBackupsCall,
   passwordFilesCall,
   restoreCall,
+  restoreWithOptionsCall,
   unlockCall,
   verifyCall,
   volumeScheduleCall,
@@ -186,9 +187,11 @@ function adminHandlers(
     handle(backUpCall, async function* ({ claim }, signal) {
       yield* (await requests()).backUp(await open(), claim, signal)
     }),
-    handle(restoreCall, async function* (request, signal) {
-      yield* (await restoreRequests()).restore(await open(), request, signal)
-    }),
+    ...[restoreCall, restoreWithOptionsCall].map((call) =>
+      handle(call, async function* (request, signal) {
+        yield* (await restoreRequests()).restore(await open(), request, signal)
+      }),
+    ),
     handle(verifyCall, async function* ({ claim }) {
       yield* (await requests()).verify(await open(), claim)
     }),

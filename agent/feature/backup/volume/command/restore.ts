@@ -2,7 +2,7 @@ import { nodeItems } from '../../../../framework/command/running-node.ts'
 import { isBareDate, parseTime, timeForms } from '../../../../framework/command/time.ts'
 import { CommandError, type Subcommand } from '../../../../framework/command.ts'
 import { isRepositoryPath } from '../model/backup.ts'
-import { restoreCall } from '../model/rpc.ts'
+import { restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
 
 type RestoreFlags = UnlockFlags &
@@ -63,7 +63,8 @@ export const restore: Subcommand<RestoreFlags> = {
       asOfMs: asOf === undefined ? undefined : parseAsOf(asOf),
     }
     await unlock(flags)
-    const outcomes = await follow(nodeItems(flags, restoreCall, request), 'restored from', 'no volume is lost', context)
+    const call = (node ?? replace ?? partial) ? restoreWithOptionsCall : restoreCall
+    const outcomes = await follow(nodeItems(flags, call, request), 'restored from', 'no volume is lost', context)
     return outcomes.some(({ problem }) => problem) ? 1 : 0
   },
 }

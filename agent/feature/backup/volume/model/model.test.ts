@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { isDue, isInherited, type LocalVolume } from '../../shared/volume.ts'
-import { agentOf, chooseNode, type NodeFacts } from './placement.ts'
+import { agentOf, checkerOf, chooseNode, type NodeFacts } from './placement.ts'
 import { podPolicy } from './pod-policy.ts'
 import { type Coverage, coverageWarnings } from './report.ts'
 
@@ -69,7 +69,7 @@ const node = (name: string, site: string, more: Partial<NodeFacts> = {}): NodeFa
   site,
   isEdge: false,
   isReady: true,
-  destinations: 0,
+  destinations: [],
   ...more,
 })
 
@@ -88,7 +88,21 @@ test("a restore stays in the volume's site, or asks", () => {
 
 test('a ready peer with a destination works for an edge node, if possible in its site', () => {
   const till = node('till', 'shop', { isEdge: true })
-  const [office, near] = [node('o1', 'office', { destinations: 2 }), node('a1', 'shop', { destinations: 1 })]
+  const [office, near] = [
+    node('o1', 'office', { destinations: ['usb', 's3'] }),
+    node('a1', 'shop', { destinations: ['s3'] }),
+  ]
   const peers = [[office, near], [office, { ...near, isReady: false }], [node('a2', 'shop')]]
   expect(peers.map((nodes) => agentOf([...nodes, till], till)?.name)).toEqual(['a1', 'o1', undefined])
+})
+
+test('one ready node checks a destination that several have', () => {
+  const [office, shop] = ['o1', 'a1'].map((name) => node(name, name, { destinations: ['s3'] })) as [
+    NodeFacts,
+    NodeFacts,
+  ]
+  expect([checkerOf([office, shop], 's3'), checkerOf([{ ...office, isReady: false }, shop], 's3')]).toEqual([
+    'o1',
+    'a1',
+  ])
 })

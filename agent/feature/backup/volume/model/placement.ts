@@ -1,4 +1,4 @@
-/** Which node gets a restored volume, and which full peer works for an edge node. Pure. */
+/** Which node gets a restored volume, works for an edge node, or checks a destination. Pure. */
 import type { Origin } from './backup.ts'
 
 /** A member of the cluster. */
@@ -8,8 +8,8 @@ export interface NodeFacts {
   site?: string
   isEdge: boolean
   isReady: boolean
-  /** How many backup destinations it has. */
-  destinations: number
+  /** The names of its backup destinations. */
+  destinations: string[]
 }
 
 /** Stays in the volume's own site, because its pods are usually bound to that site. Throws if a person has to choose. */
@@ -36,6 +36,10 @@ export function agentOf(nodes: readonly NodeFacts[], node: NodeFacts): NodeFacts
   if (!node.isEdge) return node
   const isNear = (peer: NodeFacts) => Number(peer.site === node.site)
   return nodes
-    .filter(({ isEdge, isReady, destinations }) => !isEdge && isReady && destinations > 0)
-    .sort((a, b) => isNear(b) - isNear(a) || b.destinations - a.destinations)[0]
+    .filter(({ isEdge, isReady, destinations }) => !isEdge && isReady && destinations.length > 0)
+    .sort((a, b) => isNear(b) - isNear(a) || b.destinations.length - a.destinations.length)[0]
 }
+
+/** Every full peer may have a destination, but only one downloads it for the checks: the oldest member, usually the office. */
+export const checkerOf = (nodes: readonly NodeFacts[], destination: string): string | undefined =>
+  nodes.find(({ isReady, destinations }) => isReady && destinations.includes(destination))?.name

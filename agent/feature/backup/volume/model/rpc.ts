@@ -79,6 +79,9 @@ export const restoreCall = adminCall('volume-restore', {
   allowsRecreatedNamespace: optionalSwitch,
 }).streams<Update>()
 
+/** The same call under a name that a running agent of release 0.3.0 refuses, because it would ignore the newer fields. */
+export const restoreWithOptionsCall: typeof restoreCall = { ...restoreCall, name: 'volume-restore-with-options' }
+
 export type RestoreRequest = RequestOf<typeof restoreCall>
 
 /** Removes backups from this node's own destinations. */

@@ -6,10 +6,14 @@ const maxRemembered = 1000
 
 /** Finds out whether a restore has failed because of damage, so that the destination warns and the next backup repairs it. */
 export class Diagnosis {
-  /** The backups that were found whole. A restore that is retried for another reason must not read them again and again. */
-  readonly #whole = new Set<string>()
+  /** By the ID of a backup whose restore has failed: whether damage was found. A retry must not download it again and again. */
+  readonly #verdicts = new Map<string, boolean>()
 
-  damaged({ time }: Backup): Error {
+  assertRestorable(backup: Backup): void {
+    if (backup.damage === 'certain' || (backup.damage && this.#verdicts.get(backup.id))) throw this.#damaged(backup)
+  }
+
+  #damaged({ time }: Backup): Error {
     return new Error(
       `the backup of ${time} is damaged: add --partial to restore its intact files, or choose another backup with --id`,
     )
@@ -23,19 +27,19 @@ export class Diagnosis {
   ): Promise<T> {
     const result = await restore.catch(async (error) => {
       const isDamage = error instanceof ResticError && (await this.#isDamaged(backup, progress))
-      throw isDamage && !isPartial ? this.damaged(backup) : error
+      throw isDamage && !isPartial ? this.#damaged(backup) : error
     })
     if (result.leftOut) await this.#isDamaged(backup, progress)
     return result
   }
 
   async #isDamaged({ id, damage, store, repository }: Found, progress: ReportProgress): Promise<boolean> {
-    if (damage || this.#whole.has(id)) return damage !== undefined
+    if (!damage && this.#verdicts.get(id) === false) return false
     progress('checking the backup')
     // If the check cannot run, restic's own error is the best explanation.
-    const health = await store.verify(repository).catch(() => undefined)
-    if (this.#whole.size >= maxRemembered) this.#whole.clear()
-    if (health && !health.damage) this.#whole.add(id)
+    const health = damage ? { damage } : await store.verify(repository).catch(() => undefined)
+    if (this.#verdicts.size >= maxRemembered) this.#verdicts.clear()
+    if (health) this.#verdicts.set(id, health.damage !== undefined)
     return health?.damage !== undefined
   }
 }
