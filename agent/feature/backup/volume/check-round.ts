@@ -25,7 +25,8 @@ export class CheckRound {
     const { stores, passwords } = await this.engine.open()
     // Another node with the same destination may have repaired it.
     for (const store of stores.own) for (const repository of store.damaged.keys()) await store.health(repository)
-    const sinceMs = Math.abs(clock.nowMs() - (this.#lastMs ?? Number.POSITIVE_INFINITY))
+    const startMs = clock.nowMs()
+    const sinceMs = Math.abs(startMs - (this.#lastMs ?? Number.POSITIVE_INFINITY))
     if (sinceMs < intervalMs) return intervalMs - sinceMs
     if (!isInHours()) return undefined
     this.failures.clear()
@@ -37,7 +38,7 @@ export class CheckRound {
         if (passwords.opens(repository)) await this.#check(store, repository)
       }
     }
-    this.#lastMs = clock.nowMs()
+    this.#lastMs = startMs
     return intervalMs
   }
 
