@@ -78,20 +78,24 @@ use_bun() {
 }
 
 find_bun() {
-  local prefix=$cache/bun-$bun_version
+  local prefix=$cache/bun-$bun_version program=node_modules/$bun_package/bin/bun fresh status=0
   if [ "$(bun --version 2>/dev/null)" = "$bun_version" ]; then BUN=$(command -v bun); return; fi
-  # The package `bun` fetches the program in a postinstall step, which npm blocks in some set-ups. This one needs none.
-  BUN=$prefix/node_modules/$bun_package/bin/bun
-  [ -e "$prefix/verified" ] && [ -x "$BUN" ] && return
-  if [ ! -x "$BUN" ]; then
+  BUN=$prefix/$program
+  [ -e "$prefix/verified" ] && [ -x "$BUN" ] && [ -s "$BUN" ] && return
+  if ! use_bun "$BUN" 2>/dev/null || [ ! -x "$BUN" ]; then
     command -v npm >/dev/null || need_packages npm ca-certificates ||
       { say "install npm, or put Bun $bun_version on the PATH"; return 1; }
     say "getting Bun $bun_version"
-    mkdir -p "$prefix" &&
-      npm install --prefix "$prefix" --no-save --ignore-scripts --no-audit --no-fund --loglevel=error \
-        "$bun_package@$bun_version" </dev/null >&2 || return 1
+    # The program appears only when it is complete, because another build may be looking for it.
+    mkdir -p "${BUN%/*}" && fresh=$(mktemp -d "$prefix.new-XXXXXX") || return 1
+    # The package `bun` fetches the program in a postinstall step, which npm blocks in some set-ups. This one needs none.
+    npm install --prefix "$fresh" --no-save --ignore-scripts --no-audit --no-fund --loglevel=error \
+      "$bun_package@$bun_version" </dev/null >&2 && use_bun "$fresh/$program" && mv -f "$BUN" "$prefix/$program" || status=1
+    rm -rf "$fresh"
+    [ $status = 0 ] || return 1
+    BUN=$prefix/$program
   fi
-  use_bun "$BUN" && touch "$prefix/verified" || { rm -rf "${prefix:?}/node_modules"; return 1; }
+  touch "$prefix/verified"
 }
 
 # open_saved_inputs FILE: unpacks the archive of `--save-inputs` for this run, and takes Bun and the npm packages from it.

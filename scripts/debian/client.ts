@@ -21,7 +21,10 @@ const mirror = new Mirror({
 
 const requests = {
   address: (suite: string) => mirror.address(suite),
-  newest: (wanted: readonly PackageName[]) => Promise.all(wanted.map((each) => newestVersion(mirror, each))),
+  async newest(wanted: readonly PackageName[]) {
+    await Promise.all(wanted.map(({ suite }) => mirror.requireSecurityUpdates(suite)))
+    return Promise.all(wanted.map((each) => newestVersion(mirror, each)))
+  },
   downloadNewest: (wanted: readonly PackageName[], directory: string) =>
     Promise.all(wanted.map((each) => downloadNewest(mirror, each, directory))),
   downloadLocked: (locked: readonly DebianPackage[], options: { directory: string; isExact: boolean }) =>

@@ -47,6 +47,7 @@ export function downloader(proxyFor: (url: URL) => string | undefined = () => un
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
         if (attempt >= attempts) throw new Error(`cannot download ${withoutLogin(url)}: ${(error as Error).message}`)
+        await Bun.sleep(attempt * 1000)
       }
     }
   }

@@ -1,8 +1,7 @@
 /** Fetches Debian packages for tests, which take whatever version the suite has. The build's inputs are locked instead. */
 
-import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { cacheDirectory, hasPackage, packageFile, replaceFile } from '../inputs/cache.ts'
+import { cacheDirectory, hasPackage, packageFile, readRecord, replaceFile } from '../inputs/cache.ts'
 import type { DebianPackage } from './package.ts'
 import { askMirror } from './suite.ts'
 
@@ -31,8 +30,7 @@ export function fetchDebianPackages({ cache, architecture, wishes }: FetchOrder)
   const directory = cacheDirectory(join(cache, architecture))
   const wanted = wishes.map(({ name, suite }) => ({ name, suite, architecture }))
   const recordFile = join(directory, 'fetched.json')
-  let record: { wanted: unknown; packages: DebianPackage[] } | undefined
-  if (existsSync(recordFile)) record = JSON.parse(readFileSync(recordFile, 'utf8'))
+  let record = readRecord<{ wanted: unknown; packages: DebianPackage[] }>(recordFile)
   if (
     !record ||
     !Bun.deepEquals(record.wanted, wanted) ||

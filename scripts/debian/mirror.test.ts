@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from 'bun:test'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { packageFile } from '../inputs/cache.ts'
@@ -15,8 +15,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'skein-mirror-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
 const [debian, vendor] = await Promise.all([signingKey(), signingKey()])
 
-function open(candidates: string[], warnings: string[] = []) {
-  const indexCache = mkdtempSync(join(scratch, 'indexes-'))
+function open(candidates: string[], warnings: string[] = [], indexCache = mkdtempSync(join(scratch, 'indexes-'))) {
   const warn = (text: string) => warnings.push(text)
   return new Mirror({ candidates, keys: [debian.toPublic()], download: downloader(), indexCache, warn })
 }
@@ -145,6 +144,28 @@ describe('locked packages', () => {
     server.files.delete(`debian/${locked!.path}`)
     server.files.set('debian/dists/trixie/main/binary-amd64/Packages.xz', 'other')
     await expect(download(server, [locked!])).rejects.toThrow('Packages.xz has a wrong checksum')
+  })
+
+  test('a damaged index in the cache is downloaded again', async () => {
+    await using server = new SignedMirror()
+    const published = await server.publish('debian', 'trixie', debian, ['nft 1.0-1'])
+    const cache = mkdtempSync(join(scratch, 'indexes-'))
+    const versions = () => open([server.url('debian')], [], cache).versions(published[0]!)
+    await versions()
+    for (const damage of ['', 'other']) {
+      writeFileSync(join(cache, readdirSync(cache)[0]!), damage)
+      expect(await versions()).toEqual(published)
+    }
+  })
+
+  test('an update of the lock file needs the security updates, where a suite has any', async () => {
+    await using server = new SignedMirror()
+    const check = (suite: string) => open([server.url('debian')]).requireSecurityUpdates(suite)
+    await server.publish('debian', 'trixie', debian, [])
+    await check('trixie-backports')
+    await expect(check('trixie')).rejects.toThrow('found no security updates of trixie')
+    await server.publish('debian-security', 'trixie-security', debian, [])
+    await check('trixie')
   })
 
   test('an expired suite and missing security updates are reported', async () => {

@@ -1,6 +1,6 @@
 /** A Debian mirror. It trusts no address: indexes are checked by Debian's signature, and packages by their SHA-256. */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { decompress } from '@napi-rs/lzma/xz'
 import type { Key } from 'openpgp'
@@ -30,9 +30,20 @@ const advice =
   'Set SKEIN_DEBIAN_MIRROR to the address of one (see https://www.debian.org/mirror/list), or set ' +
   'SKEIN_PAYLOAD=none to build without the container runtime.'
 
+const hasSecuritySuite = (name: string): boolean => name !== 'sid' && !name.endsWith('-backports')
+
 function once<T>(results: Map<string, T>, key: string, compute: () => T): T {
   if (!results.has(key)) results.set(key, compute())
   return results.get(key)!
+}
+
+/** Empty if the file is missing or damaged. */
+function readCachedIndex(file: string): string {
+  try {
+    return Bun.zstdDecompressSync(readFileSync(file)).toString('latin1')
+  } catch {
+    return ''
+  }
 }
 
 export class Mirror {
@@ -55,6 +66,12 @@ export class Mirror {
     const suites = [await this.#suite(wanted.suite), await this.#securitySuite(wanted.suite)]
     const indexes = suites.flatMap((suite) => (suite ? this.#index(suite, wanted.architecture) : []))
     return versionsIn(await Promise.all(indexes), wanted)
+  }
+
+  /** A build can do without the security updates, but a comparison with the lock file would miss them. */
+  async requireSecurityUpdates(name: string): Promise<void> {
+    if (!hasSecuritySuite(name) || (await this.#securitySuite(name))) return
+    throw new Error(`found no security updates of ${name}; add their address to SKEIN_DEBIAN_MIRROR`)
   }
 
   /** The package's file, or undefined if the mirror does not have it. */
@@ -83,7 +100,7 @@ export class Mirror {
   /** Security updates are in a repository of their own: another candidate, or the one beside the mirror. */
   #securitySuite(name: string): Promise<Suite | undefined> {
     return once(this.#securitySuites, name, async () => {
-      if (name === 'sid' || name.endsWith('-backports')) return undefined
+      if (!hasSecuritySuite(name)) return undefined
       const { address } = await this.#suite(name)
       const named = this.#options.candidates.filter((candidate) => candidate.includes('security'))
       const beside = address.replace(/(\/debian)?\/$/, '/debian-security/')
@@ -123,7 +140,8 @@ export class Mirror {
       if (expected === undefined) throw new Error(`Debian ${name} has no packages for ${architecture}`)
       const { indexCache } = this.#options
       const cached = join(indexCache, `${prefix}${expected}.zst`)
-      if (existsSync(cached)) return Bun.zstdDecompressSync(readFileSync(cached)).toString('latin1')
+      const kept = readCachedIndex(cached)
+      if (kept) return kept
       // The name by hash still works while the mirror is being updated, but not every mirror has it.
       const base = `${address}dists/${name}/${folder}`
       const packed =

@@ -8,6 +8,7 @@ import { writeTrailer } from '../../agent/payload/appended.ts'
 import { manifestName } from '../../agent/release/manifest.ts'
 import { version } from '../../package.json'
 import { bunRuntime, lockedBun } from '../inputs/bun-runtime.ts'
+import { sha256 } from '../inputs/cache.ts'
 import { fetchLocked } from '../inputs/locked-packages.ts'
 import { beExact } from '../inputs/mode.ts'
 import { saveInputs } from '../inputs/save.ts'
@@ -66,6 +67,7 @@ function readOrder(): BuildOrder {
     const target = values.target as Target
     if (!(target in debianNames)) refuse(`unknown target ${target}; ${usage}`)
     if (values.package !== undefined && values.package !== 'deb') refuse(`unknown package ${values.package}; ${usage}`)
+    if (values.package && !Bun.which('dpkg-deb')) refuse('--package deb needs dpkg-deb; install the package dpkg')
     if (values.inputs && values['update-packages']) refuse('--update-packages cannot be used with --inputs')
     const name = target === `linux-${process.arch}` ? 'skein' : `skein-${target}`
     const outfile = resolve(values.outfile ?? join(dist, name))
@@ -120,7 +122,10 @@ function readPrograms(target: Target): Programs {
   const payload = distributePayload(target, fetchPackages(target, wanted === 'demo' ? runtimeGoPins : goPins), dist)
   const clients = wanted === 'debian' ? distributeClients(target, dist) : undefined
   const paths = [...(clients ? [clientsArchivePath(target, dist)] : []), archivePath(target, dist)]
-  return { payload, clients, archives: paths.map((path) => readFileSync(path)) }
+  const archives = paths.map((path) => readFileSync(path))
+  if (sha256(archives.at(-1)!) !== payload.archiveSha256)
+    throw new Error('another build has replaced the payload in dist; try again when it has finished')
+  return { payload, clients, archives }
 }
 
 /** main.ts first: it is what the executable runs. The workers lie beside it under their path from the root. */

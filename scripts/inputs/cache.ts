@@ -1,6 +1,6 @@
 /** Where downloads, and what is made of them, are kept between runs. Several builds may share these directories. */
 
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -15,8 +15,31 @@ export function cacheDirectory(name: string): string {
 
 export function replaceFile(path: string, content: Uint8Array | string): void {
   mkdirSync(dirname(path), { recursive: true })
-  writeFileSync(`${path}.${process.pid}`, content)
-  renameSync(`${path}.${process.pid}`, path)
+  // Builds in different containers can have the same process ID.
+  const fresh = `${path}.new-${randomUUID()}`
+  try {
+    writeFileSync(fresh, content)
+    renameSync(fresh, path)
+  } finally {
+    rmSync(fresh, { force: true })
+  }
+}
+
+/** Undefined if the file is missing or damaged, so that the caller computes its content again. */
+export function readRecord<Value>(path: string): Value | undefined {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8'))
+  } catch {
+    return undefined
+  }
+}
+
+/** Reads a file from a directory of `fillOnce`. A power cut can leave it empty, and it must not be bundled like that. */
+export function readFilled(directory: string, path: string): Buffer {
+  const file = join(directory, path)
+  const content = existsSync(file) ? readFileSync(file) : undefined
+  if (content?.length) return content
+  throw new Error(`${file} is missing or empty; remove ${directory} and try again`)
 }
 
 /** Creates `directory` with `fill`, unless it exists. It appears only when it is complete. */

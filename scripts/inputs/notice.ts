@@ -49,12 +49,14 @@ is linked statically with glibc.
 ${table([['PACKAGE', 'VERSION', 'SOURCE PACKAGE', 'MAIN LICENCE'], ...packages.map(debianRow)])}
 
 A node has each package's full copyright file, and the licences and notices of all Go modules, in payload/current/licences
-below its data directory. The texts that they refer to are in licences/common. The licences of the modules in kubectl and
-Helm are in the file \`licences\` beside the unpacked program, whose path \`skein helm env HELM_BIN\` prints.
+below its data directory. The texts of the GPL, LGPL, Apache and Mozilla licences are in licences/common. The licences of
+the modules in kubectl and Helm are in the file \`licences\` beside the unpacked program, whose path
+\`skein helm env HELM_BIN\` prints.
 
 Source offer: the complete corresponding source of each Debian package is what Debian publishes for the version that
 \`skein version --parts\` prints (\`apt-get source PACKAGE=VERSION\`, or Debian's snapshot archive for older versions).
 Whoever distributes the executable also makes this offer: for three years, anyone who has the executable may ask the
-distributor for these sources, at no more than the cost of providing them.
+distributor for these sources, at no more than the cost of providing them. The same applies to the Debian packages in a
+release's saved inputs, whose versions scripts/inputs.lock lists.
 `
 }

@@ -33,6 +33,14 @@ test.each([
   expect(runScript(['build'], programs)).toEqual({ exitCode: 2, error: expect.stringMatching(message), cached: [] })
 })
 
+test('a download of Bun that differs from the lock file is not kept', () => {
+  const download =
+    'for name in x64 aarch64; do f=$3/node_modules/@oven/bun-linux-$name/bin; mkdir -p $f; echo >$f/bun; done'
+  const { exitCode, error, cached } = runScript(['lock'], { bun: 'echo 0.1.0', npm: download })
+  expect([exitCode, error]).toEqual([1, expect.stringContaining('is not the Bun of scripts/inputs.lock')])
+  expect(cached.filter((path) => /(\/bun|verified)$|\.new-/.test(String(path)))).toEqual([])
+})
+
 test('the quickstart asks for root first', () => {
   const refused = { exitCode: 1, error: expect.stringContaining('sudo scripts/quickstart'), cached: [] }
   expect(runScript(['quickstart'], { id: 'echo 1000' })).toEqual(refused)

@@ -1,10 +1,10 @@
 /** Builds and packs kubectl and Helm: `dist/clients-TARGET.tar.zst` and `.json` beside it. */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClientFacts } from '../../agent/payload/embedded.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
-import { replaceFile, sha256 } from '../inputs/cache.ts'
+import { readFilled, readRecord, replaceFile, sha256 } from '../inputs/cache.ts'
 import { clientsPin, clientVersions } from './go-pins.ts'
 import { buildGoProgram } from './go-programs.ts'
 import type { Target } from './packages.ts'
@@ -17,10 +17,10 @@ export const clientsArchivePath = (target: Target, dist: string): string => join
 export function distributeClients(target: Target, dist: string): ClientFacts {
   const { file: folder } = buildGoProgram(clientsPin, target)
   const cached = join(folder, `level-${compressionLevel}`)
-  if (!existsSync(`${cached}.json`)) {
+  if (!readRecord(`${cached}.json`)) {
     const tar = writeTar([
-      { path: 'kubectl', mode: 0o755, content: readFileSync(join(folder, 'kubectl')) },
-      { path: 'licences', mode: 0o644, content: readFileSync(join(folder, 'licence')) },
+      { path: 'kubectl', mode: 0o755, content: readFilled(folder, 'kubectl') },
+      { path: 'licences', mode: 0o644, content: readFilled(folder, 'licence') },
     ])
     const archive = Bun.zstdCompressSync(tar, { level: compressionLevel })
     const facts: ClientFacts = {

@@ -34,7 +34,7 @@ function licencesOf(modules: readonly string[]): string {
   return texts.join('')
 }
 
-/** Runs `go` in the pin's folder. The user's Go settings choose the proxy and the caches, but never change the result. */
+/** Runs `go` in the pin's folder. The user's Go settings choose the proxy and the caches. */
 function goFor(pin: GoPin, target: Target, more: Record<string, string> = {}): (args: string[]) => string {
   const { go, environment } = goToolchain()
   const saved = savedInputs()
@@ -42,6 +42,10 @@ function goFor(pin: GoPin, target: Target, more: Record<string, string> = {}): (
     ...environment,
     GOFLAGS: '-mod=readonly',
     GOWORK: 'off',
+    GO111MODULE: 'on',
+    GOFIPS140: 'off',
+    // An empty variable does not override `go env -w`.
+    GOEXPERIMENT: '',
     GOOS: 'linux',
     GOARCH: debianNames[target].architecture,
     GOAMD64: 'v1',

@@ -1,6 +1,6 @@
 /** Packs the runtime payload from Debian packages and Go modules: `dist/payload-TARGET.tar.zst` and `.json` beside it. */
 
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { birdArchive } from '../../agent/payload/bird-program.ts'
 import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
@@ -9,7 +9,7 @@ import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../a
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
-import { sha256 } from '../inputs/cache.ts'
+import { readFilled, replaceFile, sha256 } from '../inputs/cache.ts'
 import { fetchLocked, unpackedPackages } from '../inputs/locked-packages.ts'
 import { type GoPin, goPins, resticPin, runtimeGoPins } from './go-pins.ts'
 import { buildGoProgram } from './go-programs.ts'
@@ -44,9 +44,9 @@ function extract(pin: PackagePin, packages: PayloadSource[], target: Target) {
   const files = Object.entries(pin.files).map(([path, source]) => ({
     path,
     mode: path.startsWith('bin/') ? 0o755 : 0o644,
-    content: readFileSync(join(folder, source.replace('{triplet}', triplet).replace('{loader}', loader))),
+    content: readFilled(folder, source.replace('{triplet}', triplet).replace('{loader}', loader)),
   }))
-  const content = readFileSync(join(folder, 'usr/share/doc', pin.name, 'copyright'))
+  const content = readFilled(folder, `usr/share/doc/${pin.name}/copyright`)
   return { files, licence: { path: `licences/${pin.name}`, mode: 0o644, content } }
 }
 
@@ -56,9 +56,9 @@ function readBuilt(pin: GoPin, packages: PayloadSource[]): ReturnType<typeof ext
     files: pin.programs.map(({ name }) => ({
       path: `${pin.folder ?? 'bin'}/${name}`,
       mode: 0o755,
-      content: readFileSync(join(folder, name)),
+      content: readFilled(folder, name),
     })),
-    licence: { path: `licences/${pin.name}`, mode: 0o644, content: readFileSync(join(folder, 'licence')) },
+    licence: { path: `licences/${pin.name}`, mode: 0o644, content: readFilled(folder, 'licence') },
   }
 }
 
@@ -167,17 +167,14 @@ export function distributePayload(target: Target, packages: PayloadSource[], dis
   const quick = packPayload(target, packages, 1)
   const existing = readFacts(factsFile, archiveFile)
   if (existing?.checksum === quick.checksum) return existing
-  mkdirSync(dist, { recursive: true })
   const packed = packPayload(target, packages, distributionLevel)
   const facts = {
     checksum: packed.checksum,
     unpackedBytes: packed.unpackedBytes,
     archiveSha256: sha256(packed.archive),
   }
-  rmSync(factsFile, { force: true })
-  writeFileSync(`${archiveFile}.new`, packed.archive)
-  renameSync(`${archiveFile}.new`, archiveFile)
-  writeFileSync(factsFile, JSON.stringify(facts))
+  replaceFile(archiveFile, packed.archive)
+  replaceFile(factsFile, JSON.stringify(facts))
   return facts
 }
 

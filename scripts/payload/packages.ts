@@ -68,7 +68,7 @@ export const runtimePins: readonly PackagePin[] = [
     suite: 'bookworm',
     licence: 'GPL-2.0-or-later',
     files: Object.fromEntries(
-      ['Apache-2.0', 'GPL-2', 'GPL-3', 'LGPL-2.1', 'LGPL-3', 'MPL-2.0'].map((licence) => [
+      ['Apache-2.0', 'GPL-2', 'GPL-3', 'LGPL-2', 'LGPL-2.1', 'LGPL-3', 'MPL-2.0'].map((licence) => [
         `licences/common/${licence}`,
         `usr/share/common-licenses/${licence}`,
       ]),
