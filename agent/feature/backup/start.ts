@@ -80,7 +80,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     rank,
     clock,
     log,
-    nodes: () => membership.nodes.map(({ key }) => key),
+    nodes: () => [...membership.nodes.map(({ key }) => key), ...membership.awaited.map(({ name }) => name)],
     hasSnapshot: () => snapshots.status()?.newest !== undefined,
     take: async () => (await open()).take({ isAfterChange: true }),
   })

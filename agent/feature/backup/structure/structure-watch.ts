@@ -20,7 +20,7 @@ export interface StructureWatchOptions {
   client: Client
   settings: BackupSettings
   liveKeyring: LiveKeyring
-  /** The keys of all nodes, including edge nodes. */
+  /** The keys of all nodes, including edge nodes, and the names of the awaited ones. */
   nodes(): string[]
   /** This node's place in the order of the members, from 0. */
   rank(): number
