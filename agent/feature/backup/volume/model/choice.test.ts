@@ -102,3 +102,9 @@ test('with wrong clocks, outages, retention and restored clusters, a restore tak
   }
   expect(answered).toBeGreaterThan(1400)
 })
+
+test('a backup with the clock in the past still follows all backups of release 0.3.0', () => {
+  const backups = [on(5), on(6)]
+  backups.push(after(backups, 1))
+  expect(newestFirst(backups).map(({ id }) => id)).toEqual(['1', '6', '5'])
+})
