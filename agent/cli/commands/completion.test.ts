@@ -61,7 +61,7 @@ function describeShell(shell: keyof typeof askers): void {
 
   test.each([
     ['nod', ['node']],
-    ['node ', ['list', 'remove', 'voters']],
+    ['node ', ['admit', 'list', 'rejoin', 'remove', 'voters']],
     ['completion ', ['bash', 'fish', 'zsh']],
     ['--output js', ['json']],
     ['status --output ', ['json', 'text']],
