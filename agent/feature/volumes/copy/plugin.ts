@@ -1,7 +1,9 @@
 /** The holder's plug-in for asynchronous copies. DESIGN.md describes the protocol. */
+
 import { randomBytes } from 'node:crypto'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import { noVersion } from '../decision/lineage.ts'
 import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { demote, divergedVersions } from './divergence.ts'
@@ -97,7 +99,7 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
     mayRetire: () => held.image.record.isLayered === true || replica.isCompared,
     async version() {
       const { head, versions } = await store.load()
-      return (held.image.hasData() ? head : versions.at(-1)) ?? { epoch: 0, sequence: 0, lineage: {} }
+      return (held.image.hasData() ? head : versions.at(-1)) ?? noVersion
     },
     verify() {
       if (held.role !== 'mirror' && scrubs.request() && held.image.isMounted) scrubber.wake()
@@ -106,9 +108,10 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
       // Otherwise a copy that has just been mounted would seem to be empty.
       if (!store.isLoaded && held.image.isMounted && !held.image.record.isLayered) await store.load()
       const { head, isDamaged } = store.cached
+      const hasLed = held.role === 'primary' && held.image.record.primaryEpoch === held.volume.status.epoch
       return {
         ...(['copy', 'retiring'].includes(held.role) ? replica.report() : primaries.get(held.name)?.report()),
-        ...(held.isPrimary && head && { head }),
+        ...(hasLed && store.isLoaded && { head: head ?? noVersion }),
         ...(diverged?.length ? { diverged } : {}),
         ...(scrubs.isRequested && held.role !== 'mirror' && { isVerifying: true }),
         ...(isDamaged && { isDamaged, error: damageMessage(held.isPrimary) }),

@@ -53,6 +53,7 @@ export function choose(inventory: readonly Place[], need: Need): Choice {
 function mayBeNewer(place: Place, chosen: Place): boolean {
   if (place.kind === 'backup') return false
   if (place.kind === 'diverged' || place.kind === 'trash') return true
+  if (place.kind === 'copy' && place.state === 'unread') return true
   if (place.kind === 'copy' && place.version && chosen.version)
     return !place.version.isDiverged && !isAncestor(place, chosen)
   return !chosen.isCurrent

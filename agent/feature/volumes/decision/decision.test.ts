@@ -1,11 +1,11 @@
 import { expect, test } from 'bun:test'
 import type { VolumeMode, VolumeSpec, VolumeState } from '../../../../api/object/volume-kind.ts'
-import { failOver } from './failover.ts'
+import { failOver, promoteSet } from './failover.ts'
 import { beginHandover, cancelHandover, completeHandover, markFlushed } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
 import type { NodeFacts, Nodes } from './node-facts.ts'
 import { place, replaceAfterMs } from './placement.ts'
-import { promote } from './promote.ts'
+import { confirmPrimary, promote, refilledState } from './promote.ts'
 
 /** The first letter of a name is the node's site. */
 function nodesOf(names: string, changes: Record<string, Partial<NodeFacts>> = {}): Nodes {
@@ -141,4 +141,15 @@ test('a failover prefers an intact copy, and orders copies by ancestry', () => {
   const damaged = copy('a3', 'y', { x: 1, y: 2 }, 0, { isDamaged: true })
   expect(decide(older, damaged)).toHaveProperty('to', 'a2')
   expect(decide(damaged)).toEqual({ refusal: 'the copy on a3 is damaged' })
+})
+
+test('a restored cluster decides above the epochs that it has forgotten, unless a responding holder knows one', () => {
+  const copy = { ...report, isUnchecked: true, newest: { epoch: 1, sequence: 1, takenAtMs: 0 } }
+  const { state: promoted } = promote(copied, 'copied', copy) as { state: VolumeState }
+  for (const { epoch } of [promoted, confirmPrimary(copied), refilledState('a1', 1)])
+    expect(epoch).toBeGreaterThan(1000)
+  const set = [
+    { spec: specOf(2), status: { ...alone, copies: ['a2', 'a3'] }, reports: [copy, { ...copy, node: 'a3', epoch: 5 }] },
+  ]
+  expect(promoteSet(set, nodesOf('a1 a2 a3'))).toEqual({ refusal: expect.stringContaining('a3 has a later epoch') })
 })

@@ -97,6 +97,9 @@ export interface SetOptions {
 export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOptions = {}): SetPromotion {
   const from = set[0]?.status.primary ?? ''
   const primary = nodes.get(from)
+  // Its copy may be the newest, and it is about to correct the Volume.
+  const ahead = set.flatMap(({ status, reports }) => reports.filter(({ epoch }) => epoch > status.epoch))[0]
+  if (ahead) return { refusal: `${ahead.node} has a later epoch than the cluster; try again shortly` }
   const answered = set.flatMap(({ reports }) => reports.map(({ node }) => node)).filter((node) => node !== from)
   const refusals: string[] = []
   const possible = (options.to ? [options.to] : [...new Set(answered)].sort()).flatMap((name) => {

@@ -63,10 +63,9 @@ function placesIn(report: HolderReport, { volume, state }: Evidence): Place[] {
   const found = state.populated ? stateOf(kind, report) : undefined
   if (!found) return diverged
   const { newest, head, lagSeconds, isVerifying } = report
-  const isCurrent =
-    kind === 'image'
-      ? !(report.missing || report.isUnchecked || report.isWaiting)
-      : lossOf(state, report)?.kind === 'nothing'
+  const hasTakenOver =
+    report.primaryEpoch === state.epoch && !(report.missing || report.isUnchecked || report.isWaiting)
+  const isCurrent = kind === 'image' ? hasTakenOver : lossOf(state, report)?.kind === 'nothing'
   const version =
     kind === 'image' ? { version: head } : { version: newest, takenAtMs: newest?.takenAtMs, lossSeconds: lagSeconds }
   return [{ kind, node, state: found, isCurrent, isVerifying, ...version }, ...diverged]
@@ -78,8 +77,8 @@ function stateOf(kind: Place['kind'], report: HolderReport): Place['state'] | un
   const intact = isDamaged ? 'damaged' : 'present'
   if (kind === 'image') return missing ? (primaryEpoch === undefined ? undefined : 'damaged') : intact
   if (kind === 'mirror') return mirror?.state === 'resyncing' ? undefined : mirror ? intact : 'unread'
-  // A former primary has not yet turned its last writes into a version.
-  if (primaryEpoch !== undefined) return 'unread'
+  // It has not yet turned its last writes as the primary into a version, or does not know that it is a copy.
+  if (primaryEpoch !== undefined || (report.role !== 'copy' && capacityBytes > 0)) return 'unread'
   if (newest) return intact
   // There is an image if there is a capacity, and it is mounted if there is a usage.
   return capacityBytes > 0 && (usedBytes === undefined || error) ? 'unread' : undefined

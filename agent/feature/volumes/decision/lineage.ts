@@ -57,3 +57,6 @@ export function descendsFrom(lineage: Lineage, version: Pick<Version, 'writer' |
 }
 
 export const namesOf = (named: readonly { name: string }[]): string[] => named.map(({ name }) => name)
+
+/** Stands for data of which no version has been taken. It descends from nothing. */
+export const noVersion = { epoch: 0, sequence: 0, lineage: {} }

@@ -5,6 +5,12 @@ import { isCurrentPeer } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
 import { withPrimary } from './primary-change.ts'
 
+/**
+ * A restored cluster has forgotten its latest epochs. A decision that gives up holders it has not heard skips this many, so that
+ * such a holder does not take the volume back when it returns.
+ */
+const forgottenEpochs = 1000
+
 export type Promotion = { state: VolumeState; loss: Loss } | { refusal: string }
 
 /** @param report The answer of the node to promote. Ask for it after reading `state`. */
@@ -22,12 +28,20 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   if (breaksGuarantee && !isForced)
     return { refusal: `${node} may lack acknowledged writes; bring ${state.primary} back, or use --force` }
   const promotion = { from: state.primary, ...(breaksGuarantee && { forced: true }) }
-  return { state: { ...withPrimary(state, node, state.epoch + 1), promotion, confirmedEpoch: state.epoch + 1 }, loss }
+  const epoch = state.epoch + (report.isUnchecked ? forgottenEpochs : 1)
+  const next = { ...withPrimary(state, node, epoch), promotion }
+  return { state: loss.kind === 'nothing' ? next : { ...next, confirmedEpoch: epoch }, loss }
 }
 
 /** A person lets a waiting primary continue with its own data. Newer copies then become diverged versions. */
 export function confirmPrimary({ handover: _, ...state }: VolumeState): VolumeState {
-  return { ...state, epoch: state.epoch + 1, confirmedEpoch: state.epoch + 1 }
+  const epoch = state.epoch + forgottenEpochs
+  return { ...state, epoch, confirmedEpoch: epoch }
+}
+
+/** A volume that begins again from a backup. A lost server that returns keeps its data as a diverged version. */
+export function refilledState(node: string, highestEpoch: number): VolumeState {
+  return { epoch: highestEpoch + forgottenEpochs, primary: node, copies: [] }
 }
 
 /** Undefined if the node has no complete copy. */

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
-import { persistentvolumeclaims, statefulsets } from '../../../../api/schema/generated/resources.ts'
+import { persistentvolumeclaims, persistentvolumes, statefulsets } from '../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
+import { manifestFor } from '../../../worker/volume/local-path/folder-manifest.ts'
 import { VolumeScene } from '../control/test/scene.ts'
 import type { VolumeListing } from '../listing.ts'
 import { planText } from '../shared/promotion.ts'
@@ -71,4 +72,33 @@ test('a deleted volume is shown only to its own namespace, and is found only if 
   expect(await messageOf(purge(await sources(), { ...request, node: 'node-1' }))).toContain('omit --node')
   await undelete(await sources(), request)
   expect(await survey(await sources())).toMatchObject({ deleted: [], summaries: [{ pvc: 'data' }] })
+})
+
+test('a PV that is older than a move of its folder is not ready, and a person points it at that folder', async () => {
+  const [bound, claim] = manifestFor(
+    { name: 'pvc-1', path: '/old/pvc-1' },
+    { namespace: 'shop', name: 'files' },
+    'node-0',
+  )
+  await scene.of(persistentvolumeclaims).create(claim)
+  await scene.of(persistentvolumes).create(bound)
+  await scene.killPrimary()
+  const folder = { name: 'pvc-1', path: '/new/pvc-1', state: 'used', volume: 'pvc-1', node: 'node-2' }
+  const list = async (nodes: string[]) => ({
+    volumes: nodes.includes('node-2') ? [folder] : [],
+    trash: [],
+    unanswered: [],
+  })
+  const moved = { ...(await sources()), clusterVolumes: { list } as never }
+  expect((await survey(moved)).summaries.find(({ name }) => name === 'pvc-1')?.state).toBe('unknown')
+  expect((await describe(moved, 'shop/files')).places).toEqual([
+    { kind: 'folder', node: 'node-2', state: 'present' },
+    { kind: 'folder', node: 'node-0', state: 'absent' },
+  ])
+  expect(await messageOf(promote(moved, { volume: 'shop/files' }))).toContain('--to: expected a node')
+  const wanted = { volume: 'shop/files', to: 'node-2' }
+  await promote(moved, { ...wanted, digest: (await promote(moved, wanted)).digest })
+  await scene.pass(3)
+  expect(await describe(moved, 'shop/files')).toMatchObject({ primary: 'node-2', state: 'ready' })
+  expect((await scene.of(persistentvolumes).get('pvc-1')).spec?.local?.path).toBe('/new/pvc-1')
 })

@@ -40,9 +40,10 @@ export class VolumeScene {
   readonly holders: HolderReports = {
     ask: async (node, volume = ''): Promise<HolderReport[]> => {
       if (this.cluster.workers.dead.has(node)) throw new Error('no answer')
-      const { epoch, purged, mirror } = (await this.of(replicatedVolumes).get(volume)).status
+      const { epoch, purged, mirror, primary } = (await this.of(replicatedVolumes).get(volume)).status
       const base = { node, volume, epoch, capacityBytes: gibibyte }
       if (purged) return []
+      if (primary === node) return [{ ...base, role: 'primary', primaryEpoch: epoch }]
       if (mirror?.peer === node) return [{ ...base, role: 'mirror', mirror: { state: 'disconnected' } }]
       const newest = { epoch, sequence: 1, takenAtMs: this.time.nowMs() - this.lagSeconds * 1000 }
       return [{ ...base, role: 'copy', newest, lagSeconds: this.lagSeconds }]

@@ -33,7 +33,15 @@ function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash =
     persistentvolumes: { get: async () => ({ spec }) },
   }
   const ask = async (node: string) =>
-    members[node]!.map((report) => ({ volume: 'pv', node, epoch: 1, capacityBytes: 1, usedBytes: 1, ...report }))
+    members[node]!.map((report) => ({
+      volume: 'pv',
+      node,
+      role: 'copy',
+      epoch: 1,
+      capacityBytes: 1,
+      usedBytes: 1,
+      ...report,
+    }))
   return {
     stored,
     nodeName: 's3',
@@ -61,6 +69,7 @@ test.each([
   [undefined, 'waiting for the copy on s2'],
   [[{ newest }], 'skein volumes promote shop/data --to s2'],
   [[{ primaryEpoch: 1 }], 'waiting until the copy on s2 can be read'],
+  [[{ role: 'primary' }], 'waiting until the copy on s2 can be read'],
   [[{ usedBytes: undefined }], 'waiting until the copy on s2 can be read'],
   [[{ diverged: [{ snapshot: 'diverged-1' }] }], '--diverged diverged-1'],
   [[{ volume: 'pv.1' }], '--from-orphan pv.1'],
@@ -85,5 +94,5 @@ test('a lost volume begins again above every known epoch, with the size of its b
   const context = contextOf({ reports: { s2: [{ epoch: 4 }] } })
   await refill(context as never, 'pv', source, '2Ki')
   expect(context.stored.volume.spec).toMatchObject({ source, sizeBytes: 2048 })
-  expect(context.stored.volume.status as object).toEqual({ epoch: 5, primary: 's3', copies: [] })
+  expect(context.stored.volume.status as object).toEqual({ epoch: 1004, primary: 's3', copies: [] })
 })

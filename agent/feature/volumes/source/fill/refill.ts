@@ -1,11 +1,12 @@
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
+import { refilledState } from '../../decision/promote.ts'
 import type { SourceContext } from './context.ts'
 import type { BackupSource } from './fills.ts'
 import { checkRestore } from './inventory.ts'
 import { checkSupport } from './new-volume.ts'
 
-/** See `ReplicatedData.refill`. The higher epoch makes a lost server that returns keep its data as a diverged version. */
+/** See `ReplicatedData.refill`. */
 export async function refill(
   context: SourceContext,
   name: string,
@@ -21,5 +22,5 @@ export async function refill(
   if (!fills.holder) throw new Error('this node is still starting: try again')
   if (!fills.holder.images.get(name)) await checkSupport(context, spec)
   const epoch = Math.max(volume.status.epoch, await checkRestore(context, name, isRequested))
-  await volumes.update({ ...volume, spec, status: { epoch: epoch + 1, primary: nodeName, copies: [] } })
+  await volumes.update({ ...volume, spec, status: refilledState(nodeName, epoch) })
 }

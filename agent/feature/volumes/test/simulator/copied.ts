@@ -1,6 +1,6 @@
 /** A `copied` volume: snapshots are sets of writes, and offers and streams arrive late or never. */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
-import { descendsFrom, type Lineage, nextVersion, type Version } from '../../decision/lineage.ts'
+import { descendsFrom, type Lineage, type Version } from '../../decision/lineage.ts'
 import { type DiskState, roleOf } from '../../holder/decisions.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import { HolderModel } from './holder.ts'
@@ -8,21 +8,31 @@ import { contains, type Model, type Server, type Task, Violation, type World, ty
 
 type Snapshot = Version & { writes: Writes }
 
-interface Image extends DiskState {
+export interface Image extends DiskState {
   data?: Writes
   head?: Snapshot
   versions: Snapshot[]
   /** The writes in all diverged versions. */
   diverged: Writes
+  lastDiverged?: string
   comparedEpoch?: number
+  /** A block is damaged. Only a scrub notices that, and sets `isDamaged`. */
+  isCorrupt?: boolean
+  isDamaged?: boolean
+  isVerifying?: boolean
+  isVerified?: boolean
+  /** Its node has decided to delete it. */
+  isLeaving?: boolean
   /** On the primary, by node: the seal under which that copy has confirmed the last version. */
   confirmed: Record<string, string | undefined>
 }
 
-const union = (all: Writes[]): Writes => all.reduce((sum, writes) => sum | writes, 0n)
+export const union = (all: Writes[]): Writes => all.reduce((sum, writes) => sum | writes, 0n)
 
 export class CopiedModel extends HolderModel<Image> implements Model {
   readonly #writesByEpoch: Writes[] = []
+  readonly #runs = new Map<Server, string>()
+  #starts = 0
 
   constructor(world: World) {
     super(world)
@@ -31,6 +41,7 @@ export class CopiedModel extends HolderModel<Image> implements Model {
 
   loops(server: Server): (() => Task)[] {
     this.served.delete(server)
+    this.#runs.set(server, String(++this.#starts))
     const others = this.world.servers.filter((other) => other !== server)
     return [
       () => this.hold(server),
@@ -47,6 +58,10 @@ export class CopiedModel extends HolderModel<Image> implements Model {
     const write = world.newWrite()
     image.data! |= write
     world.acknowledged |= write
+    this.acknowledge(server, image, write)
+  }
+
+  protected acknowledge(_server: Server, image: Image, write: Writes): void {
     this.#writesByEpoch[image.primaryEpoch!] = (this.#writesByEpoch[image.primaryEpoch!] ?? 0n) | write
   }
 
@@ -70,6 +85,12 @@ export class CopiedModel extends HolderModel<Image> implements Model {
   }
 
   unsettled(): string | undefined {
+    const kept = union([...this.images].map(([{ hasPod }, { data = 0n, diverged }]) => (hasPod ? data : 0n) | diverged))
+    const isKept = contains(kept, this.world.acknowledged)
+    return this.unreplicated() ?? (isKept ? undefined : 'a write is neither in the volume nor in a diverged version')
+  }
+
+  protected unreplicated(): string | undefined {
     const { world } = this
     const { primary, copies } = world.stored
     if (world.servers.some(({ name, hasPod }) => hasPod !== (name === primary)))
@@ -78,8 +99,7 @@ export class CopiedModel extends HolderModel<Image> implements Model {
     if (copies.length < Math.min(world.spec.policy.copies, 1)) return 'there is no copy'
     if (copies.some((name) => this.images.get(world.server(name))?.versions.at(-1)?.writes !== data))
       return 'a copy is behind'
-    const kept = union([data, ...[...this.images.values()].map(({ diverged }) => diverged)])
-    return contains(kept, world.acknowledged) ? undefined : 'a write is neither in the volume nor in a diverged version'
+    return undefined
   }
 
   protected newImage(epoch: number): Image {
@@ -113,10 +133,16 @@ export class CopiedModel extends HolderModel<Image> implements Model {
     return { newest: versions.at(-1) }
   }
 
-  #snapshot({ name: node }: Server, image: Image): Snapshot {
+  #snapshot(server: Server, image: Image): Snapshot {
+    const { decide, nowMs } = this.world
     if (image.head && image.head.writes === image.data) return image.head
     image.head = {
-      ...nextVersion(image.head, { node, run: 'x', epoch: image.primaryEpoch!, takenAtMs: this.world.nowMs }),
+      ...decide.nextVersion(image.head, {
+        node: server.name,
+        run: this.#runs.get(server)!,
+        epoch: image.primaryEpoch!,
+        takenAtMs: nowMs + server.clockMs,
+      }),
       writes: image.data!,
     }
     image.versions = [...image.versions.slice(-2), image.head]
@@ -129,6 +155,7 @@ export class CopiedModel extends HolderModel<Image> implements Model {
     image.comparedEpoch = epoch
     if (!diverged) return
     image.diverged |= (diverged as Snapshot).writes
+    image.lastDiverged = diverged.name
     this.world.note(server.name, 'divergence', diverged.name)
   }
 
@@ -152,8 +179,11 @@ export class CopiedModel extends HolderModel<Image> implements Model {
     copy.epoch = epoch
     this.#compare(to, copy, head.lineage, epoch)
     yield
-    if (accepting() !== copy) return
-    const bases = copy.versions.filter((version) => version !== head && descendsFrom(head.lineage, version))
+    // A damaged block fails the stream, unless the copy has the version already.
+    if (accepting() !== copy || (image.isCorrupt && (copy.isDamaged || copy.versions.at(-1)?.name !== head.name)))
+      return
+    if (copy.isDamaged) Object.assign(copy, { isCorrupt: false, isDamaged: false, diverged: 0n })
+    const bases = copy.versions.filter((version) => version.name !== head.name && descendsFrom(head.lineage, version))
     copy.versions = [...bases.slice(-1), head]
     yield
     if (world.canCall(from, to)) image.confirmed[to.name] = seal

@@ -1,9 +1,13 @@
 import { compareVersions, streamRefusal } from '../../copy/decisions.ts'
-import { failOver } from '../../decision/failover.ts'
+import { choose } from '../../decision/choice.ts'
+import { failOver, promoteSet } from '../../decision/failover.ts'
 import { markFlushed } from '../../decision/handover.ts'
+import { inventoryOf } from '../../decision/inventory.ts'
+import { nextVersion } from '../../decision/lineage.ts'
 import { nextMove } from '../../decision/move.ts'
+import { departureNeed, restoreNeed } from '../../decision/needs.ts'
 import { place } from '../../decision/placement.ts'
-import { promote } from '../../decision/promote.ts'
+import { confirmPrimary, promote, refilledState } from '../../decision/promote.ts'
 import * as holder from '../../holder/decisions.ts'
 import * as mirror from '../../mirror/decisions.ts'
 
@@ -18,6 +22,14 @@ export const decisions = {
   nextMove,
   place,
   promote,
+  promoteSet,
+  confirmPrimary,
+  refilledState,
+  nextVersion,
+  inventoryOf,
+  choose,
+  restoreNeed,
+  departureNeed,
   isSwapAllowed: (expectedRevision: number, revision: number): boolean => expectedRevision === revision,
 }
 

@@ -21,6 +21,11 @@ export abstract class HolderModel<Image extends DiskState> {
   protected abstract mayRetire(image: Image, state: VolumeState): boolean
   protected abstract details(image: Image): Partial<HolderReport>
 
+  /** Asked last, before a former holder gives its image up. */
+  protected mayLeave(_server: Server, _image: Image, _state: VolumeState): boolean {
+    return true
+  }
+
   report(server: Server): HolderReport | undefined {
     const image = this.images.get(server)
     if (!image) return undefined
@@ -103,6 +108,7 @@ export abstract class HolderModel<Image extends DiskState> {
     const reports = others.flatMap((other) => (world.canCall(server, other) && this.report(other)) || [])
     if (roleOf(state, server.name) !== 'retiring') return
     if (image && !(this.mayRetire(image, state) && world.decide.isFullyHeld(state, reports))) return
+    if (image && !this.mayLeave(server, image, state)) return
     yield
     const rest = state.retiring!.filter((name) => name !== server.name)
     const outcome = yield* world.update(server, (stored) =>

@@ -1,9 +1,11 @@
 /** One run: random faults and interleavings, then a healed world in which the volume must converge. */
-import type { VolumeMode, VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+
+import type { VolumeSpec } from '../../../../../api/object/volume-kind.ts'
 import { Random } from '../../../../../test/random/random.ts'
 import { Controller } from './controller.ts'
 import { CopiedModel } from './copied.ts'
 import { type Decisions, decisions } from './decisions.ts'
+import { DisasterModel } from './disasters.ts'
 import { MirroredModel } from './mirrored.ts'
 import { type Model, type Server, type Task, Violation, World } from './world.ts'
 
@@ -16,7 +18,11 @@ export interface Outcome extends Pick<World, 'counts' | 'trace'> {
   violation?: Violation
 }
 
-export function simulate(mode: VolumeMode, seed: number, broken: Partial<Decisions> = {}): Outcome {
+const models = { copied: CopiedModel, mirrored: MirroredModel, disasters: DisasterModel }
+export type Scenario = keyof typeof models
+
+export function simulate(scenario: Scenario, seed: number, broken: Partial<Decisions> = {}): Outcome {
+  const mode = scenario === 'mirrored' ? 'mirrored' : 'copied'
   const random = new Random(seed)
   const spec: VolumeSpec = {
     mode,
@@ -33,7 +39,7 @@ export function simulate(mode: VolumeMode, seed: number, broken: Partial<Decisio
   const world = new World(random, { ...decisions, ...broken }, spec, names)
   const { counts, trace } = world
   try {
-    new Simulation(world, mode === 'copied' ? new CopiedModel(world) : new MirroredModel(world)).run()
+    new Simulation(world, new models[scenario](world)).run()
     return { counts, trace }
   } catch (error) {
     if (error instanceof Violation) return { counts, trace, violation: error }
@@ -42,10 +48,10 @@ export function simulate(mode: VolumeMode, seed: number, broken: Partial<Decisio
 }
 
 /** Returns how often each event happened. Throws at the first violation, with its seed and the events before it. */
-export function simulateSeeds(mode: VolumeMode, seeds: number): Record<string, number> {
+export function simulateSeeds(scenario: Scenario, seeds: number): Record<string, number> {
   const totals: Record<string, number> = {}
   for (let seed = 1; seed <= seeds; seed++) {
-    const { counts, trace, violation } = simulate(mode, seed)
+    const { counts, trace, violation } = simulate(scenario, seed)
     if (violation) throw new Error([`seed ${seed}: ${violation.message}`, ...trace.slice(-60)].join('\n'))
     for (const [event, count] of Object.entries(counts)) totals[event] = (totals[event] ?? 0) + count
   }
@@ -80,10 +86,13 @@ class Simulation {
     const faultRate = world.random.pick([0.03, 0.08, 0.2])
     for (let round = 0; round < faultyRounds; round++) {
       if (world.random.chance(faultRate)) this.#fault()
+      if (model.disaster && world.random.chance(0.04))
+        model.disaster(world.random.pick(world.servers), (server) => this.#powerOff(server, false))
       if (world.random.chance(0.03)) this.#speeds.clear()
       this.#round()
     }
     world.isHealed = true
+    model.heal?.()
     this.#heal()
     for (let round = 0, settled = 0; settled < settledRounds; round++) {
       this.#round()
@@ -141,12 +150,14 @@ class Simulation {
     if (fault === 'isolation') for (const { name } of world.servers) world.cuts.add(server.name + name)
     if (fault === 'isolation' || fault === 'quorum loss') server.hasQuorum = false
     if (fault === 'agent crash') server.hasAgent = false
-    if (fault === 'power cut' || fault === 'shutdown') {
-      this.model.powerOff(server, fault === 'shutdown' && server.hasAgent)
-      server.isOn = server.hasAgent = server.hasPod = false
-      // The replica on disk may be behind what the agent had read.
-      server.revision = Math.max(0, server.revision - world.random.below(3))
-    }
+    if (fault === 'power cut' || fault === 'shutdown') this.#powerOff(server, fault === 'shutdown' && server.hasAgent)
+  }
+
+  #powerOff(server: Server, isGraceful: boolean): void {
+    this.model.powerOff(server, isGraceful)
+    server.isOn = server.hasAgent = server.hasPod = false
+    // The replica on disk may be behind what the agent had read.
+    server.revision = Math.max(server.firstRevision, server.revision - this.world.random.below(3))
   }
 
   #start(server: Server): void {

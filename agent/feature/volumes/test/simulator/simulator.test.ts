@@ -1,11 +1,11 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
-import type { VolumeMode } from '../../../../../api/object/volume-kind.ts'
+import type { HolderReport } from '../../holder/report.ts'
 import { type Decisions, decisions as real } from './decisions.ts'
-import { simulate, simulateSeeds } from './simulation.ts'
+import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
 
 setDefaultTimeout(300_000)
 
-test.each<[VolumeMode, string]>([
+test.each<[Scenario, string]>([
   ['copied', 'divergence'],
   ['mirrored', 'frozen'],
 ])('a %s volume is safe under faults, and converges', (mode, event) => {
@@ -13,35 +13,128 @@ test.each<[VolumeMode, string]>([
   for (const name of ['failover', 'handover', 'image deleted', event]) expect(counts[name]).toBeGreaterThan(10)
 })
 
+test('a copied volume loses nothing through restores, rollbacks and damage, and converges', () => {
+  const counts = simulateSeeds('disasters', 100)
+  const events = [
+    'cluster restore',
+    'waiting',
+    'copy promoted',
+    'primary confirmed',
+    'backup restored',
+    'damage found',
+    'node removed',
+  ]
+  for (const name of events) expect([name, (counts[name] ?? 0) > 3]).toEqual([name, true])
+})
+
+const withoutVersions = (report: HolderReport): HolderReport => ({
+  ...report,
+  newest: report.newest && { epoch: 0, sequence: 0, takenAtMs: report.newest.takenAtMs },
+})
+const unverified = (report: HolderReport): HolderReport => ({ ...report, isVerifying: false })
 const unsafe = /two writers|lost write/
 
-test.each<[string, VolumeMode, RegExp, Partial<Decisions>]>([
+/** The number is the first seed that caught it. After a change of the model, the search continues from there. */
+test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a primary that resumes without fencing',
     'mirrored',
+    4,
     unsafe,
     { primaryStep: (state, device, note) => (device.isFrozen ? 'resume' : real.primaryStep(state, device, note)) },
   ],
-  ['a store without compare-and-swap', 'mirrored', unsafe, { isSwapAllowed: () => true }],
-  ['a mirror that is never marked as current', 'mirrored', /no convergence/, { markCurrent: () => undefined }],
+  ['a store without compare-and-swap', 'mirrored', 7, unsafe, { isSwapAllowed: () => true }],
+  ['a mirror that is never marked as current', 'mirrored', 1, /no convergence/, { markCurrent: () => undefined }],
   [
     'a handover that does not wait for the last transfer',
     'copied',
+    2,
     unsafe,
     {
       nextMove: (state, ...rest) =>
         real.nextMove(state.handover ? { ...state, handover: { ...state.handover, flushed: true } } : state, ...rest),
     },
   ],
-  ['a mount during a handover', 'copied', unsafe, { mountRefusal: () => undefined }],
+  ['a mount during a handover', 'copied', 1, unsafe, { mountRefusal: () => undefined }],
   [
     'a diverged version that is not kept',
     'copied',
+    2,
     /dropped version/,
     { compareVersions: (...args) => ({ remaining: real.compareVersions(...args).remaining }) },
   ],
-  ['a copy that accepts any stream', 'copied', /old stream/, { streamRefusal: () => undefined }],
-])('the simulator catches %s', (_name, mode, rule, broken) => {
+  ['a copy that accepts any stream', 'copied', 1, /old stream/, { streamRefusal: () => undefined }],
+  [
+    'versions whose numbers can repeat',
+    'disasters',
+    328,
+    /dropped version/,
+    { nextVersion: (head, facts) => real.nextVersion(head, { ...facts, run: '' }) },
+  ],
+  [
+    'a primary that does not wait for absent holders',
+    'disasters',
+    401,
+    /lost write/,
+    { chooseAtStart: (evidence, ...rest) => real.chooseAtStart({ ...evidence, isAwaited: () => false }, ...rest) },
+  ],
+  [
+    'a primary that does not compare versions',
+    'disasters',
+    9,
+    /lost write/,
+    { chooseAtStart: (evidence, disk) => real.chooseAtStart(evidence, disk, undefined) },
+  ],
+  ['a copy that trusts its own old disk', 'disasters', 904, /lost write/, { isPrimaryChecked: () => true }],
+  [
+    'a restore that does not wait for absent holders',
+    'disasters',
+    27,
+    /lost write/,
+    { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, isAwaited: () => false }) },
+  ],
+  [
+    'a restore that prefers the backup to a copy',
+    'disasters',
+    11,
+    /lost write/,
+    { restoreNeed: (restore) => ({ ...real.restoreNeed(restore), leaves: ({ state }) => state === 'absent' }) },
+  ],
+  [
+    'a holder that retires without a verified successor',
+    'disasters',
+    108,
+    /dropped version/,
+    { hasSuccessor: () => true },
+  ],
+  [
+    'a removal without a verified successor',
+    'disasters',
+    155,
+    /dropped version/,
+    { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, reports: evidence.reports.map(unverified) }) },
+  ],
+  [
+    'a removal that overlooks diverged versions',
+    'disasters',
+    14,
+    /dropped version/,
+    { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ kind }) => kind !== 'diverged') },
+  ],
+  [
+    'copies that are ordered by their clocks',
+    'disasters',
+    295,
+    /lost write/,
+    {
+      promoteSet: (set, nodes) =>
+        real.promoteSet(
+          set.map((one) => ({ ...one, reports: one.reports.map(withoutVersions) })),
+          nodes,
+        ),
+    },
+  ],
+])('the simulator catches %s', (_name, mode, firstSeed, rule, broken) => {
   const isCaught = (seed: number) => rule.test(simulate(mode, seed, broken).violation?.rule ?? '')
-  expect(Array.from({ length: 500 }, (_, index) => index + 1).some(isCaught)).toBe(true)
+  expect(Array.from({ length: 5000 }, (_, index) => firstSeed + index).some(isCaught)).toBe(true)
 })

@@ -29,6 +29,10 @@ export interface Server {
   hasPod: boolean
   /** The last revision of the store that it has seen. */
   revision: number
+  /** Its log begins here. */
+  firstRevision: number
+  /** How far its clock is off. */
+  clockMs: number
 }
 
 /** The disks and the agents' code of one class of volume. */
@@ -39,6 +43,9 @@ export interface Model {
   tick(server: Server): void
   powerOff(server: Server, isGraceful: boolean): void
   report(server: Server): HolderReport | undefined
+  /** One more kind of fault, and the end of its effects. */
+  disaster?(server: Server, powerOff: (server: Server) => void): void
+  heal?(): void
   /** Throws Violation. */
   check(): void
   /** Why the volume is not yet writable with complete copies. */
@@ -80,6 +87,8 @@ export class World {
       hasQuorum: true,
       hasPod: false,
       revision: 0,
+      firstRevision: 0,
+      clockMs: 0,
     }))
     this.revisions = [{ epoch: 1, primary: names[0]!, populated: true, copies: [] }]
   }
@@ -112,6 +121,12 @@ export class World {
   newWrite(): Writes {
     this.#lastWrite <<= 1n
     return this.#lastWrite
+  }
+
+  /** The cluster continues from an earlier state. */
+  restore(state: VolumeState): void {
+    for (const proposal of this.#proposals.splice(0)) proposal.outcome = 'conflict'
+    this.revisions.push({ ...state })
   }
 
   /** The proposal stays on its way even if its author crashes or stops waiting. */
