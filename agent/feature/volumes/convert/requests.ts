@@ -113,13 +113,21 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
 
 /** Skips the copy. The fence makes the holder replace the PV's source, as at the end of any conversion. */
 async function adopt(
-  { client }: SourceContext,
+  context: SourceContext,
   volume: ReplicatedVolume,
   record: ImageRecord,
   request: ConvertRequest,
   path: string,
 ): Promise<void> {
+  const { client, peers } = context
   const { mode, sizeBytes, claim } = record
+  const members = peers.members().map(({ name }) => name)
+  const { reports } = await evidenceFrom(context, { volume: record.volume }, members)
+  const later = reports.find((report) => report.volume === record.volume && report.epoch > record.epoch)
+  if (later)
+    throw new Error(
+      `${later.node} has a later image of this volume: run skein volumes clone ${request.pvc} --from-orphan ${record.volume} --to NEW-PVC there`,
+    )
   if (claim.uid !== volume.spec.claim.uid)
     throw new Error(`the image ${record.volume} belonged to another PVC: see skein volumes clone --from-orphan`)
   if (mode !== volume.spec.mode) throw new Error(`--class: the image of this volume needs a ${mode} class`)

@@ -13,6 +13,8 @@ export interface Need {
   leaves?(place: Place): boolean
   /** The loss that is allowed: the volume's `maxLoss`, or `any` if a person has confirmed it. By default none. */
   allowedLossSeconds?: number | 'any'
+  /** Waits while the place is being verified. */
+  isVerified?: boolean
 }
 
 export type Choice =
@@ -46,7 +48,7 @@ export function choose(inventory: readonly Place[], need: Need): Choice {
   const present = newer.filter((place) => !isUnknown(place))
   if (present.length > 0) return { ask: present }
   if (newer.length > 0) return { wait: newer }
-  return best.isVerifying ? { wait: [best] } : { use: best }
+  return need.isVerified && best.isVerifying ? { wait: [best] } : { use: best }
 }
 
 /** Whether `place` may have acknowledged writes that `chosen` lacks. Clocks are not consulted. */

@@ -138,6 +138,7 @@ test('a failover prefers an intact copy, and orders copies by ancestry', () => {
     )
   const older = copy('a2', 'x', { x: 1 }, 9e9)
   expect(decide(older, copy('a3', 'y', { x: 1, y: 2 }, 0))).toHaveProperty('to', 'a3')
+  expect(decide({ ...older, isVerifying: true })).toHaveProperty('to', 'a2')
   const damaged = copy('a3', 'y', { x: 1, y: 2 }, 0, { isDamaged: true })
   expect(decide(older, damaged)).toHaveProperty('to', 'a2')
   expect(decide(damaged)).toEqual({ refusal: 'the copy on a3 is damaged' })

@@ -56,6 +56,12 @@ export function descendsFrom(lineage: Lineage, version: Pick<Version, 'writer' |
   return (lineage[version.writer] ?? 0) >= version.sequence
 }
 
+/** Whether the version is older than every writer that a full lineage remembers. It is then not ahead, although it may have diverged. */
+export function isBeforeLineage(lineage: Lineage, { sequence }: Pick<Version, 'sequence'>): boolean {
+  const sequences = Object.values(lineage)
+  return sequences.length >= maxWriters && sequence < Math.min(...sequences)
+}
+
 export const namesOf = (named: readonly { name: string }[]): string[] => named.map(({ name }) => name)
 
 /** Stands for data of which no version has been taken. It descends from nothing. */

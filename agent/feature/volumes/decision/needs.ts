@@ -1,5 +1,7 @@
 /** What each operation asks of a volume's inventory. Failover is in failover.ts. */
+import type { PlaceVersion } from '../shared/place.ts'
 import type { Need } from './choice.ts'
+import { isBeforeLineage } from './lineage.ts'
 
 export interface Restore {
   /** A person has asked for it, and so accepts that data stays behind which was set aside or deleted earlier. */
@@ -22,12 +24,13 @@ export function restoreNeed({ isRequested, lostNode }: Restore): Need {
  * A primary is about to serve its image. Normally only a copy of the same epoch can be ahead of it, because a promotion has given
  * up the others. An unchecked image may be from any earlier time, so every holder has to be heard.
  */
-export function startNeed(epoch: number, isUnchecked: boolean, hasVersions: boolean): Need {
+export function startNeed(epoch: number, isUnchecked: boolean, own: PlaceVersion | undefined): Need {
   return {
     accepts: ({ kind }) => kind === 'image',
     leaves({ kind, state, version }) {
-      if (state === 'absent' || state === 'unread') return isUnchecked && (hasVersions || state === 'absent')
-      if (kind !== 'copy' || !hasVersions) return false
+      if (state === 'absent' || state === 'unread') return isUnchecked && (own !== undefined || state === 'absent')
+      if (kind !== 'copy' || !own) return false
+      if (version && own.lineage && isBeforeLineage(own.lineage, version)) return false
       return isUnchecked || version?.epoch === epoch
     },
   }
@@ -46,5 +49,6 @@ export function departureNeed(node: string): Need {
   return {
     accepts: (place) => place.node !== node && ['image', 'mirror', 'copy'].includes(place.kind),
     leaves: (place) => place.node === node,
+    isVerified: true,
   }
 }

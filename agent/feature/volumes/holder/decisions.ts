@@ -55,7 +55,7 @@ export function chooseAtStart(
   const { epoch, primary, confirmedEpoch = 0 } = evidence.state
   const isUnchecked = uncheckedEpoch !== undefined && confirmedEpoch <= uncheckedEpoch
   const own: Place = { kind: 'image', node: primary, state: 'present', isCurrent: !isUnchecked, version }
-  return choose([own, ...inventoryOf(evidence)], startNeed(epoch, isUnchecked, version !== undefined))
+  return choose([own, ...inventoryOf(evidence)], startNeed(epoch, isUnchecked, version))
 }
 
 /** Whether the primary serves data that no holder is ahead of. A flushed handover may rest on what this node's disk has forgotten. */

@@ -7,8 +7,10 @@ import type { HeldState } from './held-state.ts'
 export async function checkStart(held: HeldState): Promise<void> {
   const { image, name, parts, volume } = held
   const { status, spec } = volume
-  // Pods that are running have outlived only the agent.
-  if (status.populated && held.servedEpoch === undefined && !parts.users.isUsed(name)) {
+  // Running pods have outlived only the agent, unless they were started before a rollback was noticed. A mirror that is in use
+  // needs its agent to fence.
+  const isRunning = parts.users.isUsed(name) && (image.record.uncheckedEpoch === undefined || image.record.isLayered)
+  if (status.populated && held.servedEpoch === undefined && !isRunning) {
     // A promotion that this node has just learned of is not stale, and must not wait for the dead primary to answer.
     const isPromoted = status.promotion !== undefined && image.record.primaryEpoch !== status.epoch
     const { reports, silent } =
@@ -21,6 +23,10 @@ export async function checkStart(held: HeldState): Promise<void> {
     held.isWaiting = !('use' in choice)
     const pvc = `${spec.claim.namespace}/${spec.claim.name}`
     if (!('use' in choice)) {
+      // Running pods continue while a holder is only absent, as after `skein recover`.
+      const isOvertaken =
+        'ask' in choice && choice.ask.some((place) => (place.version?.epoch ?? 0) >= (version?.epoch ?? 0))
+      if (isOvertaken && parts.users.isUsed(name)) await held.killUsers()
       const reason = 'wait' in choice ? waitText(choice.wait) : askText(choice.ask, pvc)
       const keep = `skein volumes promote ${pvc} --to ${parts.nodeName} --force`
       throw new Error(`${reason}. To continue with the data on ${parts.nodeName} instead, run ${keep}`)

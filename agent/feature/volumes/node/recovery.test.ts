@@ -107,3 +107,20 @@ test('the primary of a restored cluster serves only when every holder has respon
   await scene.run()
   expect(mountPath()).toBe(image().dataPath)
 })
+
+test('a pod that started on an old disk continues while the copy is absent, and is killed if the copy is ahead', async () => {
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 1, lineage: { x: 1 } })
+  scene.hasPod = true
+  await scene.restore({})
+  expect([scene.hasPod, (await scene.run())?.isWaiting]).toEqual([true, true])
+  scene.others.b = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  expect([(await scene.run())?.error, scene.hasPod]).toEqual([expect.stringContaining('--to b'), false])
+})
+
+test('a copy that is older than the whole lineage does not keep the primary from starting', async () => {
+  const lineage = Object.fromEntries(Array.from({ length: 64 }, (_, index) => [`run-${index}`, 10 + index]))
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 73, lineage })
+  scene.others.b = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  await scene.restart()
+  expect((await scene.run())?.error).toBeUndefined()
+})
