@@ -58,6 +58,7 @@ testOnNode(
     const redisSpec: Partial<PodSpec> = {
       volumes: [{ name: 'data', hostPath: { path: '', type: 'Directory' } }],
       securityContext: { runAsUser: 1000, runAsGroup: 1000 },
+      terminationGracePeriodSeconds: 30,
       containers: [
         {
           name: 'redis',
