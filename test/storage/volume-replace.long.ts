@@ -27,11 +27,15 @@ test('--replace puts an earlier state into a copied PVC, and its present data ca
   await append('db', 'tuesday')
   expect((await server.skein([...replace, '--data-dir', server.dataDirectory])).stdout).toContain('uses this PVC')
   await server.kubectl(['delete', 'pods', '--all'])
+  const volumeName = () => server.kubectl(['get', 'pvc/db', '-o', 'jsonpath={.spec.volumeName}'])
+  const volume = async () => `volumes.skein.local/${await volumeName()}`
+  await server.kubectl(['patch', await volume(), '--type=merge', '-p', '{"spec":{"policy":{"maxLossSeconds":777}}}'])
   const [{ trashed }] = JSON.parse(await server.ask(...replace)).volumes
   expect(await append('db', 'wednesday')).toBe('monday wednesday')
   expect(
     await server.kubectl(['get', 'pvc', '-o', 'jsonpath={.items[*].metadata.labels.app} {.items[*].metadata.name}']),
   ).toBe('orders db')
+  expect(await server.kubectl(['get', await volume(), '-o', 'jsonpath={.spec.policy.maxLossSeconds}'])).toBe('777')
   await until('the former PV is gone', async () => !(await server.kubectl(['get', 'pv'])).includes(trashed))
   await server.ask('volumes', 'undelete', trashed, '--pvc', 'default/before')
   expect(await append('before', 'thursday')).toBe('monday tuesday thursday')

@@ -7,7 +7,8 @@ import type { LazyEngine } from './rounds.ts'
 
 /** Only this node's replica is read at that interval: whether the edge node is back, or its site's hours have begun. */
 const recheckMs = 60_000
-const parallelNodes = 4
+/** Further nodes wait. */
+const parallelNodes = 8
 
 export const edgeVolumes = (context: BackupContext): LocalVolume[] =>
   context.volumes().filter(({ isExcluded, node }) => !isExcluded && isEdge(context, node))
@@ -16,26 +17,37 @@ export const edgeVolumes = (context: BackupContext): LocalVolume[] =>
 export class EdgeRound {
   /** By PV, the key of the edge node that was seen with the volume's folder. */
   readonly #holders = new Map<string, string>()
+  readonly #busy = new Set<string>()
+  readonly #turn = new Semaphore(parallelNodes)
 
   constructor(
     private readonly context: BackupContext,
     private readonly engine: LazyEngine,
   ) {}
 
-  async run(): Promise<number | undefined> {
+  run(): number | undefined {
     const { context } = this
     for (const name of this.#holders.keys())
       if (!context.volumes().some((volume) => volume.name === name)) this.#holders.delete(name)
     for (const volume of edgeVolumes(context))
       if (!this.#mayBeLost(volume)) this.engine.loaded?.restores.jobs.failures.delete(volume.name)
     if (this.#pending().length === 0) return undefined
-    const turn = new Semaphore(parallelNodes)
-    const byNode = Map.groupBy(this.#pending(), ({ node }) => node)
-    const workFor = async (volumes: LocalVolume[]) => {
-      for (const { name } of volumes) await this.#work(name)
+    for (const [node, volumes] of Map.groupBy(this.#pending(), ({ node }) => node)) {
+      if (!this.#busy.has(node)) void this.#workFor(node, volumes)
     }
-    await Promise.all([...byNode.values()].map((volumes) => turn.run(() => workFor(volumes))))
-    return this.#pending().length > 0 ? recheckMs : undefined
+    return recheckMs
+  }
+
+  /** The round does not wait for this, because one node's backup can take days. */
+  async #workFor(node: string, volumes: LocalVolume[]): Promise<void> {
+    this.#busy.add(node)
+    try {
+      for (const { name } of volumes) await this.#turn.run(() => this.#work(name))
+    } catch (error) {
+      this.context.log.info('volume backups were not checked; trying again', { node, error: (error as Error).message })
+    } finally {
+      this.#busy.delete(node)
+    }
   }
 
   #pending(): LocalVolume[] {
@@ -65,7 +77,7 @@ export class EdgeRound {
     const nodes = await nodeFacts(this.context)
     const volume = this.#pending().find((other) => other.name === name)
     const edge = nodes.find((node) => node.name === volume?.node)
-    if (!volume || !edge?.isReady) return
+    if (!volume || !edge?.isReady || signal.aborted) return
     // A node that has warned of a failure also repeats the backup, so that its warning ends.
     if (agentOf(nodes, edge)?.name !== nodeName && !this.#hasFailed(volume)) return
     const { backups, restores, disks } = await this.engine.open()

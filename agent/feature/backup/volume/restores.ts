@@ -16,7 +16,7 @@ import type { Outcome, RestoreRequest } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
 import { assertSameTenant, assertUnused, classNamed, needsImage } from './restore/checks.ts'
 import { Diagnosis } from './restore/diagnosis.ts'
-import { swapClaim } from './restore/swap-claim.ts'
+import { removeLeftovers, swapClaim, temporaryPrefix } from './restore/swap-claim.ts'
 import type { Found } from './store/stores.ts'
 
 /** `node` is this node, or an edge node. */
@@ -146,7 +146,8 @@ export class Restores {
   async #replaceImage(volume: LocalVolume, backup: Found, { progress, signal }: Running): Promise<Details> {
     const { client, replicatedData } = this.#parts
     const { namespace, claimName: name, object } = volume
-    const temporary = `${name.slice(0, 230)}-restoring-${crypto.randomUUID().slice(0, 4)}`
+    await removeLeftovers(client, namespace, name)
+    const temporary = temporaryPrefix(name) + crypto.randomUUID().slice(0, 4)
     const volumeName = await replicatedData.createClaim({ ...ownerOf(object)!, name: temporary }, sourceOf(backup))
     try {
       await replicatedData.untilFilled(volumeName, progress, signal)

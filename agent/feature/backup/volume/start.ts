@@ -80,7 +80,7 @@ export async function start(node: Needs): Promise<Started> {
     },
     () => backupRound(context, engine),
     () => restoreRound(context, engine),
-    () => edges.run(),
+    async () => edges.run(),
     () => checks.run(),
   ]
   const failed = ({ message }: Error) => log.info('volume backups were not checked; trying again', { error: message })

@@ -43,7 +43,8 @@ export function chooseBackup<T extends LocatedBackup>(found: Findings<T>, choice
   const unknown = found.unreadable.filter(({ ids }) => !ids.every((one) => older.has(shortId(one))))
   const problems = [...found.problems, ...unknown.map(({ reason }) => reason)]
   if (problems.length > 0) throw new Error(`${problems.join('; ')}${chosen ? `. Correct that, or ${advice}` : ''}`)
-  if (backups.length === 0) throw new Error('no destination has a backup of this volume')
+  if (backups.length === 0)
+    throw new Error(`no destination has a backup of this volume. For those of an earlier PV, ${advice}`)
   if (chosen === undefined)
     throw new Error(`no backup ${id === undefined ? 'is that old' : `has the ID ${id}`}: ${advice}`)
   if (chosen.consistency === 'inconsistent') throw new Error(`the backup of ${chosen.time} is inconsistent: ${advice}`)
