@@ -46,7 +46,7 @@ export async function swapClaim(
       throw new Error(
         `the PVC is still being deleted: when it is gone, create it again, and it gets the PV ${volumeName}`,
       )
-    await Bun.sleep(250)
+    await new Promise((resolve) => setTimeout(resolve, 250))
   }
   const own = Object.entries(annotations).filter(([key]) => !/^(pv|volume|volume\.beta)\.kubernetes\.io\//.test(key))
   await claims.create({
