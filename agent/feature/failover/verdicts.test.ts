@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'bun:test'
-import { deployments } from '../../../api/schema/generated/resources.ts'
+import { edgeLabel } from '../../../api/object/edge-node.ts'
+import { deployments, nodes } from '../../../api/schema/generated/resources.ts'
 import { FailoverScene } from './test/failover-scene.ts'
 
 let scene: FailoverScene
@@ -74,6 +75,20 @@ test('autonomous pods outlast a cut, a stale report, a new leader and a staggere
   await scene.pass(15)
   expect(await scene.verdicts()).toEqual({})
   expect(scene.evicted()).toEqual(['hasty', 'web'])
+})
+
+test('an edge node that does not return with its site loses its pods, but not at once', async () => {
+  scene = await FailoverScene.start({ enabled: 'true' })
+  const labels = { [edgeLabel]: 'true' }
+  await scene.cluster.client.resource(nodes).patch('shop-1', { metadata: { labels } }, { type: 'merge' })
+  await scene.deploy('autonomous', 'till', 'shop-1')
+  scene.silence('shop-1', 'shop-2')
+  await scene.pass(400)
+  scene.cluster.workers.revive('shop-2')
+  await scene.pass(80)
+  expect([await scene.verdicts(), scene.evicted()]).toEqual([{}, []])
+  await scene.pass(300)
+  expect(scene.evicted()).toEqual(['till'])
 })
 
 test.each([{ lost: true }, { lostAfter: '1m' }])('a Site with %j loses its pods', async (spec) => {

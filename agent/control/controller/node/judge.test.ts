@@ -6,6 +6,7 @@ type Facts = Partial<NodeEvidence>
 
 const healthy = {
   verdict: undefined,
+  isEdge: false,
   isUnknown: false,
   wasHeard: true,
   silentMs: 0,
@@ -50,10 +51,15 @@ test.each<[string, Facts[], Verdict | undefined]>([
   ['an old report of a node that has just returned', [judged('cut-off'), { ...old, backMs: 5000 }], 'cut-off'],
   ['an old report that is upheld', [judged('cut-off'), old], 'dead'],
   ['died during a cut', [judged('cut-off'), { ...fresh, backMs: 1000 }], 'dead'],
-  ['its site is back without it, and nobody reports it', [judged('cut-off'), { backMs: 50_000 }], undefined],
-  ['the same after the site was given up', [judged('lost'), { backMs: 50_000 }], undefined],
-  ['its site has only just returned', [judged('cut-off'), { backMs: 30_000 }], 'cut-off'],
-  ['its neighbour has missed a pulse', [judged('cut-off'), { silentMs: 25_000 }], 'cut-off'],
+  [
+    'its site is back without it, and nobody reports it',
+    [judged('cut-off'), { backMs: 50_000, isEdge: true }],
+    undefined,
+  ],
+  ['a full peer would report it if its host were down', [judged('cut-off'), { backMs: 50_000 }], 'cut-off'],
+  ['an edge node, after its site was given up', [{ ...judged('lost'), isEdge: true }, { backMs: 50_000 }], undefined],
+  ['its site has only just returned', [judged('cut-off'), { backMs: 30_000, isEdge: true }], 'cut-off'],
+  ['its neighbour has missed a pulse', [judged('cut-off'), { silentMs: 25_000, isEdge: true }], 'cut-off'],
   ['heard again, but not Ready on main', [{ ...judged('cut-off'), silentMs: 0 }, {}], 'cut-off'],
   ['dead, and the reporter restarts', [judged('dead'), {}], 'dead'],
   ['dead, and then the line is cut', [judged('dead'), { ...old, ...judged('cut-off') }], 'cut-off'],

@@ -6,6 +6,7 @@ import { gracePeriodMs } from './lifecycle.ts'
 export interface NodeEvidence {
   name: string
   verdict: Verdict | undefined
+  isEdge: boolean
   /** Its Ready condition is Unknown. Only the node itself ends that, by writing its status to main. */
   isUnknown: boolean
   /** This leader has had a sign of life from it. */
@@ -43,7 +44,8 @@ export function judge(node: NodeEvidence, others: readonly NodeEvidence[], rules
   if (!isOverdue && standing === undefined) return undefined
   if (isOverdue && heard.some((other) => other.reports.has(node.name) && isSteady(other))) return 'dead'
   // The site is back without this node, and nobody can tell why: edge nodes do not report their neighbours.
-  if (isOverdue && standing !== 'dead' && heard.some(isSettled)) return undefined
+  const isUnwatched = node.isEdge || heard.every(({ isEdge }) => isEdge)
+  if (isOverdue && isUnwatched && standing !== 'dead' && heard.some(isSettled)) return undefined
   if (standing === 'lost') return 'lost'
   if (standing === 'cut-off' || heard.length === 0) return rules.isLost ? 'lost' : 'cut-off'
   return standing

@@ -11,6 +11,8 @@ import { nameOf } from '../../object/meta.ts'
 import { isReady, podCondition, withPodCondition } from '../../object/pod.ts'
 import { readiness, unknownConditions } from './lifecycle.ts'
 
+const unreachableKey = 'node.kubernetes.io/unreachable'
+
 /** Returns false if the node's conditions were Unknown already. */
 export async function markUnknown(node: Node, writer: Writer, nowMs: number): Promise<boolean> {
   const conditions = unknownConditions(node, nowMs)
@@ -37,10 +39,13 @@ export async function writeVerdict(
   if (isSame && isEquivalent(taints, node.spec?.taints ?? [])) return
   const { [verdictAnnotation]: _, [verdictTimeAnnotation]: __, ...annotations } = node.metadata?.annotations ?? {}
   if (verdict) Object.assign(annotations, { [verdictAnnotation]: verdict, [verdictTimeAnnotation]: timestamp(nowMs) })
+  // The time of the cut does not count. After a long cut, a healthy node may redial minutes later than its neighbour.
+  const restarted = (taint: Taint) => (taint.key === unreachableKey ? { ...taint, timeAdded: timestamp(nowMs) } : taint)
+  const written = !isSame && verdict === undefined ? taints.map(restarted) : taints
   await writer.update(nodesRef, {
     ...node,
     metadata: isSame ? node.metadata : { ...node.metadata, annotations },
-    spec: { ...node.spec, taints: taints.length > 0 ? taints : undefined },
+    spec: { ...node.spec, taints: written.length > 0 ? written : undefined },
   })
 }
 
@@ -49,13 +54,15 @@ const verdictEvents = {
   'cut-off': ['NodeCutOff', 'is cut off: no node of its site is reachable'],
   lost: ['NodeLost', 'is lost: its site was given up, or has been cut off for too long'],
   none: ['NodeReturned', 'is reachable again'],
+  missing: ['NodeMissing', 'has not returned with its site'],
 } as const
 
 /** @param node as it was before the verdict was written */
 export function recordVerdict(node: Node, verdict: Verdict | undefined, writer: Writer): void {
   if (verdict === verdictOf(node)) return
-  const [reason, text] = verdictEvents[verdict ?? 'none']
-  writer.event(node, verdict ? 'Warning' : 'Normal', reason, `Node ${nameOf(node)} ${text}`)
+  const outcome = verdict ?? (readiness(node) === 'Unknown' ? 'missing' : 'none')
+  const [reason, text] = verdictEvents[outcome]
+  writer.event(node, outcome === 'none' ? 'Normal' : 'Warning', reason, `Node ${nameOf(node)} ${text}`)
 }
 
 /** Services must not send anything to pods of a node that is not ready. */

@@ -1,3 +1,4 @@
+import { edgeLabel } from '../../../../api/object/edge-node.ts'
 import { silentNeighboursOf, verdictOf } from '../../../../api/object/site.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
@@ -56,6 +57,7 @@ export class NodeObservations {
     return {
       name,
       verdict: verdictOf(node),
+      isEdge: node.metadata?.labels?.[edgeLabel] === 'true',
       isUnknown: readiness(node) === 'Unknown',
       wasHeard: signMs !== never,
       silentMs: nowMs - Math.max(signMs, observed.addedMs),
