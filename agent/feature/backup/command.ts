@@ -250,6 +250,11 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
       ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })
       : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; then skein status shows the nodes that it awaits\nit was restored from ${file}`,
   )
+  if (!flags.practice) {
+    context.log.warn(
+      'once it starts, this cluster writes to the backup destinations in its settings, and deletes old backups there: if this is only a test, run skein uninstall --state, and restore with --practice',
+    )
+  }
   context.log.warn(
     'users and certificates that were revoked after this snapshot have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',
   )

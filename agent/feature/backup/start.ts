@@ -58,8 +58,9 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const members = () => membership.members.map(({ name }) => name)
   const rank = () => Math.max(0, members().indexOf(nodeName))
   const { destinations: flagged, credentialsFile } = options.snapshots
-  const isPractice = existsSync(directory.practice)
-  const settings = new BackupSettings({ client, nodeName, flagged, members, isPractice, log })
+  const practiceKey = existsSync(directory.practice) ? mesh.links.self : undefined
+  const hasMember = (key: string) => membership.member(key) !== undefined
+  const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, hasMember, log })
   await settings.synced()
   localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
   const schedule = () => settings.dataOf(scheduleObject)

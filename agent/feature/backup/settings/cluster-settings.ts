@@ -20,7 +20,7 @@ import {
   valuesFor,
 } from './schema.ts'
 import { changeConfigMap, copySettings, readConfigMap, withValues } from './stored.ts'
-import { backupDestinationLost, backupSettingsInvalid } from './warnings.ts'
+import { backupDestinationLost, backupSettingsInvalid, practiceCluster } from './warnings.ts'
 
 export interface BackupSettingsOptions {
   client: Client
@@ -29,8 +29,9 @@ export interface BackupSettingsOptions {
   flagged: readonly Address[]
   /** The names of the full peers. */
   members(): string[]
-  /** This node was restored with `--practice`. */
-  isPractice: boolean
+  /** This node's key, if it was restored with `--practice`. */
+  practiceKey?: string
+  hasMember?(key: string): boolean
   log: Logger
 }
 
@@ -40,7 +41,7 @@ export interface BackupState {
   destinations?: string
   /** `structureOf` the cluster at its newest snapshot. */
   structure?: string
-  /** Set in a practice cluster, for the nodes that join it. */
+  /** The key of the node that was restored for practice, for the nodes that join it. Another restore ends its membership. */
   practice?: string
 }
 
@@ -107,7 +108,8 @@ export class BackupSettings {
   }
 
   get isPractice(): boolean {
-    return this.#options.isPractice || this.state.practice !== undefined
+    const { practiceKey, hasMember } = this.#options
+    return practiceKey !== undefined || hasMember?.(this.state.practice ?? '') === true
   }
 
   get listed(): ClusterDestination[] {
@@ -155,6 +157,7 @@ export class BackupSettings {
     ]
     return [
       ...(invalid.length > 0 ? [backupSettingsInvalid(invalid.slice(0, 5))] : []),
+      ...(this.isPractice ? [practiceCluster()] : []),
       ...(former && all.size === 0 && !this.isPractice ? [backupDestinationLost(former.split('\n'))] : []),
     ]
   }
@@ -202,7 +205,8 @@ export class BackupSettings {
 
   get #observed(): BackupState {
     const destinations = [...this.all.keys()].join('\n')
-    return { ...(destinations && { destinations }), ...(this.isPractice && { practice: 'true' }) }
+    const practice = this.#options.practiceKey
+    return { ...(destinations && { destinations }), ...(practice && { practice }) }
   }
 
   get #informers(): Informer<ConfigMap | Secret | Node>[] {

@@ -48,6 +48,7 @@ export function showSettings({ settings }: Sources): ShownSettings {
   return {
     data: { ...data, ...settings.dataOf(backupObject) },
     destinations: [...settings.all].map(([name, nodes]) => ({ name, nodes, isListed: listed.includes(name) })),
+    isPractice: settings.isPractice,
   }
 }
 

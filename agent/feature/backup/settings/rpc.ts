@@ -6,6 +6,7 @@ export interface ShownSettings {
   data: Record<string, string>
   /** `isListed`: in that ConfigMap, and not only by the nodes' flags. */
   destinations: { name: string; nodes: string[]; isListed: boolean }[]
+  isPractice: boolean
 }
 
 export const showSettingsCall = adminCall('backup-settings').returns<ShownSettings>()

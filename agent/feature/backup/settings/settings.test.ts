@@ -28,8 +28,16 @@ let client: Client
 let members: string[]
 let settings: BackupSettings
 
-const open = (isPractice: boolean) =>
-  new BackupSettings({ client, nodeName: 's1', flagged: [], members: () => members, isPractice, log })
+const open = (practiceKey?: string) =>
+  new BackupSettings({
+    client,
+    nodeName: 's1',
+    flagged: [],
+    members: () => members,
+    practiceKey,
+    hasMember: (key) => members.includes(key),
+    log,
+  })
 
 beforeEach(async () => {
   localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p', checks: settingsChecks() })
@@ -38,7 +46,7 @@ beforeEach(async () => {
   await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
   members = ['s1', 's2']
   for (const name of members) await client.resource(nodes).create({ metadata: { name } })
-  settings = open(false)
+  settings = open()
   await settings.synced()
 })
 afterEach(async () => {
@@ -113,13 +121,16 @@ test('destinations and credentials apply without a restart, and a practice clust
   await settle()
   expect(own!.credentials!()).toEqual({ ...s3, AWS_SECRET_ACCESS_KEY: 'new' })
 
-  const restored = open(true)
+  const restored = open('s2')
   await restored.synced()
   await restored.write()
   restored.stop()
   await settle()
   const removal = withDestination(settings.own[0]!, undefined, (destination) => destination.remove('a'))
   expect(await messageOf(removal)).toContain('this is a practice cluster')
+  expect(linesOf(settings.warnings)).toContainEqual(expect.stringContaining('restored with --practice'))
+  members.pop()
+  expect(settings.own[0]!.isReadOnly).toBeUndefined()
 })
 
 test('the ConfigMaps that earlier releases read follow the object, and get their own values back', async () => {

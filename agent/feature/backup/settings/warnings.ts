@@ -26,3 +26,17 @@ export const backupSettingsInvalid = defineWarning(
     text: `a part of the ConfigMap kube-system/skein-backup has no effect: ${problems.join('; ')}`,
   }),
 )
+
+export const practiceCluster = defineWarning(
+  {
+    code: 'practice-cluster',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The cluster was restored with --practice, so it writes no backups to its destinations.',
+    remedy: 'To make it the real cluster, run skein snapshot save, and restore that file without --practice.',
+  },
+  () => ({
+    text: 'this cluster was restored with --practice, so it writes no backups to its destinations',
+    remedy: 'to make it the real cluster, run skein snapshot save, and restore that file without --practice',
+  }),
+)

@@ -50,7 +50,6 @@ test('settings, volumes and nodes are followed by one snapshot each, and other c
     nodeName: 's1',
     flagged: [],
     members: () => [],
-    isPractice: false,
     log,
   })
   await settings.synced()
