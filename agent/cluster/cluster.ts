@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { voterCounts } from '../../mesh/consensus/members.ts'
 import { voterRules } from '../../mesh/consensus/voter-selection.ts'
 import { Absence } from '../../mesh/identity/absence.ts'
@@ -133,8 +132,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   mesh.membership = membership
   const admission = admissionOptions(options, membership)
   mesh.joins = new JoinService(admission)
-  // The real cluster's nodes must not find a practice cluster.
-  if (!existsSync(directory.practice)) mesh.rejoins = new RejoinService(admission)
+  mesh.rejoins = new RejoinService(admission)
   const stop = async () => {
     stopping.abort()
     mesh.joins = mesh.rejoins = undefined

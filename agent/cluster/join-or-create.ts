@@ -194,6 +194,7 @@ export async function joinWith(
     nodeName: member.name,
     nodeNumber: member.number,
     isFounder: false,
+    ...(joined.lineage !== undefined && { lineages: [joined.lineage] }),
   }
   const others = members.filter((other) => other.member.key !== member.key)
   await writeKnownPeers(directory.peers, {

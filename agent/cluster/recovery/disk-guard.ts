@@ -68,10 +68,15 @@ export class DiskGuard {
     await this.#exchange?.stop()
   }
 
-  async #refuted({ by, isClone }: Refutation, self: PeerKey, { voters = [] }: KnownPeers): Promise<void> {
+  async #refuted({ by, verdict }: Refutation, self: PeerKey, { voters = [] }: KnownPeers): Promise<void> {
     const { directory, role, log, halt, restart, ended } = this.#sources
     const canFetchState = role === 'edge' || voters.some((voter) => voter !== self)
     halt('a peer has seen a later state of this node')
+    if (verdict === 'unclear') {
+      log.warn('another machine may run with the key of this node: restarting to check again', { noticedBy: by })
+      return restart()
+    }
+    const isClone = verdict === 'clone'
     if (isClone || !canFetchState) {
       this.#file.fence = isClone ? cloneReason : voterReason
       await this.#file.save()

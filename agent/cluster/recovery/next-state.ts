@@ -176,7 +176,8 @@ async function activateGeneration(directory: DataDirectory, file: LifeFile, kept
   await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await writePrivateFile(directory.snapshotDue, '')
-  await rm(directory.peers, { force: true })
+  // A new origin: this disk may be an older copy, and returning members must not refute it.
+  for (const path of [directory.peers, directory.ancestry]) await rm(path, { force: true })
 }
 
 /** Moves the log and the database. The keyring and assignment are copied, so the node never seems to be new. */

@@ -101,7 +101,9 @@ async function openAlone(generation: number) {
 test('from one of three voters the cluster goes on alone, with all that was acknowledged', async () => {
   const revision = await lostCluster()
   await ask([false, true, false], 'home')
+  await Bun.write(directory.ancestry, '{}')
   const recovered = (await recover())!
+  expect(existsSync(directory.ancestry)).toBe(false)
   expect(recovered.keyring.operations.generation).toBe(2)
   expect(await openKeyring(directory.keyring, 'home', 0)).toEqual(recovered.keyring)
   expect(await readAssignment(directory.assignment)).toEqual({ ...assignment, isFounder: true })

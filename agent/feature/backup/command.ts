@@ -239,6 +239,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
     dataDirectory,
     nodeName: nodeName(flags.name ?? hostname().toLowerCase()),
     recoveryKey: key,
+    isPractice: flags.practice,
     logger: context.log.child('restore'),
   })
   const { assignment, revision, generation, file } = restored

@@ -12,13 +12,14 @@ function clusterWith(stateOfB: string) {
   const member = (name: string) => ({ name, key: name, role: 'peer' })
   const node = {
     mesh: {
+      remembered: {},
       clock: { nowMs: () => 1000, monotonicMs: () => 0 },
       links: { self: 'a', status: () => [{ peer: 'b', state: stateOfB }] },
       consensus: { status: { leader: 'a', configuration: { voters: ['a'], outgoing: [] } } },
     },
     cluster: {
       store: { barrier() {} },
-      membership: { member, nodeNamed: member, read() {} },
+      membership: { member, nodeNamed: member, awaitedNamed() {}, read() {} },
       levels: { require: () => Promise.reject(new Error('confirm the upgrade')) },
     },
     running: {

@@ -56,6 +56,10 @@ function exposureOf({ cluster: { membership }, mesh }: Needs, request: RotateReq
   const nowMs = mesh.clock.nowMs()
   const lastSeenMs = stolen.map((name) => {
     const member = membership.nodeNamed(name)
+    if (membership.awaitedNamed(name) !== undefined)
+      throw new AdminRefusal(
+        `${name} is awaited and could be admitted again: run skein node remove ${name} --force, then use --exposed --since TIME`,
+      )
     if (member === undefined)
       throw new AdminRefusal(`no node is named ${name}: if it was already removed, use --exposed --since TIME`)
     if (member.key === mesh.links.self) throw new AdminRefusal(`${name} is this node: run the command on another node`)

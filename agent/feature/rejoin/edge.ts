@@ -12,7 +12,8 @@ export async function start(node: ReturningNeeds & { mesh: EdgeMesh }): Promise<
     lockouts: 0,
     neededJoinKey: undefined,
     hasQuorum: uplink.hasQuorum,
-    revision: roster.current.revision,
+    // The roster of a restored cluster lacks its awaited nodes, so it must not count as a report of removals.
+    revision: node.assignment.lineages?.length ? 0 : roster.current.revision,
     nodes: roster.nodes.map(({ key }) => key),
   })
   const returning = new ReturningNode(node, {

@@ -30,7 +30,7 @@ const keptWarningMs = 7 * 24 * 3600_000
 export async function start(node: Needs): Promise<Started> {
   const { cluster, liveKeyring, directory } = node
   const assertCanInvite = async () => {
-    if (existsSync(directory.practice))
+    if (lineageOf(liveKeyring.current) === undefined)
       throw new AdminRefusal('this is a practice cluster, which admits no former member')
     await assertWritable(node)
   }

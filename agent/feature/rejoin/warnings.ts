@@ -49,10 +49,11 @@ export const newerStateKept = defineWarning(
     severity: 'warning',
     scope: 'node',
     summary: 'The node rejoined a restored cluster in the last 7 days, and has kept its newer cluster state.',
-    remedy: 'Restore the named snapshot on a spare server to read the later changes. Delete it to end the warning.',
+    remedy:
+      'Restore the named snapshot with --practice on a spare server to read the later changes. Delete it to end the warning.',
   },
   (file: string) => ({
     text: `this node had changes that the restored cluster lacks, and has saved them in ${file}`,
-    remedy: 'restore that snapshot on a spare server to read them, or delete it',
+    remedy: 'restore that snapshot with --practice on a spare server to read them, or delete it',
   }),
 )

@@ -63,8 +63,9 @@ test('a clone is stopped, and the machine that its peer knew goes on', async () 
   copy('original', 'clone')
   const original = await boot('subject', 'original')
   await accepted(original)
-  expect(await refutation(await boot('subject', 'clone'))).toEqual({ by: keyOf('witness'), isClone: true })
+  expect(await refutation(await boot('subject', 'clone'))).toEqual({ by: keyOf('witness'), verdict: 'unclear' })
   await until('the peer has heard both', () => finding() === 'cloned')
+  expect(await refutation(await boot('subject', 'clone'))).toMatchObject({ verdict: 'clone' })
   expect(original.refutations).toEqual([])
 }, 120_000)
 
@@ -80,7 +81,7 @@ test('a copy taken while the node ran is noticed after a write, also by a restar
   witness = await boot('witness', 'witness')
   for (let start = 0; start < 3; start++) await (await AncestryFile.read(join(root, 'old'), silentLogger)).advance()
   const old = await boot('subject', 'old')
-  expect(await refutation(old)).toMatchObject({ isClone: false })
+  expect(await refutation(old)).toMatchObject({ verdict: 'older' })
   await until('the peer knows', () => finding() === 'rolled-back')
   await switchOff(old)
 
@@ -89,7 +90,16 @@ test('a copy taken while the node ran is noticed after a write, also by a restar
   await accepted(reset)
   expect(finding()).toBeUndefined()
   await switchOff(reset)
-  expect(await refutation(await boot('subject', 'disk')), 'the replaced disk').toMatchObject({ isClone: true })
+  expect(await refutation(await boot('subject', 'disk')), 'the replaced disk').toMatchObject({ verdict: 'older' })
+}, 120_000)
+
+test('a machine with a new origin does not displace one that runs, and is accepted once that is gone', async () => {
+  const original = await boot('subject', 'original')
+  await accepted(original)
+  expect(await refutation(await boot('subject', 'wiped'))).toMatchObject({ verdict: 'unclear' })
+  await until('the peer has heard both', () => finding() === 'cloned')
+  await switchOff(original)
+  await accepted(await boot('subject', 'wiped'))
 }, 120_000)
 
 test('restarts that the peer has missed are accepted, and an idle node takes no step', async () => {

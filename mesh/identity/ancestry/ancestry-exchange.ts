@@ -9,6 +9,8 @@ interface Message {
   memory?: Memory | null
   /** With `memory`: this session has replaced one that was in use a moment ago. */
   wasLinked?: boolean
+  /** With `wasLinked`: that machine has come back after an earlier refutation, so it certainly runs. */
+  isCloned?: boolean
   /** The sender descends from that memory, and is now here. */
   mark?: Mark
   /** The sender does not descend from it. */
@@ -17,8 +19,8 @@ interface Message {
 
 export interface Refutation {
   by: PeerKey
-  /** Another machine seems to use this node's key now. Otherwise this disk is an older copy. */
-  isClone: boolean
+  /** `unclear`: the machine that the peer knew may still run, which the next session will show. */
+  verdict: 'clone' | 'older' | 'unclear'
 }
 
 /** What a full peer has noticed of another node. */
@@ -44,6 +46,8 @@ interface ExchangeOptions {
 export const stepMs = 20_000
 /** No machine boots this fast. */
 const replacedWithinMs = 2000
+/** A clone that restarts is back within this time. */
+const cloneEvidenceMs = 600_000
 const maxMessageBytes = 1024
 
 /** At the start of each session, both ends check that the other is the machine that they knew, or its continuation. */
@@ -54,6 +58,8 @@ export class AncestryExchange {
   readonly #listeners = new Set<Channel>()
   readonly #linkedMs = new Map<PeerKey, number>()
   #linked: PeerKey[] = []
+  /** The nodes whose latest session has confirmed a mark. */
+  readonly #confirmedNodes = new Set<PeerKey>()
   #revision: number | undefined
   #nextWriteMs = 0
   #isUnsaved = false
@@ -88,7 +94,7 @@ export class AncestryExchange {
 
   #linksChanged(): void {
     const { links, clock } = this.#options
-    for (const peer of this.#linked) this.#linkedMs.set(peer, clock.monotonicMs())
+    for (const peer of this.#linked) if (this.#confirmedNodes.has(peer)) this.#linkedMs.set(peer, clock.monotonicMs())
     this.#linked = links
       .status(anyRole)
       .flatMap(({ peer, state, isIdle }) => (state === 'connected' && !isIdle ? [peer] : []))
@@ -99,26 +105,32 @@ export class AncestryExchange {
     const { peer } = channel
     if (role === 'peer') {
       const wasLinked = clock.monotonicMs() - (this.#linkedMs.get(peer) ?? Number.NEGATIVE_INFINITY) < replacedWithinMs
-      send(channel, { memory: file.others.get(peer) ?? null, wasLinked: wasLinked || undefined })
+      send(channel, {
+        memory: file.others.get(peer) ?? null,
+        wasLinked: wasLinked || undefined,
+        isCloned: (wasLinked && this.#isCloned(peer)) || undefined,
+      })
+      this.#confirmedNodes.delete(peer)
     }
     return {
       received: (bytes) => {
         if (bytes.byteLength > maxMessageBytes) throw new RangeError('an ancestry message is too long')
-        const { memory, wasLinked = false, mark, isRefuted } = JSON.parse(Buffer.from(bytes).toString()) as Message
-        if (memory !== undefined && links.roleOf(peer) === 'peer') this.#compare(channel, memory, wasLinked)
+        const { memory, mark, isRefuted, ...evidence } = JSON.parse(Buffer.from(bytes).toString()) as Message
+        if (memory !== undefined && links.roleOf(peer) === 'peer') this.#compare(channel, memory, evidence)
         if (role !== 'peer') return
         if (isMark(mark)) this.#confirmed(peer, mark)
-        else if (isRefuted && this.findings.get(peer)?.kind !== 'cloned') this.#note(peer, 'rolled-back')
+        else if (isRefuted && !this.#isCloned(peer)) this.#note(peer, 'rolled-back')
       },
       closed: () => this.#listeners.delete(channel),
     }
   }
 
-  #compare(channel: Channel, memory: Memory | null, wasLinked: boolean): void {
+  #compare(channel: Channel, memory: Memory | null, { wasLinked, isCloned }: Message): void {
     const { file, links, refuted } = this.#options
     if (this.#isRefuted) return
     const result = memory === null ? 'descends' : compare(file.own, memory)
-    if (result === 'descends') {
+    // A new origin must not take the place of a machine that still runs.
+    if (result === 'descends' || (result === 'new' && !wasLinked)) {
       this.#listeners.add(channel)
       this.#sendMark(channel)
       return
@@ -127,11 +139,12 @@ export class AncestryExchange {
     send(channel, { isRefuted: true })
     // After the link's own microtask, which sends that message.
     queueMicrotask(() => void links.close())
-    refuted({ by: channel.peer, isClone: wasLinked || result === 'replaced' })
+    refuted({ by: channel.peer, verdict: isCloned ? 'clone' : wasLinked ? 'unclear' : 'older' })
   }
 
   #confirmed(node: PeerKey, { origin, run, id, step }: Mark): void {
     const { file, links } = this.#options
+    this.#confirmedNodes.add(node)
     const before = file.others.get(node)
     const isSameRun = before?.mark.id === id
     if (this.findings.get(node)?.kind === 'rolled-back') {
@@ -144,6 +157,11 @@ export class AncestryExchange {
     this.#isUnsaved = true
     // A new run is stored soon. An edge node must not cause writes at will.
     if (!isSameRun && links.roleOf(node) === 'peer' && Number.isFinite(this.#nextWriteMs)) this.#nextWriteMs = 0
+  }
+
+  #isCloned(node: PeerKey): boolean {
+    const finding = this.findings.get(node)
+    return finding?.kind === 'cloned' && this.#options.clock.monotonicMs() - finding.atMs < cloneEvidenceMs
   }
 
   #note(node: PeerKey, kind: Finding['kind']): void {

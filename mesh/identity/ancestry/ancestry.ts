@@ -35,11 +35,11 @@ export function withNextStep(ancestry: Ancestry): Ancestry {
   return [...ancestry.slice(0, -1), { ...last, step: last.step + 1 }]
 }
 
-/** `behind`: the peer has seen this node do something that this disk lacks. `replaced`: it has seen it start anew since. */
-export function compare(ancestry: Ancestry, { mark, replaced }: Memory): 'descends' | 'behind' | 'replaced' {
+/** `behind`: the peer has seen this node do something that this disk lacks. `new`: the peer knows only an earlier origin. */
+export function compare(ancestry: Ancestry, { mark, replaced }: Memory): 'descends' | 'behind' | 'new' {
   const [first] = ancestry
   if (first === undefined) return 'descends'
-  if (mark.origin !== first.origin) return replaced.includes(first.origin) ? 'replaced' : 'descends'
+  if (mark.origin !== first.origin) return replaced.includes(first.origin) ? 'behind' : 'new'
   if (mark.run < first.run) return 'descends'
   return ancestry.some(({ id, step }) => id === mark.id && step >= mark.step) ? 'descends' : 'behind'
 }

@@ -103,6 +103,8 @@ export interface RestoreOptions {
   nodeName: string
   /** The text of the recovery key, needed for anything encrypted. See `decryptionKeyOf`. */
   recoveryKey?: string
+  /** A practice cluster gets no lineage, so none of its nodes serves or admits former members. */
+  isPractice?: boolean
   logger: Logger
 }
 
@@ -136,6 +138,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   const lock = await DirectoryLock.take(dirname(directory.view))
   try {
     const next = { assignment, keyring: nextGeneration(keyring) }
+    if (options.isPractice) next.keyring.operations.lineageSeed = undefined
     await prepareNextState(directory, next, async (viewFile) => {
       const former = new FormerMembers()
       await importImage(imageOf(options), { viewFile, logger, as: 'anew', ...former.rewrite(nodeName) })
