@@ -131,7 +131,7 @@ export class DisasterModel extends CheckedModel {
     if (promoted)
       this.#assertBest(
         promoted.primary,
-        reports.flatMap(({ node, newest }) => (newest ? node : [])),
+        reports.flatMap(({ node, newest }) => (newest && node !== stored.primary ? node : [])),
       )
     const next = promoted ?? (this.lacksData(primary) ? undefined : decide.confirmPrimary(stored))
     if (!next) return
