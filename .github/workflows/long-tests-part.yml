@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 70
     container:
       image: debian:13
-      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
+      options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git zstd && git config --global --add safe.directory '*'
       - uses: actions/checkout@v5
@@ -31,7 +31,7 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/skein
-          key: long-tests-${{ hashFiles('test/conformance/**', 'scripts/payload/**') }}
+          key: long-tests-${{ hashFiles('test/conformance/**', 'scripts/payload/**', 'scripts/inputs.lock', 'scripts/releases.json') }}
       - run: .ci/run --release "$PART"
         env:
           PART: ${{ inputs.part }}

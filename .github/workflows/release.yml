@@ -8,10 +8,21 @@ permissions:
   contents: read
 
 jobs:
+  version:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: The tag must name the version in package.json
+        run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
+
   test:
+    needs: version
     uses: ./.github/workflows/test.yml
 
   long-tests:
+    needs: version
     uses: ./.github/workflows/long-tests.yml
 
   build:

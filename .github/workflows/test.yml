@@ -16,7 +16,7 @@ jobs:
     container:
       image: debian:13
       # The tests create namespaces and run containers, whose overlays cannot be on the container's own overlay.
-      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
+      options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git && git config --global --add safe.directory '*'
       - uses: actions/checkout@v5
