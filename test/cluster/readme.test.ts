@@ -126,7 +126,7 @@ describe('the commands of README and docs', () => {
       'skein images remove app:1': 'no such image',
       'skein token remove 3f9a1c0b7d2e': 'no token',
       'skein volumes describe shop/data': 'there is no volume',
-      'skein volumes promote shop/data': 'is not a copied or mirrored volume',
+      'skein volumes promote shop/data': 'there is no volume',
       'skein volumes undelete shop/data': 'is not in the trash',
       'skein volumes purge shop/data': 'is not in the trash',
       'skein volumes manifest pvc-5d41402a': 'no such volume folder',
