@@ -88,7 +88,7 @@ async function snapshotFollows(sinceMs: number): Promise<void> {
 async function restoreCluster(server: Server): Promise<void> {
   admin = server
   const access = ['--snapshots-credentials', outside.path('credentials')]
-  await skein(`snapshot restore ${bucket.url} --name ${server.name}`, ...recoveryKey, ...access)
+  await skein(`snapshot restore ${bucket.url} --take-over --name ${server.name}`, ...recoveryKey, ...access)
   await server.up()
 }
 

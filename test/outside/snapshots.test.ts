@@ -40,6 +40,10 @@ test.each([
     await lost.remove()
 
     const fresh = await lab.publicServer('s2', 2, equipment)
+    if (!isFlag) {
+      const undecided = await fresh.skein(['snapshot', 'restore', url, '--name', 's2', ...recoveryKey, ...access])
+      expect(undecided.stderr).toContain('add --take-over if it replaces the old cluster, or --practice')
+    }
     await fresh.ask('snapshot', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
     await fresh.up()
     expect(await fresh.kubectl(['get', 'configmap', 'last', '-o', 'jsonpath={.data.word}'])).toBe('kept')

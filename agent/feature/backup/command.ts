@@ -2,7 +2,6 @@ import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
-import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../cluster/first-start.ts'
@@ -46,6 +45,7 @@ interface RestoreFlags extends DestinationFlags {
   recoveryKeyFile?: string
   name?: string
   practice?: boolean
+  takeOver?: boolean
 }
 
 const credentialsFlag = [
@@ -166,10 +166,11 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
 const restore: Subcommand<RestoreFlags> = {
   name: 'restore',
   summary: 'restore a cluster from a snapshot on a fresh server',
-  description: 'Run this before the first start of the node. The other nodes must then join the cluster again.',
+  description:
+    "Run this before the first start of the node. The other nodes must then rejoin. If the cluster's settings have a backup destination, give --take-over or --practice.",
   examples: {
     'skein snapshot restore /root/skein.snapshot --recovery-key-file /root/skein-recovery-key': 'Restore from a file.',
-    'skein snapshot restore s3://backups/shop --recovery-key-file /root/key --snapshots-credentials /root/s3':
+    'skein snapshot restore s3://backups/shop --take-over --recovery-key-file /root/key --snapshots-credentials /root/s3':
       'Restore the newest snapshot in a bucket.',
   },
   configured: ['name', 'snapshots-credentials'],
@@ -185,6 +186,10 @@ const restore: Subcommand<RestoreFlags> = {
         'file with the recovery key that the cluster had when the snapshot was taken',
       )
       .option('--name <name>', 'name of this node (default: the host name)')
+      .option(
+        '--take-over',
+        'the restored cluster replaces the old one, and writes to the backup destinations in its settings',
+      )
       .option('--practice', 'for a test: the restored cluster reads the backup destinations, and never writes to them')
       .option(...credentialsFlag)
   },
@@ -233,6 +238,7 @@ async function listIn(where: string, flags: DestinationFlags): Promise<Listing> 
 }
 
 async function restoreCluster(source: string, flags: RestoreFlags, context: CommandContext): Promise<void> {
+  if (flags.practice && flags.takeOver) throw new CommandError('give either --take-over or --practice')
   const key = flags.recoveryKeyFile === undefined ? undefined : await readFile(resolve(flags.recoveryKeyFile), 'utf8')
   const dataDirectory = resolve(flags.dataDir)
   const restored = await restoreFrom(source, flags, {
@@ -240,22 +246,17 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
     nodeName: nodeName(flags.name ?? hostname().toLowerCase()),
     recoveryKey: key,
     isPractice: flags.practice,
+    takesOver: flags.takeOver,
     logger: context.log.child('restore'),
   })
   const { assignment, revision, generation, file } = restored
   const options = { dataDirectory, join: { replace: false } }
-  if (flags.practice) await writePrivateFile(dataDirectoryAt(dataDirectory).practice, '')
   await recordMembership({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
   context.print(
     context.output === 'json'
       ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })
       : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; then skein status shows the nodes that it awaits\nit was restored from ${file}`,
   )
-  if (!flags.practice) {
-    context.log.warn(
-      'once it starts, this cluster writes to the backup destinations in its settings, and deletes old backups there: if this is only a test, run skein uninstall --state, and restore with --practice',
-    )
-  }
   context.log.warn(
     'users and certificates that were revoked after this snapshot have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',
   )

@@ -187,3 +187,15 @@ test('killed at any moment, a restore leaves the old state or the new one, whole
   }
   expect(outcomes.join(' ')).toMatch(/^(old ){5,}(new ){5,}(not killed ?)+$/)
 }, 120_000)
+
+test('a snapshot with a backup destination is restored only as a practice or to take over', async () => {
+  await old.store.commit(put('registry/core/secrets/kube-system/skein-backup-s3', 'credentials'))
+  const file = await save(join(root, 'destination.snapshot'), keyring, false)
+  const options = { file, nodeName: 'fresh', recoveryKey: recoveryKey.text, logger: silentLogger }
+  for (const choice of [{ isPractice: true }, { takesOver: true }]) {
+    const dataDirectory = mkdtempSync(join(root, 'destination-'))
+    expect(await messageOf(restoreSnapshot({ ...options, dataDirectory }))).toContain('add --take-over')
+    await restoreSnapshot({ ...options, dataDirectory, ...choice })
+    expect(existsSync(dataDirectoryAt(dataDirectory).practice)).toBe('isPractice' in choice)
+  }
+})

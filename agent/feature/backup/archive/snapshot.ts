@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { DirectoryLock } from '../../../../mesh/hypercore-store/engine/directory-lock.ts'
 import { type Keyring, nextGeneration, parseKeyring } from '../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
-import { createPrivateDirectory } from '../../../../mesh/identity/private-file.ts'
+import { createPrivateDirectory, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import { decryptWith, encryptFor, parseRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { FormerMembers } from '../../../../mesh/identity/rejoin/former-member.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -18,6 +18,7 @@ import { activateNextState, prepareNextState } from '../../../cluster/recovery/n
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { assertUnlocked, type DataDirectory, dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { release } from '../../../framework/release.ts'
+import { backupSecrets, settingsNamespace } from '../../../framework/settings.ts'
 import { assertNoneRuns } from '../../../framework/status.ts'
 import { type DecryptionKey, decryptSnapshot, encryptSnapshot, isEncrypted } from './encryption.ts'
 
@@ -105,6 +106,8 @@ export interface RestoreOptions {
   recoveryKey?: string
   /** A practice cluster gets no lineage, so none of its nodes serves or admits former members. */
   isPractice?: boolean
+  /** The restored cluster may write to the backup destinations in the snapshot's settings. */
+  takesOver?: boolean
   logger: Logger
 }
 
@@ -141,10 +144,18 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     if (options.isPractice) next.keyring.operations.lineageSeed = undefined
     await prepareNextState(directory, next, async (viewFile) => {
       const former = new FormerMembers()
-      await importImage(imageOf(options), { viewFile, logger, as: 'anew', ...former.rewrite(nodeName) })
+      const rewrite = former.rewrite(nodeName)
+      const drops = (key: string, value: Uint8Array) => {
+        if (!options.isPractice && !options.takesOver) refuseDestination(key)
+        return rewrite.drops(key, value)
+      }
+      await importImage(imageOf(options), { viewFile, logger, as: 'anew', ...rewrite, drops })
       assignment.nodeNumber = former.numberOf(nodeName)
       // A node may have started while the snapshot was read.
       await assertNoNode(directory)
+      // Before the state exists, so that an interrupted practice cannot become the real cluster.
+      if (options.isPractice) await writePrivateFile(directory.practice, '')
+      else await rm(directory.practice, { force: true })
       return header
     })
     await activateNextState(directory, logger)
@@ -152,6 +163,14 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   } finally {
     await lock.release()
   }
+}
+
+/** Every destination in the cluster's settings has such a Secret. A test would displace the real cluster's backups there. */
+function refuseDestination(key: string): void {
+  if (!key.startsWith(`registry/core/secrets/${settingsNamespace}/${backupSecrets.prefix}`)) return
+  throw new Error(
+    'this snapshot has backup destinations, where the restored cluster would write and delete backups: add --take-over if it replaces the old cluster, or --practice for a test',
+  )
 }
 
 async function assertNoNode(directory: DataDirectory): Promise<void> {
