@@ -9,7 +9,7 @@ const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
   name: 'admit',
   summary: 'let former members rejoin after a restore or recovery',
   description:
-    'Run this on the restored node. The nodes rejoin by themselves, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
+    'Run this on the restored node. The nodes rejoin automatically, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
   examples: {
     'skein node admit server-2 server-3 --recovery-key-file /root/skein-recovery-key': 'Let these two nodes rejoin.',
   },
