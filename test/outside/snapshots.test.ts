@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import { OutsideHost } from './outside-host.ts'
 import { serveS3 } from './s3-server.ts'
@@ -41,8 +42,8 @@ test.each([
 
     const fresh = await lab.publicServer('s2', 2, equipment)
     if (!isFlag) {
-      const undecided = await fresh.skein(['snapshot', 'restore', url, '--name', 's2', ...recoveryKey, ...access])
-      expect(undecided.stderr).toContain('add --take-over if it replaces the old cluster, or --practice')
+      const undecided = fresh.ask('snapshot', 'restore', url, '--name', 's2', ...recoveryKey, ...access)
+      expect(await messageOf(undecided)).toContain('add --take-over if it replaces the old cluster, or --practice')
     }
     await fresh.ask('snapshot', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
     await fresh.up()
