@@ -3,9 +3,10 @@
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { run } from './run.ts'
 
+const toolchain = join(import.meta.dir, '../toolchain.sh')
 const scratch = mkdtempSync(join(tmpdir(), 'skein-toolchain-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
 
@@ -17,7 +18,7 @@ function runScript([script = '', ...args]: string[], programs: Record<string, st
   }
   const cache = mkdtempSync(join(scratch, 'cache-'))
   const env = { PATH: `${folder}:${process.env.PATH}`, XDG_CACHE_HOME: cache }
-  const { exitCode, stderr } = Bun.spawnSync([join(import.meta.dir, '..', script), ...args], { env })
+  const { exitCode, stderr } = Bun.spawnSync([join(dirname(toolchain), script), ...args], { env })
   return { exitCode, error: stderr.toString(), cached: readdirSync(cache, { recursive: true }) }
 }
 
