@@ -58,6 +58,18 @@ describe('finding the mirror', () => {
     }
   })
 
+  test('an index or a package that a partial mirror lacks comes from the next mirror', async () => {
+    await using server = new SignedMirror()
+    await server.publish('partial', 'trixie', debian, ['bird 3.1'])
+    await server.publish('vendor', 'trixie', vendor, [])
+    const packages = await server.publish('full', 'trixie', debian, ['bird 3.1'])
+    for (const path of server.files.keys()) if (/^partial\/.*\.(xz|deb)$/.test(path)) server.files.delete(path)
+    const mirror = open(['partial', 'vendor', 'full'].map((name) => server.url(name)))
+    expect(await mirror.versions(packages[0]!)).toEqual(packages)
+    expect(String(await mirror.read(packages[0]!))).toBe('bird 3.1')
+    expect(server.requests.filter(({ url }) => url.includes('/vendor/'))).toHaveLength(1)
+  })
+
   test('the error has the reason for each candidate and the setting, but no password', async () => {
     await using server = new SignedMirror()
     await server.publish('vendor', 'trixie', vendor, [])

@@ -24,6 +24,9 @@ interface Suite {
   address: string
   name: string
   release: ReleaseFile
+  /** The candidates after `address`. They are searched only when this mirror lacks a file. */
+  laterAddresses: readonly string[]
+  next?: Promise<Suite | string>
 }
 
 const advice =
@@ -77,15 +80,22 @@ export class Mirror {
   /** The package's file, or undefined if the mirror does not have it. */
   async read(wanted: DebianPackage): Promise<Buffer | undefined> {
     const suite = await (isSecurityUpdate(wanted) ? this.#securitySuite(wanted.suite) : this.#suite(wanted.suite))
-    return suite && this.#readChecked(suite.address + wanted.path, wanted.sha256)
+    return suite && this.#readChecked(suite, [wanted.path], wanted.sha256)
   }
 
-  async #readChecked(url: string, expected: string): Promise<Buffer | undefined> {
-    const content = await this.#options.download(url)
-    if (content === undefined || sha256(content) === expected) return content
-    throw new Error(
-      `${withoutLogin(url)} has a wrong checksum; try again later, or set SKEIN_DEBIAN_MIRROR to another mirror`,
-    )
+  /** Reads the first of `paths` that exists. A mirror may be partial, so the suite's later mirrors are tried too. */
+  async #readChecked(suite: Suite, paths: readonly string[], expected: string): Promise<Buffer | undefined> {
+    for (const url of paths.map((path) => suite.address + path)) {
+      const content = await this.#options.download(url)
+      if (content === undefined) continue
+      if (sha256(content) === expected) return content
+      throw new Error(
+        `${withoutLogin(url)} has a wrong checksum; try again later, or set SKEIN_DEBIAN_MIRROR to another mirror`,
+      )
+    }
+    suite.next ??= this.#find(suite.name, suite.laterAddresses)
+    const next = await suite.next
+    return typeof next === 'string' ? undefined : this.#readChecked(next, paths, expected)
   }
 
   #suite(name: string): Promise<Suite> {
@@ -115,7 +125,8 @@ export class Mirror {
   async #find(name: string, addresses: readonly string[]): Promise<Suite | string> {
     const { download, keys, warn } = this.#options
     const reasons: string[] = []
-    for (const address of new Set(addresses.map((each) => each.replace(/\/*$/, '/')))) {
+    const distinct = [...new Set(addresses.map((each) => each.replace(/\/*$/, '/')))]
+    for (const [index, address] of distinct.entries()) {
       try {
         const text = await download(`${address}dists/${name}/InRelease`, { attempts: 2 })
         if (text === undefined) throw new Error(`it has no suite ${name}`)
@@ -124,7 +135,7 @@ export class Mirror {
         if (release.isExpired && name !== 'sid') {
           warn(`${name} at ${withoutLogin(address)} has expired, so newer fixes may be missing`)
         }
-        return { address, name, release }
+        return { address, name, release, laterAddresses: distinct.slice(index + 1) }
       } catch (error) {
         reasons.push(`${withoutLogin(address)} (${(error as Error).message})`)
       }
@@ -132,7 +143,8 @@ export class Mirror {
     return reasons.join(', ')
   }
 
-  #index({ address, name, release }: Suite, architecture: string): Promise<string> {
+  #index(suite: Suite, architecture: string): Promise<string> {
+    const { address, name, release } = suite
     const prefix = `${name}_${architecture}_`
     return once(this.#indexes, prefix, async () => {
       const folder = `main/binary-${architecture}`
@@ -143,10 +155,8 @@ export class Mirror {
       const kept = readCachedIndex(cached)
       if (kept) return kept
       // The name by hash still works while the mirror is being updated, but not every mirror has it.
-      const base = `${address}dists/${name}/${folder}`
-      const packed =
-        (await this.#readChecked(`${base}/by-hash/SHA256/${expected}`, expected)) ??
-        (await this.#readChecked(`${base}/Packages.xz`, expected))
+      const paths = [`by-hash/SHA256/${expected}`, 'Packages.xz'].map((file) => `dists/${name}/${folder}/${file}`)
+      const packed = await this.#readChecked(suite, paths, expected)
       if (!packed) throw new Error(`${withoutLogin(address)} does not mirror ${name} for ${architecture}. ${advice}`)
       const index = await decompress(packed)
       mkdirSync(indexCache, { recursive: true })
