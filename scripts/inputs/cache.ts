@@ -1,7 +1,17 @@
 /** Where downloads, and what is made of them, are kept between runs. Several builds may share these directories. */
 
 import { createHash, randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 
@@ -42,10 +52,20 @@ export function readFilled(directory: string, path: string): Buffer {
   throw new Error(`${file} is missing or empty; remove ${directory} and try again`)
 }
 
+/** Removes what interrupted builds left in `parent`. Anything younger than a day may belong to a running build. */
+function removeUnfinished(parent: string): void {
+  for (const name of readdirSync(parent).filter((name) => name.includes('.new-'))) {
+    const path = join(parent, name)
+    const changedMs = statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0
+    if (Date.now() - changedMs > 86_400_000) rmSync(path, { recursive: true, force: true })
+  }
+}
+
 /** Creates `directory` with `fill`, unless it exists. It appears only when it is complete. */
 export function fillOnce(directory: string, fill: (fresh: string) => void): string {
   if (existsSync(directory)) return directory
   mkdirSync(dirname(directory), { recursive: true })
+  removeUnfinished(dirname(directory))
   const fresh = mkdtempSync(`${directory}.new-`)
   try {
     fill(fresh)

@@ -1,7 +1,9 @@
 import { afterAll, expect, test } from 'bun:test'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
+import { testAsRoot } from '../../test/lab/as-root.ts'
+import { failureOf } from '../../test/lab/failure.ts'
 import { runQueues } from './job.ts'
 import { root } from './parts.ts'
 
@@ -26,4 +28,26 @@ test('skipped tests are counted, and named with their reasons', async () => {
     'some.test.ts: listens (needs <IPv6>)',
     'some.test.ts: a lock > opens (needs a TPM)',
   ])
+})
+
+testAsRoot('Ctrl-C stops the running test, removes its hosts, and starts no further test', async () => {
+  const [file, names] = [join(folder, 'endless.test.ts'), join(folder, 'names')]
+  writeFileSync(
+    file,
+    `import { test } from 'bun:test'
+    import { appendFileSync } from 'node:fs'
+    import { Host } from '${root}/test/lab/host.ts'
+    test('waits', async () => {
+      appendFileSync('${names}', (await Host.create('skein-job-' + process.pid + '-a')).name)
+      process.kill(process.ppid, 'SIGINT')
+      await new Promise(() => {})
+    })`,
+  )
+  const files = [relative(root, file)]
+  const job = { part: { name: 'endless', files, limitMinutes: 1 }, files, keepsRoot: true }
+  const failure = await failureOf(runQueues([{ jobs: [job, job], width: 1 }]))
+  expect(failure).toMatchObject({ message: expect.stringContaining('interrupted by SIGINT') })
+  const name = readFileSync(names, 'utf8')
+  expect(name).toMatch(/^skein-job-\d+-a$/)
+  expect(existsSync(`/run/netns/${name}`)).toBe(false)
 })

@@ -1,9 +1,10 @@
 /** Runs `bun test` processes and reads their reports. */
 
-import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { addonDirectory } from '../../test/lab/addon-directory.ts'
+import { hasRoot } from '../../test/lab/root.ts'
 import { type Count, countPart } from './count.ts'
 import { failuresOf } from './failures.ts'
 import { LeftoverWatch } from './leftovers.ts'
@@ -25,16 +26,18 @@ type Output = 'live' | 'afterwards' | 'on-failure'
 const rootHint =
   'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use testAsRoot of test/lab/as-root.ts.'
 
-/** A test that was killed could not close its labs, whose nodes would disturb the next tests. */
+/** A test that failed or was killed may not have closed its labs, whose nodes would disturb the next tests. */
 async function removeLabsOf(pid: number): Promise<void> {
-  for (const folder of readdirSync(tmpdir())) {
-    const name = new RegExp(`^skein-lab-(.+-${pid})$`).exec(folder)?.[1]
-    if (name === undefined) continue
-    await Bun.spawn([process.execPath, join(root, 'test/lab/remove-left.ts'), name], { stderr: 'inherit' }).exited
-  }
+  await Bun.spawn([process.execPath, join(root, 'test/lab/remove-left.ts'), `${pid}`], { stderr: 'inherit' }).exited
 }
 
-async function runJob(job: Job, report: string, output: Output, watch: LeftoverWatch): Promise<Outcome> {
+async function runJob(
+  job: Job,
+  report: string,
+  output: Output,
+  watch: LeftoverWatch,
+  signal: AbortSignal,
+): Promise<Outcome> {
   const { part, files, keepsRoot, logFile = `${report}.log` } = job
   const startedMs = performance.now()
   const title = `\n=== ${part.name}`
@@ -56,6 +59,7 @@ async function runJob(job: Job, report: string, output: Output, watch: LeftoverW
     stdout: printed,
     stderr: printed,
     timeout: Math.ceil(part.limitMinutes * 60_000),
+    signal,
     killSignal: 'SIGKILL',
   })
   const ended = watch.track(part.name, child.pid)
@@ -68,7 +72,7 @@ async function runJob(job: Job, report: string, output: Output, watch: LeftoverW
   if (printed !== 'inherit') {
     closeSync(printed)
     if (output === 'afterwards' || count.failed > 0) {
-      console.log(`${title}\n${readFileSync(logFile, 'utf8').trimEnd()}`)
+      console.log(`${title} (${seconds} s)\n${readFileSync(logFile, 'utf8').trimEnd()}`)
     } else {
       const more = files.length > 1 ? ` and ${files.length - 1} more` : ''
       console.log(`${files[0]}${more}: ${count.passed} passed in ${seconds} s`)
@@ -77,8 +81,8 @@ async function runJob(job: Job, report: string, output: Output, watch: LeftoverW
   if (child.signalCode) {
     failures.push(`${part.name} was ended by ${child.signalCode} after ${seconds} s`)
     console.log(failures.at(-1))
-    await removeLabsOf(child.pid)
   }
+  if (count.failed > 0 && keepsRoot && hasRoot) await removeLabsOf(child.pid)
   if (count.failed > 0 && !keepsRoot) console.log(rootHint)
   return { ...count, failures, skips: skipsOf(xml ?? '') }
 }
@@ -109,25 +113,35 @@ export function sumOutcomes(outcomes: readonly Outcome[]): Outcome {
   return total
 }
 
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+/** After Ctrl-C, it stops the running tests, removes their labs, and throws. */
 export async function runQueues(queues: readonly Queue[]): Promise<Run> {
   const reports = mkdtempSync(join(tmpdir(), 'skein-reports-'))
   const outcomes = new Map<Job, Outcome>()
   const watch = new LeftoverWatch()
+  const interruption = new AbortController()
+  const { signal } = interruption
+  const interrupt = (name: string) => interruption.abort(new Error(`interrupted by ${name}`))
+  for (const name of stopSignals) process.once(name, interrupt)
   let started = 0
   const workers = queues.flatMap(({ jobs, width }) => {
     const usual = width > 1 ? 'on-failure' : queues.length > 1 ? 'afterwards' : 'live'
     const waiting = [...jobs]
     return Array.from({ length: width }, async () => {
-      for (let job = waiting.shift(); job; job = waiting.shift()) {
+      for (let job = waiting.shift(); job && !signal.aborted; job = waiting.shift()) {
         const output = job.logFile === undefined ? usual : 'on-failure'
-        outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output, watch))
+        outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output, watch, signal))
       }
     })
   })
   try {
     await Promise.all(workers)
-    return { outcomes, leftovers: leftoversOf(watch) }
+    const leftovers = leftoversOf(watch)
+    if (signal.aborted) throw new Error([signal.reason.message, ...leftovers.failures].join('\n'))
+    return { outcomes, leftovers }
   } finally {
+    for (const name of stopSignals) process.off(name, interrupt)
     rmSync(reports, { recursive: true, force: true })
   }
 }

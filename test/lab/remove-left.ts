@@ -1,4 +1,15 @@
-/** A program: removes the lab of this name, which a killed test has left. */
+/** A program: removes the labs and hosts that the test process with this ID has left. */
+import { readdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { Host } from './host.ts'
 import { Lab } from './lab.ts'
 
-await Lab.removeLeft(process.argv[2]!)
+const pid = Number(process.argv[2])
+for (const folder of readdirSync(tmpdir())) {
+  const name = new RegExp(`^skein-lab-(.+-${pid})$`).exec(folder)?.[1]
+  if (name !== undefined) await Lab.removeLeft(name)
+}
+for (const host of Host.all('').filter(({ name }) => new RegExp(`^(skein|skn|find|swarm)-(.+-)?${pid}-`).test(name))) {
+  await host.endProcesses()
+  await host.remove()
+}
