@@ -1,16 +1,12 @@
 /** The text of NOTICE, from the lock file and the pins' licences. */
 
+import { tableText } from '../../agent/framework/command/table-text.ts'
 import { type DebianPackage, sourceOf } from '../debian/package.ts'
 import { clientsPin, clientVersions, goPins } from '../payload/go-pins.ts'
 import { packagePins, payloadPackages } from '../payload/packages.ts'
 import { type Lock, packageKey } from './lock-file.ts'
 
-function table(rows: string[][]): string {
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
-  return rows
-    .map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd())
-    .join('\n')
-}
+const table = ([heads, ...rows]: string[][]): string => tableText(heads!, rows).replace(/^/gm, '  ')
 
 function debianRow(locked: DebianPackage): string[] {
   const { licence } = packagePins.find(({ name }) => name === locked.name)!

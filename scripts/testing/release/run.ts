@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tableText } from '../../../agent/framework/command/table-text.ts'
 import { type Outcome, runQueues, sumOutcomes } from '../job.ts'
 import { partMinutes, type ReleasePart, type Step } from './parts.ts'
 
@@ -72,8 +73,5 @@ export function resultTable(results: readonly StepResult[]): string {
     const result = failed === 0 ? 'passed' : failed === skipped ? 'SKIPPED' : 'FAILED'
     return [part, step, result, `${passed}/${passed + failed}`, (seconds / 60).toFixed(1)]
   })
-  const table = [['PART', 'TEST', 'RESULT', 'PASSED', 'MINUTES'], ...rows]
-  const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)))
-  const lines = table.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)).join('  '))
-  return lines.map((line) => line.trimEnd()).join('\n')
+  return tableText(['PART', 'TEST', 'RESULT', 'PASSED', 'MINUTES'], rows)
 }
