@@ -1,11 +1,11 @@
-/** Gets what the quick start needs from Debian. It runs while the container runtime compiles. */
+/** Gets everything that the quickstart needs except containerd, which compiles meanwhile. */
 
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { images } from '../../test/lab/main-job.ts'
-import { cgoEnvironment } from '../payload/c-toolchain.ts'
-import { fetchDebianParts } from '../payload/pack.ts'
+import { runtimeGoPins } from '../payload/go-pins.ts'
+import { fetchPackages } from '../payload/pack.ts'
 import { hostTarget } from '../payload/packages.ts'
 
-cgoEnvironment(hostTarget)
-fetchDebianParts(hostTarget)
 makeImages(images)
+// Last, because by now Go's cache has the standard library from containerd's build.
+fetchPackages(hostTarget, runtimeGoPins.slice(1))

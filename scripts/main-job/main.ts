@@ -29,15 +29,22 @@ async function show(): Promise<void> {
     `${seconds()}  create a rendezvous host, server 1 with a public address, servers 2 and 3 each behind a NAT`,
   )
   await job.openHosts()
-  let starting: Promise<Shop> | undefined
+  let shopSteps: ReturnType<typeof playShop> | undefined
   for (const step of mainJob) {
-    // This step mostly waits, and so does the start of the second cluster.
-    if (step === mainJobOutage[1]) starting = startShop()
+    // This step mostly waits, and so does the second cluster.
+    if (step === mainJobOutage[1]) shopSteps = playShop()
     console.log(`${seconds()}  ${step.title}`)
     printOutput(await step.run(job))
   }
   await job.close()
-  await showAutonomy(starting!, seconds)
+  console.log(
+    `${seconds()}  meanwhile, in a second cluster: head office and a shop, each with two servers behind a NAT`,
+  )
+  for (const [title, output] of await shopSteps!) {
+    console.log(`         ${title}`)
+    printOutput(output)
+  }
+  console.log(`${seconds()}  no other container was restarted; the second cluster was removed`)
   console.log(`${seconds()}  done; the first cluster keeps running. To list the pods on each server:\n`)
   for (const server of job.servers) {
     const inside = `nsenter --net=/run/netns/${server.host.name}`
@@ -46,31 +53,14 @@ async function show(): Promise<void> {
   console.log('\nTo stop and remove the cluster: scripts/quickstart --stop')
 }
 
-async function startShop(): Promise<Shop> {
+/** Runs in a second cluster, which is removed afterwards. Returns each step's title and output. */
+async function playShop(): Promise<[string, string][]> {
+  const steps: [string, string][] = []
   const shop = await Shop.open(await Lab.open(shopName))
   try {
     await shop.start()
-    return shop
-  } catch (error) {
-    await shop.close()
-    throw error
-  }
-}
-
-/** Runs in a second cluster, which is removed afterwards. */
-async function showAutonomy(starting: Promise<Shop>, seconds: () => string): Promise<void> {
-  console.log(
-    `${seconds()}  a second cluster has started meanwhile: head office and a shop, each with two servers behind a NAT`,
-  )
-  const shop = await starting
-  try {
-    await playAutonomyScene(shop, {
-      report(step, output) {
-        console.log(`${seconds()}  ${step}`)
-        printOutput(output)
-      },
-    })
-    console.log(`${seconds()}  no other container was restarted; remove the second cluster`)
+    await playAutonomyScene(shop, { report: (...step) => steps.push(step) })
+    return steps
   } finally {
     await shop.close()
   }

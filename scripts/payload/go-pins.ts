@@ -26,7 +26,7 @@ export interface GoPin {
 
 const commonTags = ['urfave_cli_no_docs', 'osusergo', 'netgo']
 
-/** What a node needs to run pods. */
+/** What a node needs to run pods. The largest program is first. */
 export const runtimeGoPins: readonly GoPin[] = [
   {
     name: 'containerd',

@@ -110,4 +110,5 @@ export function buildGoProgram(pin: GoPin, target: Target): PayloadPackage & { f
   return { name, version, module, architecture, sha256: inputs, file }
 }
 
-if (import.meta.main) for (const pin of runtimeGoPins) buildGoProgram(pin, hostTarget)
+// For the quickstart, which compiles the smaller programs in a second process.
+if (import.meta.main) buildGoProgram(runtimeGoPins[0]!, hostTarget)

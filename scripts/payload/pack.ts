@@ -71,8 +71,10 @@ function packUnchanged(pins: PackagePin[], packages: PayloadSource[], target: Ta
 }
 
 /** The demo's build has no restic. */
+const isDemo = (packages: PayloadSource[]): boolean => !packages.some(({ name }) => name === resticPin.name)
+
 function resticFiles(packages: PayloadSource[]): PackedFile[] {
-  if (!packages.some(({ name }) => name === resticPin.name)) return []
+  if (isDemo(packages)) return []
   const { files, licence } = readBuilt(resticPin, packages)
   const content = Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
   return [{ path: resticArchive, mode: 0o644, content }, licence]
@@ -106,25 +108,18 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
 
 /** The payload's packages for a target. It downloads and compiles what the cache does not have. */
 export function fetchPackages(target: Target, programs: readonly GoPin[] = goPins): PayloadSource[] {
-  return [...fetchDebianParts(target), ...programs.map((pin) => buildGoProgram(pin, target))]
-}
-
-/** The packages that need no compiling. */
-export function fetchDebianParts(target: Target): PayloadSource[] {
-  return fetchLocked(payloadPackages(target))
+  return [...fetchLocked(payloadPackages(target)), ...programs.map((pin) => buildGoProgram(pin, target))]
 }
 
 export interface PackedPayload {
-  archive: Uint8Array
+  tar: Uint8Array
   /** SHA-256 of the manifest, and so of all content. */
   checksum: string
-  /** What it takes on disk when unpacked. */
-  unpackedBytes: number
   manifest: PayloadManifest
 }
 
 /** Equal packages give an equal checksum: order, times and owners are fixed. */
-export function packPayload(target: Target, packages: PayloadSource[], level: number): PackedPayload {
+export function packPayload(target: Target, packages: PayloadSource[]): PackedPayload {
   const files = payloadFiles(packages, target)
   files.sort((a, b) => (a.path < b.path ? -1 : 1))
   const manifest: PayloadManifest = {
@@ -138,12 +133,7 @@ export function packPayload(target: Target, packages: PayloadSource[], level: nu
   manifest.packages.sort((a, b) => (a.name < b.name ? -1 : 1))
   const manifestBytes = Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`)
   const tar = writeTar([{ path: manifestPath, mode: 0o644, content: manifestBytes }, ...files])
-  return {
-    archive: Bun.zstdCompressSync(tar, { level }),
-    checksum: sha256(manifestBytes),
-    unpackedBytes: tar.length,
-    manifest,
-  }
+  return { tar, checksum: sha256(manifestBytes), manifest }
 }
 
 /** What `dist/payload-TARGET.json` holds: what a program must know before it opens the archive. */
@@ -155,6 +145,8 @@ export interface PayloadFacts {
 
 /** Level 19 would save a tenth of the size, but take over a minute. Above 19, unpacking needs up to 128 MiB. */
 const distributionLevel = 12
+/** The demo's build is not distributed, so time matters more than size. */
+const demoLevel = 2
 
 export function archivePath(target: Target, dist: string): string {
   return join(dist, `payload-${target}.tar.zst`)
@@ -164,16 +156,12 @@ export function archivePath(target: Target, dist: string): string {
 export function distributePayload(target: Target, packages: PayloadSource[], dist: string): PayloadFacts {
   const archiveFile = archivePath(target, dist)
   const factsFile = join(dist, `payload-${target}.json`)
-  const quick = packPayload(target, packages, 1)
+  const { tar, checksum } = packPayload(target, packages)
   const existing = readFacts(factsFile, archiveFile)
-  if (existing?.checksum === quick.checksum) return existing
-  const packed = packPayload(target, packages, distributionLevel)
-  const facts = {
-    checksum: packed.checksum,
-    unpackedBytes: packed.unpackedBytes,
-    archiveSha256: sha256(packed.archive),
-  }
-  replaceFile(archiveFile, packed.archive)
+  if (existing?.checksum === checksum) return existing
+  const archive = Bun.zstdCompressSync(tar, { level: isDemo(packages) ? demoLevel : distributionLevel })
+  const facts = { checksum, unpackedBytes: tar.length, archiveSha256: sha256(archive) }
+  replaceFile(archiveFile, archive)
   replaceFile(factsFile, JSON.stringify(facts))
   return facts
 }

@@ -14,15 +14,15 @@ afterAll(() => scratch.remove())
 describe('the payload', () => {
   test('is the same in two builds from the same packages', () => {
     const packages = fetchPackages(target)
-    const [one, two] = [packPayload(target, packages, 1), packPayload(target, packages, 1)]
+    const [one, two] = [packPayload(target, packages), packPayload(target, packages)]
     expect(two.checksum).toBe(one.checksum)
-    expect(Buffer.from(two.archive).equals(Buffer.from(one.archive))).toBe(true)
+    expect(Buffer.from(two.tar).equals(Buffer.from(one.tar))).toBe(true)
     const facts = JSON.parse(readFileSync(join(dist, `payload-${target}.json`), 'utf8')) as PayloadFacts
     expect(facts.checksum).toBe(one.checksum)
   }, 300_000)
 
   test("its manifest records each package with Debian's revision", () => {
-    const { manifest } = packPayload(target, fetchPackages(target), 1)
+    const { manifest } = packPayload(target, fetchPackages(target))
     for (const { name, version, suite, sha256 } of fetchLocked(payloadPackages(target))) {
       expect(manifest.packages.find((candidate) => candidate.name === name)).toMatchObject({ version, suite, sha256 })
     }
