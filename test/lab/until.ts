@@ -7,9 +7,12 @@ export async function until(
   holds: () => boolean | Promise<boolean>,
   timeoutMs = patienceMs,
 ): Promise<void> {
-  for (const deadline = performance.now() + timeoutMs; !(await holds()); ) {
-    if (performance.now() > deadline) throw new Error(`${what}: not so within ${timeoutMs / 1000} s`)
-    await Bun.sleep(50)
+  const startMs = performance.now()
+  for (let checkMs = startMs; !(await holds()); checkMs = performance.now()) {
+    const nowMs = performance.now()
+    if (nowMs - startMs > timeoutMs) throw new Error(`${what}: not so within ${timeoutMs / 1000} s`)
+    // A check that starts kubectl would keep a core busy. The pause lengthens a wait by at most a tenth.
+    await Bun.sleep(Math.max(50, Math.min(4 * (nowMs - checkMs), (nowMs - startMs) / 10, 2000)))
   }
 }
 
