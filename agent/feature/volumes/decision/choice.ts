@@ -76,7 +76,8 @@ export function waitText(places: readonly Place[]): string {
   const absent = places.filter(({ state }) => state === 'absent')
   const [first] = absent
   if (!first) return `waiting until ${places.map(placeText).join(' and ')} can be read`
-  const awaited = `waiting for ${absent.map(placeText).join(' and ')}, which may have newer data`
+  const listed = [...absent.slice(0, 3).map(placeText), ...(absent.length > 3 ? [`${absent.length - 3} more`] : [])]
+  const awaited = `waiting for ${listed.join(' and ')}, which may have newer data`
   return `${awaited}: start ${first.node} and let it join, or give it up with skein node remove ${first.node} --force`
 }
 

@@ -5,6 +5,7 @@ import { beginHandover, cancelHandover, completeHandover, markFlushed } from './
 import type { HolderReport } from './holder-report.ts'
 import type { NodeFacts, Nodes } from './node-facts.ts'
 import { place, replaceAfterMs } from './placement.ts'
+import { possibleHolders } from './possible-holders.ts'
 import { confirmPrimary, promote, refilledState } from './promote.ts'
 
 /** The first letter of a name is the node's site. */
@@ -153,4 +154,12 @@ test('a restored cluster decides above the epochs that it has forgotten, unless 
     { spec: specOf(2), status: { ...alone, copies: ['a2', 'a3'] }, reports: [copy, { ...copy, node: 'a3', epoch: 5 }] },
   ]
   expect(promoteSet(set, nodesOf('a1 a2 a3'))).toEqual({ refusal: expect.stringContaining('a3 has a later epoch') })
+})
+
+test('a former full peer may hold any volume while it is awaited, and for a day after its return', () => {
+  const [away, back, joined] = ['away', 'back', 'joined'].map((name) => ({ name, role: 'peer', joinedMs: 0 }))
+  const edge = { name: 'till', role: 'edge' }
+  const at = (hours: number, ...awaited: unknown[]) =>
+    possibleHolders({ awaited, members: [back, joined], former: [{ member: back }] } as never, hours * 3600_000)
+  expect([at(99, away, edge), at(1, edge), at(25)]).toEqual([['away'], ['back'], []])
 })

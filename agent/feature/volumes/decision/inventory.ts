@@ -15,6 +15,8 @@ export interface Evidence {
   reports: readonly HolderReport[]
   folders?: readonly { name: string; node: string; state: string }[] | undefined
   trash?: readonly { id: string; volume: string; node: string }[] | undefined
+  /** See possible-holders.ts. */
+  possibleHolders?: readonly string[] | undefined
   /** Whether the node has not responded, and nobody has given it up. It need not be a member. */
   isAwaited(node: string): boolean
   backup?: Pick<Place, 'name' | 'takenAtMs'> | undefined
@@ -26,6 +28,7 @@ export const namedNodes = (state: VolumeState): string[] => [...holdersOf(state)
 export function inventoryOf(evidence: Evidence): Place[] {
   const { volume, state, folderNode, reports, folders = [], trash = [], isAwaited, backup } = evidence
   const named = state ? namedNodes(state) : folderNode ? [folderNode] : []
+  const awaited = [...new Set([...named, ...(evidence.possibleHolders ?? [])])].filter(isAwaited)
   const present = 'present' as const
   // An image that was set aside has the volume's name and a number.
   const isOwn = (name: string) => name === volume || name.replace(/\.\d+$/, '') === volume
@@ -36,7 +39,7 @@ export function inventoryOf(evidence: Evidence): Place[] {
     ...folders
       .filter((folder) => folder.name === volume && folder.state !== 'missing')
       .map(({ node }): Place => ({ kind: 'folder', node, state: present })),
-    ...named.filter(isAwaited).map((node): Place => ({ kind: kindOn(node, state), node, state: 'absent' })),
+    ...awaited.map((node): Place => ({ kind: kindOn(node, state), node, state: 'absent' })),
     ...trash
       .filter((folder) => trashNames.includes(folder.volume))
       .map(({ id, node }): Place => ({ kind: 'trash', node, name: id, state: present })),

@@ -29,6 +29,8 @@ export function startNeed(epoch: number, isUnchecked: boolean, own: PlaceVersion
     accepts: ({ kind }) => kind === 'image',
     leaves({ kind, state, version }) {
       if (state === 'absent' || state === 'unread') return isUnchecked && (own !== undefined || state === 'absent')
+      // Its node is about to add itself to the Volume, and then reports its version.
+      if (kind === 'orphan') return isUnchecked && own !== undefined
       if (kind !== 'copy' || !own) return false
       if (version && own.lineage && isBeforeLineage(own.lineage, version)) return false
       return isUnchecked || version?.epoch === epoch

@@ -4,7 +4,7 @@ import type { VolumeState } from '../../../../api/object/volume-kind.ts'
 import { type Choice, choose } from '../decision/choice.ts'
 import { type Evidence, inventoryOf } from '../decision/inventory.ts'
 import { departureNeed, startNeed } from '../decision/needs.ts'
-import { withPrimary } from '../decision/primary-change.ts'
+import { withPrimary, withRetiring } from '../decision/primary-change.ts'
 import type { ImageRecord } from '../image/image.ts'
 import type { Place, PlaceVersion } from '../shared/place.ts'
 import type { Role } from './plugin.ts'
@@ -27,6 +27,12 @@ export function withDiskEpoch(state: VolumeState, node: string, disk: DiskState 
   const term = disk && disk.primaryEpoch === disk.epoch ? { epoch: disk.epoch, primary: node } : disk?.term
   if (!term || term.epoch <= state.epoch) return undefined
   return { ...withPrimary(state, term.primary, term.epoch), ...(disk?.term && { populated: true }) }
+}
+
+/** Adds a holder that a restored Volume has forgotten, so that its data is compared and can be promoted. Otherwise undefined. */
+export function withForgottenHolder(state: VolumeState, node: string, disk: DiskState): VolumeState | undefined {
+  if (disk.uncheckedEpoch === undefined || roleOf(state, node) !== 'orphan' || state.purged) return undefined
+  return withRetiring(state, [...(state.retiring ?? []), node])
 }
 
 /** A seal ends only with its epoch: the successor may be writing already, whatever a stale Volume says. */

@@ -24,6 +24,7 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   logId?: string
   /** False once a person has given the node up. */
   isKnown(node: string): boolean
+  possibleHolders?(): string[]
 }
 
 const maxConflicts = 8
@@ -140,9 +141,10 @@ export abstract class HeldState implements HeldVolume {
     return (await this.#ask(this.otherHolders, verifies)).reports
   }
 
-  /** Also asks former holders, and tells silence from having no image. */
-  hearOthers(): Promise<{ reports: HolderReport[]; silent: string[] }> {
-    return this.#ask(namedNodes(this.volume.status).filter((node) => node !== this.parts.nodeName))
+  /** Also asks former holders and these nodes, and tells silence from having no image. */
+  hearOthers(more: readonly string[]): Promise<{ reports: HolderReport[]; silent: string[] }> {
+    const nodes = new Set([...namedNodes(this.volume.status), ...more])
+    return this.#ask([...nodes].filter((node) => node !== this.parts.nodeName))
   }
 
   async #ask(nodes: string[], verifies = false): Promise<{ reports: HolderReport[]; silent: string[] }> {

@@ -5,6 +5,7 @@
 import type { VolumeState } from '../../../../api/object/volume-kind.ts'
 import type { ImageRecord } from '../image/image.ts'
 import { isUserSnapshot } from '../image/store.ts'
+import { withForgottenHolder } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 
 /** Whether the Volume is in the trash because of a deletion that may have been undone since. */
@@ -25,6 +26,9 @@ export function logNote({ isRestored, record, parts: { logId }, volume }: HeldSt
 
 export async function correctRestoredVolume(held: HeldState): Promise<void> {
   const { image } = held
+  const named = (state: VolumeState) => withForgottenHolder(state, held.parts.nodeName, image.record)
+  // A former mirror has no version to compare, so it stays an orphan.
+  if (!image.record.isLayered && named(held.volume.status)) await held.update(named)
   if (held.role === 'orphan') return
   if (held.isRestored) {
     const { status } = await held.update((state) => {

@@ -13,19 +13,21 @@ export async function checkStart(held: HeldState): Promise<void> {
   if (status.populated && held.servedEpoch === undefined && !isRunning) {
     // A promotion that this node has just learned of is not stale, and must not wait for the dead primary to answer.
     const isPromoted = status.promotion !== undefined && image.record.primaryEpoch !== status.epoch
-    const { reports, silent } =
-      isPromoted && image.record.uncheckedEpoch === undefined ? nobody : await held.hearOthers()
+    const isChecked = image.record.uncheckedEpoch === undefined
+    const possibleHolders = isChecked ? [] : (parts.possibleHolders?.() ?? [])
+    const { reports, silent } = isPromoted && isChecked ? nobody : await held.hearOthers(possibleHolders)
     const later = reports.find((report) => report.epoch > status.epoch)
     if (later) throw new Error(`node ${later.node} knows of a later primary; waiting for the cluster's state`)
     const version = image.record.isLayered ? undefined : await held.hooks?.find((hooks) => hooks.version)?.version?.()
     const isAwaited = (node: string) => silent.includes(node) && parts.isKnown(node)
-    const choice = chooseAtStart({ volume: name, state: status, reports, isAwaited }, image.record, version)
+    const evidence = { volume: name, state: status, reports, possibleHolders, isAwaited }
+    const choice = chooseAtStart(evidence, image.record, version)
     held.isWaiting = !('use' in choice)
     const pvc = `${spec.claim.namespace}/${spec.claim.name}`
     if (!('use' in choice)) {
       // Running pods continue while a holder is only absent, as after `skein recover`.
       const isOvertaken =
-        'ask' in choice && choice.ask.some((place) => (place.version?.epoch ?? 0) >= (version?.epoch ?? 0))
+        'ask' in choice && choice.ask.some((place) => place.version && place.version.epoch >= (version?.epoch ?? 0))
       if (isOvertaken && parts.users.isUsed(name)) await held.killUsers()
       const reason = 'wait' in choice ? waitText(choice.wait) : askText(choice.ask, pvc)
       const keep = `skein volumes promote ${pvc} --to ${parts.nodeName} --force`

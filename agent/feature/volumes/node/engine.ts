@@ -11,6 +11,7 @@ import { within } from '../../../../mesh/clock/deadline.ts'
 import { type BtrfsPrograms, unpackBtrfs } from '../../../payload/btrfs-programs.ts'
 import { shortage } from '../../../worker/volume/local-path/trash-policy.ts'
 import type { VolumeProvider } from '../../../worker/volume/replicated/replicated-mounts.ts'
+import { possibleHolders } from '../decision/possible-holders.ts'
 import { dropTrashedImage } from '../holder/disk-pressure.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
@@ -53,7 +54,17 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const logId = `${timeline}/${await logIdOf(node.directory.operationsLog)}`
   const isKnown = (name: string) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name))
   const own = new NodeHolders(
-    { ...shared, stored: client.resource(replicatedVolumes), users, events, plugins, timeline, logId, isKnown },
+    {
+      ...shared,
+      stored: client.resource(replicatedVolumes),
+      users,
+      events,
+      plugins,
+      timeline,
+      logId,
+      isKnown,
+      possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+    },
     volume,
   )
   const context: HolderContext = {

@@ -108,6 +108,25 @@ test('the primary of a restored cluster serves only when every holder has respon
   expect(mountPath()).toBe(image().dataPath)
 })
 
+test('the primary waits for a former member that became a holder after the snapshot, and compares its copy', async () => {
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 1, lineage: { x: 1 } })
+  scene.formerMembers = ['c']
+  await scene.restore({ copies: [] })
+  expect(() => scene.node.mountPath('v')).toThrow('skein node remove c')
+  scene.others.c = { role: 'orphan' }
+  expect((await scene.run())?.isWaiting).toBe(true)
+  scene.others.c = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  scene.store({ copies: [], retiring: ['c'] })
+  expect((await scene.run())?.error).toContain('promote shop/data --to c')
+})
+
+test('a holder that the restored Volume does not name adds itself', async () => {
+  scene.store({ epoch: 2, primary: 'b', copies: ['a'] })
+  await scene.run()
+  await scene.restore({ epoch: 2, primary: 'b', copies: [] })
+  expect([scene.state.retiring, imageNames()]).toEqual([['a'], ['v']])
+})
+
 test('a pod that started on an old disk continues while the copy is absent, and is killed if the copy is ahead', async () => {
   scene.hooks.version = async () => ({ epoch: 1, sequence: 1, lineage: { x: 1 } })
   scene.hasPod = true

@@ -14,7 +14,7 @@ export async function planFolderPromotion(
   to: string | undefined,
 ): Promise<Omit<PromotionPlan, 'digest'> & { apply(): Promise<void> }> {
   const { name, primary: from = '', places = [] } = volume
-  const others = places.filter(({ kind, node }) => kind === 'folder' && node !== from)
+  const others = places.filter(({ kind, node, state }) => kind === 'folder' && node !== from && state !== 'absent')
   const pvc = pvcText(volume)
   if (others.length === 0)
     throw new AdminRefusal(`${pvc} is not a copied or mirrored volume, and no other node has a folder of it`)

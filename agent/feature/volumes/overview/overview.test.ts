@@ -35,6 +35,7 @@ async function sources(trash: VolumeListing['trash'] = []): Promise<Sources> {
       list: async () => ({ volumes: [], trash, unanswered: [] }),
     } as unknown as Sources['clusterVolumes'],
     nodeNames: () => ['node-0', 'node-1', 'node-2'],
+    possibleHolders: () => [],
     folderUsage: async () => ({}),
   }
 }
@@ -101,4 +102,9 @@ test('a PV that is older than a move of its folder is not ready, and a person po
   await scene.pass(3)
   expect(await describe(moved, 'shop/files')).toMatchObject({ primary: 'node-2', state: 'ready' })
   expect((await scene.of(persistentvolumes).get('pvc-1')).spec?.local?.path).toBe('/new/pvc-1')
+})
+
+test('the inventory lists a former member that may have become a holder', async () => {
+  const { places } = await describe({ ...(await sources()), possibleHolders: () => ['former'] }, 'shop/data')
+  expect(places).toContainEqual({ kind: 'copy', node: 'former', state: 'absent' })
 })

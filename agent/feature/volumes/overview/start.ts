@@ -8,6 +8,7 @@ import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { listVolumesCall } from '../../../worker/rpc.ts'
+import { possibleHolders } from '../decision/possible-holders.ts'
 import { folderUsageCall } from '../peer-rpc.ts'
 import {
   describeVolumeCall,
@@ -98,6 +99,7 @@ function sourcesOf({ assignment: { nodeName }, mesh, localApi, running, holders,
     clusterVolumes,
     client: localApi.client('system:skein:volumes'),
     nodeNames: () => members().map(({ name }) => name),
+    possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     async folderUsage(node) {
       if (node === nodeName) return ownUsage()
       const member = members().find(({ name }) => name === node)

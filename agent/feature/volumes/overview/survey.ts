@@ -64,7 +64,8 @@ export async function describe(sources: Sources, name: string): Promise<VolumeSu
     reports: all.flatMap(({ reports }) => reports),
     folders: all.flatMap(({ listing }) => listing.volumes),
     trash: all.flatMap(({ listing }) => listing.trash),
-    isAwaited: (node) => responses.silent.has(node),
+    possibleHolders: sources.possibleHolders(),
+    isAwaited: (node) => (holders.has(node) ? responses.silent.has(node) : !strays[others.indexOf(node)]),
     backup: summary.lastBackup ? { takenAtMs: Date.parse(summary.lastBackup) } : undefined,
   })
   return {

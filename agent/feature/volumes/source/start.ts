@@ -5,6 +5,7 @@ import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { trashConvertedCall } from '../../../worker/volume/local-path/rpc.ts'
+import { possibleHolders } from '../decision/possible-holders.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { SourceContext } from './fill/context.ts'
 import { Fills } from './fill/fills.ts'
@@ -42,6 +43,7 @@ export async function start({
     client: localApi.client('system:skein:volume-sources'),
     peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
     isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
+    possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     holders: holderReports,
     clusterVolumes,
     fills: new Fills((volume) => running.admin.call(trashConvertedCall, { volume })),

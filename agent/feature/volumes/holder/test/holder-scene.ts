@@ -16,6 +16,7 @@ export class HolderScene {
   /** The answers of other nodes. The rest are unreachable. */
   others: Record<string, Partial<HolderReport>> = {}
   givenUp: string[] = []
+  formerMembers: string[] = []
   images!: ImageStore
   node!: NodeHolders
   #revision = 0
@@ -96,6 +97,7 @@ export class HolderScene {
       timeline: String(this.#restores),
       logId: String(this.#restores),
       isKnown: (node) => !this.givenUp.includes(node),
+      possibleHolders: () => this.formerMembers,
       images: this.images,
       log: silentLogger,
       reports: { ask },

@@ -13,6 +13,7 @@ export interface SourceContext {
   peers: Pick<Peers, 'tunnels' | 'members'>
   /** Whether the node is a member, or a former member that nobody has given up. */
   isKnown(node: string): boolean
+  possibleHolders(): string[]
   holders: HolderReports
   clusterVolumes: {
     list(nodes: readonly string[]): Promise<{

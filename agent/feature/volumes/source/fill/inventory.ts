@@ -44,12 +44,13 @@ export async function checkRestore(
   const own = state?.primary ?? spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
   const members = peers.members().map((member) => member.name)
   const lostNode = isRequested && own && !members.includes(own) ? own : emptyEdge
-  const named = [nodeName, ...(state ? namedNodes(state) : own ? [own] : [])]
+  const possibleHolders = context.possibleHolders()
+  const named = [nodeName, ...possibleHolders, ...(state ? namedNodes(state) : own ? [own] : [])]
   const need = restoreNeed({ isRequested, lostNode })
   const from = async (asked: string[]) => {
     const evidence = await evidenceFrom(context, { volume: name, state, folderNode: own }, asked)
     chosen(
-      choose(inventoryOf({ ...evidence, backup: {} }), need),
+      choose(inventoryOf({ ...evidence, possibleHolders, backup: {} }), need),
       `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`,
     )
     return Math.max(0, ...evidence.reports.flatMap(({ volume, epoch }) => (volume === name ? epoch : [])))

@@ -48,6 +48,7 @@ function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash =
     client: { resource: ({ resource }: { resource: string }) => resources[resource] },
     peers: { members: () => Object.keys(members).map((name) => ({ name })) },
     isKnown: (name: string) => nodes.includes(name),
+    possibleHolders: () => nodes,
     holders: { ask },
     clusterVolumes: { list: async () => ({ volumes: folders, trash, unanswered: [] }) },
     fills: { holder: { images: { get: () => ({}) } } },
@@ -63,6 +64,11 @@ test('a holder that has not joined a restored cluster is awaited until somebody 
   expect(await outcome({ nodes: ['s1'] })).toContain('skein node remove s1')
   expect(await outcome({ nodes: ['s1'] }, true)).toBe('backup')
   expect(await outcome({})).toBe('backup')
+})
+
+test('a former member that no object names is awaited too', async () => {
+  for (const folderNode of [undefined, 's3'])
+    expect(await outcome({ nodes: ['s9'], folderNode }, true)).toContain('skein node remove s9')
 })
 
 test.each([

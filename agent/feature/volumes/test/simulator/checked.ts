@@ -19,6 +19,8 @@ export abstract class CheckedModel extends CopiedModel {
   protected readonly waiting = new Set<Server>()
   /** The servers that start without their log. */
   protected readonly reset = new Set<Server>()
+  /** All servers, once the cluster has been restored. */
+  protected possibleHolders: string[] = []
   #seenRevisions = 0
 
   override loops(server: Server): (() => Task)[] {
@@ -78,7 +80,8 @@ export abstract class CheckedModel extends CopiedModel {
       image.isVerifying = !image.isVerified && !image.isDamaged
     const isAwaited = (node: string) =>
       nodes.includes(node) && !heard.includes(world.server(node)) && !this.givenUp.has(node)
-    return { volume: 'pv', state, reports: heard.flatMap((other) => this.report(other) ?? []), isAwaited }
+    const reports = heard.flatMap((other) => this.report(other) ?? [])
+    return { volume: 'pv', state, reports, possibleHolders: this.possibleHolders, isAwaited }
   }
 
   protected override acknowledge(server: Server, image: Image, write: Writes): void {
@@ -96,7 +99,8 @@ export abstract class CheckedModel extends CopiedModel {
     if (this.images.get(server) !== image) return false
     if (this.served.has(server) || server.hasPod) return yield* super.mount(server, image)
     const isPromoted = state.promotion && image.primaryEpoch !== state.epoch && image.uncheckedEpoch === undefined
-    const others = isPromoted ? [] : namedNodes(state).filter((name) => name !== server.name)
+    const asked = new Set([...namedNodes(state), ...(image.uncheckedEpoch === undefined ? [] : this.possibleHolders)])
+    const others = isPromoted ? [] : [...asked].filter((name) => name !== server.name)
     const evidence = this.evidence(server, state, others)
     if (evidence.reports.some(({ epoch }) => epoch > state.epoch)) return false
     const version = (image.data === undefined ? image.versions.at(-1) : image.head) ?? noVersion
@@ -116,7 +120,7 @@ export abstract class CheckedModel extends CopiedModel {
     const { world } = this
     this.#noteWaivers()
     if (state.epoch !== world.stored.epoch || state.primary !== world.stored.primary) return
-    for (const name of namedNodes(state)) {
+    for (const { name } of world.servers) {
       if (!contains(data | this.waived, newestIn(this.images.get(world.server(name)))))
         throw new Violation('lost write', `${server.name} starts on older data than ${name} has`)
     }
@@ -163,5 +167,7 @@ export abstract class CheckedModel extends CopiedModel {
     }
     if (state !== world.viewOf(server))
       yield* world.update(server, (stored) => world.decide.withDiskEpoch(stored, server.name, image))
+    const named = (stored: VolumeState) => world.decide.withForgottenHolder(stored, server.name, image)
+    if (named(state)) yield* world.update(server, named)
   }
 }

@@ -25,7 +25,6 @@ const disasters = [
 export class DisasterModel extends CheckedModel {
   #backup: Writes = 0n
   #savedState: VolumeState | undefined
-  #wasRestored = false
   /** The node that a person is trying to remove. */
   #leaving: Server | undefined
   readonly #savedDisks = new Map<Server, Image | undefined>()
@@ -79,8 +78,8 @@ export class DisasterModel extends CheckedModel {
   /** Once in a run: see DESIGN.md. The former members return one by one. */
   #restoreCluster(powerOff: (server: Server) => void): boolean {
     const { world } = this
-    if (!this.#savedState || this.#wasRestored) return false
-    this.#wasRestored = true
+    if (!this.#savedState || this.possibleHolders.length > 0) return false
+    this.possibleHolders = world.servers.map(({ name }) => name)
     world.restore(this.#savedState)
     for (const server of world.servers) {
       powerOff(server)
