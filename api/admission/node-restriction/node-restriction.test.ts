@@ -144,6 +144,7 @@ test.each<[string, object, Who]>([
   ['shop', {}, 'edge'],
   ['office', {}, 'neither'],
   ['shop', { nodeAffinity: affinity('office') }, 'neither'],
+  ['shop', { capacity: { storage: '1Pi' } }, 'neither'],
   ['shop', { local: null, csi: { driver: 'd', volumeHandle: 'h' } }, 'neither'],
 ])('a volume for the PVC %s with %j is allowed for %s', (name, spec, who) => {
   const claimRef = { namespace: 'default', name, uid: uids[`claim ${name}`] }

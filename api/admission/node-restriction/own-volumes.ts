@@ -1,7 +1,7 @@
 import { provisioningNode } from '../../auth/node/node-graph.ts'
 import { isEqualJson } from '../../object/json-value.ts'
 import { persistentvolumeclaims } from '../../schema/generated/resources.ts'
-import type { PersistentVolume } from '../../schema/generated/types/core-v1.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../schema/generated/types/core-v1.ts'
 import { changedKeys, changedMetadata, mayNotModify, type Restriction } from './node-write.ts'
 
 const resizeFields = ['capacity', 'conditions', 'allocatedResources', 'allocatedResourceStatuses']
@@ -45,6 +45,9 @@ const restrictNewVolume: Restriction = ({ object, node, view }) => {
   const isAwaited = provisioningNode(claim) === node && claim?.metadata.uid === uid && metadata.name === `pvc-${uid}`
   if (!isAwaited || spec.storageClassName !== claim?.spec?.storageClassName)
     return 'can only create the volume of a local-path PVC that was scheduled to it'
+  // The capacity limits what the node may upload as backups.
+  if (!isEqualJson(spec.capacity?.storage, (claim as PersistentVolumeClaim).spec?.resources?.requests?.storage))
+    return 'can only create a volume of the size that its PVC requests'
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }]
   const isLocal =
     changedKeys({}, spec).every((key) => localFields.includes(key)) &&

@@ -1,6 +1,7 @@
 /** An edge node in this process, with real restic. test/cluster/edge.test.ts has one behind NAT. */
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../test/lab/until.ts'
@@ -52,6 +53,19 @@ test('a new server of the same name gets the volume back automatically', async (
   await lab.client.resource(persistentvolumes).patch(name, { metadata }, { type: 'merge' })
   await until('the restore', () => existsSync(word), 200_000)
   expect(readFileSync(word, 'utf8')).toBe('monday')
+})
+
+test("an edge node's uploads end at a limit that follows from the PV's capacity", async () => {
+  const abandoned = lab.stored(claim, 'data')[0]!.replace(/.{8}$/, '00000000')
+  writeFileSync(abandoned, '')
+  truncateSync(abandoned, 9 * 2 ** 30 - 1e6)
+  writeFileSync(join(folder, 'large'), randomBytes(2e6))
+  expect(await lab.backUp(claim).catch(String)).toContain(`kubectl edit pv ${basename(folder)}`)
+  expect(lab.stored(claim, 'data').filter((pack) => Bun.file(pack).size > 1e6)).toEqual([abandoned])
+  const spec = { capacity: { storage: '2Gi' } }
+  await lab.client.resource(persistentvolumes).patch(basename(folder), { spec }, { type: 'merge' })
+  await lab.backUp(claim)
+  rmSync(abandoned, { force: true })
 })
 
 test('a job gives its node one repository, without the password of the others and without the right to delete', async () => {

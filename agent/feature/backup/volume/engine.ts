@@ -36,10 +36,10 @@ export async function openEngine(context: BackupContext): Promise<Engine> {
     program,
     password: (keyId) => passwords.of(keyId),
   })
-  const shared = { ...context, restic, passwords, limit: new RateLimit(() => context.settings().rate) }
+  const shared = { ...context, restic, passwords, readKeep, limit: new RateLimit(() => context.settings().rate) }
   const open = (address: Address) => {
     const use = sharedConnection(address, snapshots.credentialsFile, context.runTransfer)
-    return new LocalStore({ ...shared, name: storeName(address, context.nodeName), use, readKeep })
+    return new LocalStore({ ...shared, name: storeName(address, context.nodeName), use })
   }
   let opened = new Map<string, LocalStore>()
   const own = () => {

@@ -4,6 +4,7 @@ import { basename, isAbsolute, join } from 'node:path'
 import type { Clock } from '../../../../../mesh/clock/clock.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import type { Peer, Peers } from '../../../../framework/peer-rpc.ts'
+import type { LocalVolume } from '../../shared/volume.ts'
 import type { Captured } from '../capture/capture.ts'
 import type { Disk, Installed, Transfer } from '../disk/disk.ts'
 import type { VolumeSettings } from '../model/settings.ts'
@@ -11,6 +12,7 @@ import type { RepositoryFiles } from '../restic/files.ts'
 import { Overlay } from '../restic/overlay.ts'
 import { type Restic, ResticError } from '../restic/restic.ts'
 import { type EdgeWork, edgeJob, hasFolderCall } from './peer-rpc.ts'
+import { withQuota } from './quota.ts'
 import type { Grant, Sessions } from './sessions.ts'
 
 interface Context {
@@ -19,6 +21,8 @@ interface Context {
   restic: Restic
   clock: Clock
   settings(): VolumeSettings
+  volumes(): LocalVolume[]
+  readKeep(): Promise<number>
 }
 
 /** An edge node's folders, as a full peer uses them. The edge node runs restic, and decides nothing. */
@@ -48,8 +52,11 @@ export function edgeDisk(context: Context, { key: peer, name: node }: Peer): Dis
   return {
     has: ({ name, path }) => hasFolderCall.ask(peers.tunnels, peer, { name, path }).catch(explained),
     async capture(job, transfer) {
+      const volume = context.volumes().find(({ name }) => name === job.name)
+      if (!volume) throw new Error('the PVC was deleted')
+      const limited = { ...transfer, files: await withQuota(transfer.files, volume, await context.readKeep()) }
       const startMs = clock.nowMs()
-      const result = (await run({ capture: job, rate: settings().rate }, transfer).catch(explained)) as Captured
+      const result = (await run({ capture: job, rate: settings().rate }, limited).catch(explained)) as Captured
       // The time goes onto the PV, where a wrong one would make the volume due again and again.
       const takenMs = Date.parse(result.backup.time)
       if (!(takenMs >= startMs && takenMs <= clock.nowMs() + 30_000)) throw new Error(`${node} has misdated the backup`)
