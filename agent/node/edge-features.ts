@@ -15,6 +15,7 @@ import { supportBundle } from '../feature/support-bundle/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { edgeUpgrade } from '../feature/upgrade/feature.ts'
 import { usageRecorder } from '../feature/usage/feature.ts'
+import { edgeVolumes } from '../feature/volumes/feature.ts'
 import { defineFeature, FeatureList } from '../framework/feature.ts'
 import * as core from './components/manifests.ts'
 import type { NodeContext } from './features.ts'
@@ -32,6 +33,7 @@ export const edgeFeatures = FeatureList.of<NodeContext>()
   .with(upkeep)
   .with(diskHealth)
   .with(core.podStreams)
+  .with(edgeVolumes)
   .with(core.networkLinks)
   .with(edgeMembership)
   .with(supportBundle)

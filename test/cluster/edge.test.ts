@@ -126,7 +126,10 @@ describe('an edge node behind NAT', () => {
       await start()
       expect((await write('wednesday')).split(/\s+/).filter(Boolean)).toEqual(['monday', 'wednesday'])
       await peer.kubectl(['delete', 'pod', 'db'])
-      expect(await edge.ask('volumes', 'list')).toMatch(/pvc-\S{36}-\w{4}/)
+      expect(await volume('list')).not.toContain('In the trash')
+      expect(await volume('list', '--node', 'till')).toContain('In the trash')
+      await volume('undelete', 'default/data', '--node', 'till', '--pvc', 'default/before')
+      expect(await peer.kubectl(['get', 'pv'])).toContain('default/before')
       expect(await peer.ask('backup', 'verify')).toContain('is intact')
     },
     timeoutMs,

@@ -15,7 +15,7 @@ test("a node reaches another node's trash, and names the nodes that cannot answe
   const { all } = linkedPeers(3, 0)
   await until('all are linked', () => all.every((peers) => linkedMembers(peers).length === 3))
   const serve = (at: number, handlers: AdminHandler[]) =>
-    serveClusterVolumes({ ...all[at]!, nodeName: `s${at + 1}`, admin: new AdminRegistry(handlers) })
+    serveClusterVolumes({ ...all[at]!, edges: () => [], nodeName: `s${at + 1}`, admin: new AdminRegistry(handlers) })
   const volumes = serve(0, [])
   serve(1, [
     handle(listVolumesCall, () => ({ folders: [] })),

@@ -18,10 +18,11 @@ export async function start({
   running,
 }: Needs): Promise<Started<{ clusterVolumes: ClusterVolumes; holderReports: HolderRoutes }>> {
   const members = () => mesh.membership?.members ?? []
-  const clusterVolumes = serveClusterVolumes({ nodeName, tunnels: mesh.tunnels, members, admin: running.admin })
+  const edges = () => mesh.membership?.edges ?? []
+  const clusterVolumes = serveClusterVolumes({ nodeName, tunnels: mesh.tunnels, members, edges, admin: running.admin })
   const list = (node: string | undefined) => {
     if (node === undefined) return clusterVolumes.list()
-    if (members().some(({ name }) => name === node)) return clusterVolumes.list([node])
+    if (mesh.membership?.nodeNamed(node)) return clusterVolumes.list([node])
     throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
   }
   return {

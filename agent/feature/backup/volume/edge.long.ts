@@ -41,7 +41,7 @@ test('a restore goes to the edge node, unless another node is named', async () =
   writeFileSync(word, 'tuesday')
   expect((await s1.run(restoreCall, { claim }))[0]!.problem).toContain('not lost')
   const { trashed } = (await s1.run(restoreCall, { claim, replaces: true }))[0]!
-  const kept = join(folder, '..', trashed!, 'word')
+  const kept = join(edge.trash.directory, '.trash', trashed!, 'data/word')
   expect([word, kept].map((path) => readFileSync(path, 'utf8'))).toEqual(['monday', 'tuesday'])
 })
 

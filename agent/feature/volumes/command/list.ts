@@ -14,7 +14,7 @@ export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
   summary: 'list the volumes with their usage, copies and last backup, their folders, and the trash',
   examples: { 'skein volumes list': 'Check the copies, and find deleted and orphaned volumes.' },
   declare(command) {
-    command.option('--node <name>', 'ask only this node (default: all nodes)')
+    command.option('--node <name>', 'ask only this node (default: all full peers)')
   },
   async run(flags, _args, context) {
     const { node } = flags

@@ -8,7 +8,7 @@ type Flags = RunningNodeFlags & { node?: string }
 function declareTrashed(command: Command): void {
   command
     .argument('<volume>', 'a volume in the trash, by its name or as NAMESPACE/PVC')
-    .option('--node <name>', 'look only in the trash of this node (default: all nodes)')
+    .option('--node <name>', 'look only in the trash of this node (default: all full peers)')
 }
 
 export const undelete: Subcommand<Flags & { pvc?: string }> = {

@@ -35,6 +35,7 @@ async function sources(trash: VolumeListing['trash'] = []): Promise<Sources> {
       list: async () => ({ volumes: [], trash, unanswered: [] }),
     } as unknown as Sources['clusterVolumes'],
     nodeNames: () => ['node-0', 'node-1', 'node-2'],
+    isEdge: () => false,
     possibleHolders: () => [],
     folderUsage: async () => ({}),
   }

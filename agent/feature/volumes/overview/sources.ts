@@ -12,6 +12,7 @@ export interface Sources {
   holders: Holders
   clusterVolumes: ClusterVolumes
   nodeNames(): string[]
+  isEdge(node: string): boolean
   possibleHolders(): string[]
   /** Bytes by the name of a `local-path` folder. */
   folderUsage(node: string): Promise<Record<string, number | undefined>>

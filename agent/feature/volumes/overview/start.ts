@@ -50,6 +50,7 @@ const trash = () => import('./trash.ts')
 export async function start(node: Needs): Promise<Started> {
   const sources = sourcesOf(node)
   const { holders, client } = sources
+  node.clusterVolumes.connect(client)
   let api: Promise<ReportApi> | undefined
   const resource: VirtualResource = virtualKind(reportGroup, 'VolumeReport', reportSchema, {
     verbs: ['create'],
@@ -99,6 +100,7 @@ function sourcesOf({ assignment: { nodeName }, mesh, localApi, running, holders,
     clusterVolumes,
     client: localApi.client('system:skein:volumes'),
     nodeNames: () => members().map(({ name }) => name),
+    isEdge: (node) => mesh.membership?.nodeNamed(node)?.role === 'edge',
     possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     async folderUsage(node) {
       if (node === nodeName) return ownUsage()

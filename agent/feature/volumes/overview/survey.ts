@@ -84,9 +84,9 @@ function askOther(
   return within(otherNodeMs, ask(), () => new Error('late')).catch(() => undefined)
 }
 
-export function chosenNodes({ nodeNames }: Sources, node: string | undefined): string[] {
+export function chosenNodes({ nodeNames, isEdge }: Sources, node: string | undefined): string[] {
   if (node === undefined) return nodeNames()
-  if (nodeNames().includes(node)) return [node]
+  if (nodeNames().includes(node) || isEdge(node)) return [node]
   throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
 }
 
@@ -119,7 +119,7 @@ async function askNodes(sources: Sources, nodes: string[]): Promise<Responses> {
   }
   const [listing] = await Promise.all([
     sources.clusterVolumes.list(nodes),
-    ...nodes.map((node) => slots.run(() => ask(node))),
+    ...nodes.filter((node) => !sources.isEdge(node)).map((node) => slots.run(() => ask(node))),
   ])
   for (const { node, reason } of listing.unanswered) if (reason === 'unreachable') responses.silent.add(node)
   return { ...responses, listing }

@@ -2,7 +2,7 @@
 
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
-import type { TrashedVolume } from './trash-policy.ts'
+import type { TrashedVolume, VolumeOrigin } from './trash-policy.ts'
 
 export const listTrashCall = adminCall('trash-list').returns<{ trash: TrashedVolume[] }>()
 
@@ -11,6 +11,12 @@ export const undeleteTrashedCall = adminCall('trash-undelete', {
   pvc: field.optional(field.string),
   claimUid: field.optional(field.string),
 }).returns<{ pvc: string }>()
+
+/** Moves only the folder back. The caller creates the PV and the PVC. */
+export const takeOutTrashedCall = adminCall('trash-take-out', {
+  id: field.string,
+  isDryRun: field.boolean,
+}).returns<{ origin: VolumeOrigin; directory: string }>()
 
 export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).returns<{ id: string }>()
 

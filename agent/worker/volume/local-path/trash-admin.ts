@@ -5,7 +5,14 @@ import { persistentvolumes } from '../../../../api/schema/generated/resources.ts
 import { type AdminHandler, handle } from '../../../framework/admin-rpc.ts'
 import { trashConverted } from './conversion.ts'
 import type { NodeTrash } from './node-trash.ts'
-import { listTrashCall, purgeTrashedCall, trashConvertedCall, trashReplacedCall, undeleteTrashedCall } from './rpc.ts'
+import {
+  listTrashCall,
+  purgeTrashedCall,
+  takeOutTrashedCall,
+  trashConvertedCall,
+  trashReplacedCall,
+  undeleteTrashedCall,
+} from './rpc.ts'
 import { undelete } from './undelete.ts'
 import { originOf } from './volume-origin.ts'
 
@@ -15,6 +22,12 @@ export function trashAdmin(client: Client, nodeName: string, trashes: NodeTrash)
     handle(undeleteTrashedCall, async (request) => {
       const { trash, id } = trashes.locate(request.id)
       return { pvc: await undelete(client, nodeName, trash, { ...request, id }) }
+    }),
+    handle(takeOutTrashedCall, async (request) => {
+      const { trash, id } = trashes.locate(request.id)
+      const origin = trash.get(id)
+      if (!request.isDryRun) await trash.takeOut(id)
+      return { origin, directory: trash.directory }
     }),
     handle(purgeTrashedCall, async (request) => {
       const { trash, id } = trashes.locate(request.id)

@@ -24,7 +24,7 @@ export interface UndeleteRequest {
 export async function undelete(
   client: Client,
   nodeName: string,
-  trash: VolumeTrash,
+  trash: Pick<VolumeTrash, 'directory' | 'takeOut' | 'add'> & { get(id: string): VolumeOrigin },
   request: UndeleteRequest,
 ): Promise<string> {
   const origin = trash.get(request.id)

@@ -20,7 +20,7 @@ export function outcomeText(outcome: Outcome, verb: string): string {
     if (node) facts.push(`now on ${node}`)
     lines.unshift(`${claim} ${verb} ${destination}: ${facts.join(', ')}`)
   }
-  if (trashed) lines.push(`its previous data is kept as ${trashed}: run skein volumes list on ${node}`)
+  if (trashed) lines.push(`its previous data is kept as ${trashed}: see skein volumes list --node ${node}`)
   if (leftOut) {
     const more = leftOut.count - leftOut.paths.length
     const paths = [...leftOut.paths.map((path) => JSON.stringify(path)), ...(more > 0 ? [`and ${more} more`] : [])]

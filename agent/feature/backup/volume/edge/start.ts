@@ -16,8 +16,7 @@ interface Needs extends DiskNeeds {
 /** On an edge node: serves the full peers that back up and restore its volumes. It has no timer and no setting. */
 export async function start(node: Needs): Promise<Started> {
   const stopping = new AbortController()
-  // No command reaches an edge node's trash, so replaced data stays there as an orphaned folder.
-  const context = { ...diskContext(node, node.mesh.clock, stopping.signal), trashReplaced: async () => {} }
+  const context = diskContext(node, node.mesh.clock, stopping.signal)
   const tunnels = node.attribution.tunnels(node.mesh.tunnels, 'backups')
   const work = lazy(async () => (await import('./jobs.ts')).EdgeJobs.open(context, tunnels))
   if (wasInterrupted(context))
