@@ -31,6 +31,8 @@ export interface LocalVolume {
   path: string
   /** `holders` includes the primary. */
   replicated?: { holders: string[]; isPopulated: boolean }
+  /** The backup from which a replicated volume was filled. */
+  source?: { repository: string; id?: string }
   createdMs: number
   lastBackupMs?: number
   /** Release 0.3.0 does not update it. */
@@ -52,7 +54,8 @@ export function localVolumes(
     const { claimRef: { namespace = '', name: claimName = '', uid } = {}, local, csi, nodeAffinity } = object.spec ?? {}
     const claim = `${namespace}/${claimName}`
     const owner = claimOf(claim)?.metadata
-    const state = csi?.driver === volumeDriver ? replicatedOf?.(name)?.status : undefined
+    const replicated = csi?.driver === volumeDriver ? replicatedOf?.(name) : undefined
+    const [state, source] = [replicated?.status, replicated?.spec?.source]
     const node = state?.primary ?? nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
     const isFolder = local && annotations['pv.kubernetes.io/provisioned-by'] === 'skein/local-path'
     if (!(isFolder || state) || !node) return []
@@ -69,6 +72,7 @@ export function localVolumes(
       repository: `${claim}/${name}`,
       path: local?.path ?? '',
       replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true },
+      source: source?.kind === 'backup' ? { repository: source.volume, id: source.backup } : undefined,
       createdMs: Date.parse(creationTimestamp ?? ''),
       lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
       lastBackup: recordOf(annotations[lastBackupIdAnnotation]),

@@ -47,11 +47,17 @@ export class Restores {
     return !isAwaited(node) && !nodes().some(({ name }) => name === node)
   }
 
-  /** The backup for a request. Only the volume's own backups count for a lost volume, unless the request names an ID. */
+  /**
+   * The backup for a request. Only the volume's own backups count for a lost volume, unless the request names an ID. Until it has
+   * one, the backup from which it was filled stands in. Later backups of that PV have the data that a person has replaced.
+   */
   async choose(claim: string, request: RestoreRequest, lost?: LocalVolume): Promise<Found> {
     const { stores, clock } = this.#parts
     const found = await stores.find(claim, request.id === undefined ? lost?.repository : undefined)
-    const { lastBackup, lastBackupMs } = lost ?? {}
+    const { lastBackup, lastBackupMs, source } = lost ?? {}
+    const hasNone = !lastBackupMs && [found.backups, found.unreadable, found.problems].flat().length === 0
+    if (source && hasNone && (request.id ?? request.asOfMs) === undefined)
+      return this.choose(claimOf(source.repository), { ...request, id: source.id })
     const backup = chooseBackup(found, { ...request, lastBackup, lastBackupMs, nowMs: clock.nowMs() })
     if (!request.allowsRecreatedNamespace) await assertSameTenant(this.#parts, backup)
     if (!request.isPartial) this.#diagnosis.assertRestorable(backup)

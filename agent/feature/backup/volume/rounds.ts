@@ -32,7 +32,7 @@ export async function restoreRound(context: BackupContext, engine: LazyEngine): 
   const wanted = () =>
     ownVolumes(context).filter(
       (volume) =>
-        (settings().enabled || volume.lastBackupMs) &&
+        (settings().enabled || volume.lastBackupMs || volume.source) &&
         self &&
         isInherited(volume, self) &&
         !hasData(context, volume) &&
