@@ -123,6 +123,20 @@ test('after a cut, the delay and the age of a copy count from the verdict', () =
   expect(decide(50_000, nowMs + 1e9)).toEqual({ refusal: expect.stringContaining('an unknown period') })
 })
 
+test('a recent version does not satisfy maxLoss if another primary may have written since', () => {
+  const newest = { epoch: 2, sequence: 1, takenAtMs: 0 }
+  const decide = (more: Partial<HolderReport>) =>
+    failOver(
+      [{ spec: specOf(1), status: { ...copied, epoch: 2 }, reports: [{ ...report, newest, ...more }] }],
+      nodesOf('a1 a2', { a1: { health: 'dead', forMs: 3_600_000 } }),
+      3_610_000,
+    )
+  expect(decide({})).toHaveProperty('to', 'a2')
+  expect(decide({ newest: { ...newest, epoch: 1 } })).toHaveProperty('refusal')
+  expect(decide({ newest: { ...newest, isDiverged: true } })).toHaveProperty('refusal')
+  expect(decide({ isUnchecked: true })).toHaveProperty('refusal')
+})
+
 test('a failover prefers an intact copy, and orders copies by ancestry', () => {
   const copy = (node: string, writer: string, lineage: Record<string, number>, takenAtMs: number, more = {}) => ({
     ...report,

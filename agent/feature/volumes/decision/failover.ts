@@ -58,8 +58,8 @@ export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to
 
 /** A copy's own bound holds only if it was in contact with the primary until that died. */
 function lossSecondsOf(
-  { takenAtMs, lossSeconds }: Place,
-  { reports }: Member,
+  { takenAtMs, lossSeconds, version }: Place,
+  { reports, status }: Member,
   node: NodeFacts,
   primary: NodeFacts,
   nowMs: number,
@@ -67,7 +67,10 @@ function lossSecondsOf(
   const isUnchecked = reports.some((report) => report.node === node.name && report.isUnchecked)
   const hadContact = !isUnchecked && node.forMs >= primary.forMs + contactMs
   if (hadContact && lossSeconds !== undefined) return lossSeconds
-  const ageSeconds = (nowMs - deadForMs(primary) - (takenAtMs ?? 0)) / 1000
+  // A former primary's own last version can be recent, and still lack all that its successor wrote.
+  if (version?.epoch !== status.epoch || version.isDiverged) return undefined
+  // A restored cluster does not know whether another node went on writing after the verdict.
+  const ageSeconds = (nowMs - (isUnchecked ? 0 : deadForMs(primary)) - (takenAtMs ?? 0)) / 1000
   // A version from after the primary's death was dated by a wrong clock.
   return ageSeconds < 0 ? undefined : Math.max(lossSeconds ?? 0, ageSeconds)
 }

@@ -21,6 +21,8 @@ export abstract class CheckedModel extends CopiedModel {
   protected readonly reset = new Set<Server>()
   /** All servers, once the cluster has been restored. */
   protected possibleHolders: string[] = []
+  /** The decisions of a person that no holder may overturn with a forgotten epoch. */
+  protected readonly finalStates = new Set<VolumeState>()
   #seenRevisions = 0
 
   override loops(server: Server): (() => Task)[] {
@@ -46,8 +48,13 @@ export abstract class CheckedModel extends CopiedModel {
     if (!report || !image) return undefined
     const isPrimary = report.role === 'primary'
     const newest = report.role !== 'copy' || image.data !== undefined ? undefined : image.versions.at(-1)
+    const { nowMs, stored } = this.world
+    // A copy that has just returned, or has gone back in time, remembers that it was current.
+    const isInformed = nowMs - server.readySinceMs >= 60_000 && image.uncheckedEpoch === undefined
+    const lagMs = isInformed ? nowMs - (this.behindSinceMs(server, stored) ?? nowMs) : 0
     return {
       ...report,
+      lagSeconds: image.comparedEpoch === stored.epoch ? lagMs / 1000 : undefined,
       capacityBytes: 1,
       usedBytes: 0,
       newest: newest && { ...newest, isDiverged: newest.name === image.lastDiverged },
@@ -60,6 +67,11 @@ export abstract class CheckedModel extends CopiedModel {
       isDamaged: image.isDamaged,
       error: image.isDamaged || (isPrimary && this.waiting.has(server)) ? 'error' : undefined,
     }
+  }
+
+  behindSinceMs(copy: Server, { primary }: VolumeState): number | undefined {
+    const [data = 0n, image] = [this.images.get(this.world.server(primary))?.data, this.images.get(copy)]
+    return this.world.oldestMsOf(data & ~(image?.versions.at(-1)?.writes ?? 0n))
   }
 
   protected readable(): Writes {
@@ -165,6 +177,8 @@ export abstract class CheckedModel extends CopiedModel {
           stored.epoch === state.epoch && !stored.handover ? { ...stored, epoch: state.epoch + 1 } : undefined,
         )
     }
+    if (this.finalStates.has(world.stored) && world.decide.withDiskEpoch(world.stored, server.name, image))
+      throw new Violation('overturned', `${server.name} takes the volume back after a person gave its data up`)
     if (state !== world.viewOf(server))
       yield* world.update(server, (stored) => world.decide.withDiskEpoch(stored, server.name, image))
     const named = (stored: VolumeState) => world.decide.withForgottenHolder(stored, server.name, image)

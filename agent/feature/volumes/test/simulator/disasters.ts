@@ -72,7 +72,10 @@ export class DisasterModel extends CheckedModel {
   }
 
   override unsettled(): string | undefined {
-    return this.unreplicated()
+    const named = namedNodes(this.world.stored)
+    const isForgotten = ([{ name }, image]: [Server, Image]) =>
+      image.uncheckedEpoch !== undefined && !named.includes(name)
+    return [...this.images].some(isForgotten) ? 'a forgotten holder was not compared' : this.unreplicated()
   }
 
   /** Once in a run: see DESIGN.md. The former members return one by one. */
@@ -106,8 +109,7 @@ export class DisasterModel extends CheckedModel {
     this.assertNewest(server, stored, backup)
     const epoch = Math.max(stored.epoch, ...evidence.reports.map((report) => report.epoch))
     const next = { ...decide.refilledState(server.name, epoch), populated: true }
-    // The writes of nodes that the Volume does not name stay behind.
-    world.lossyStates.add(next)
+    this.#noteDecision(next)
     if ((yield* world.update(server, (state) => (state === stored ? next : undefined))) !== 'stored') return
     if (!this.lacksData(server)) return
     const diverged = this.images.get(server)?.diverged ?? 0n
@@ -134,9 +136,16 @@ export class DisasterModel extends CheckedModel {
       )
     const next = promoted ?? (this.lacksData(primary) ? undefined : decide.confirmPrimary(stored))
     if (!next) return
-    world.lossyStates.add(next)
+    this.#noteDecision(next, !promoted || reports.some(({ node, isUnchecked }) => node === next.primary && isUnchecked))
     world.note(server.name, promoted ? 'copy promoted' : 'primary confirmed')
     yield* world.update(server, (state) => (state === stored ? next : undefined))
+  }
+
+  /** A decision is not final if the cluster has forgotten another one, which skipped epochs too: see DESIGN.md. */
+  #noteDecision(next: VolumeState, givesUpUnheard = true): void {
+    const { lossyStates, revisions, stored } = this.world
+    lossyStates.add(next)
+    if (givesUpUnheard && revisions.every(({ epoch }) => epoch < stored.epoch + 500)) this.finalStates.add(next)
   }
 
   #assertBest(chosen: string, others: string[]): void {

@@ -32,7 +32,7 @@ export function simulate(scenario: Scenario, seed: number, broken: Partial<Decis
       everySeconds: 60,
       copies: mode === 'copied' ? random.integer(1, 2) : 0,
       failover: 'auto',
-      maxLossSeconds: 300,
+      maxLossSeconds: 30,
     },
   }
   const names = ['a', 'b', 'c', 'd'].slice(0, random.integer(2, mode === 'copied' ? 4 : 3))
@@ -111,11 +111,12 @@ class Simulation {
   #round(): void {
     const { world, model } = this
     const advances = (part: object) => world.random.chance(this.#speedOf(part))
-    world.nowMs++
+    world.nowMs += 1000
     if (advances(this.#leader)) this.#leader.next()
     world.deliver(this.#speedOf(world))
     for (const server of world.servers) {
       if (server.isOn) model.tick(server)
+      if (!server.hasAgent || !server.hasQuorum) server.readySinceMs = world.nowMs
       if (!server.hasAgent) continue
       if (server.hasQuorum && advances(server))
         server.revision = world.random.integer(server.revision, world.revisions.length - 1)

@@ -1,4 +1,6 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
+import type { Member } from '../../decision/failover.ts'
+import type { NodeFacts } from '../../decision/node-facts.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import { type Decisions, decisions as real } from './decisions.ts'
 import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
@@ -23,6 +25,7 @@ test('a copied volume loses nothing through restores, rollbacks and damage, and 
     'backup restored',
     'damage found',
     'node removed',
+    'automatic failover',
   ]
   for (const name of events) expect([name, (counts[name] ?? 0) > 3]).toEqual([name, true])
 })
@@ -32,6 +35,18 @@ const withoutVersions = (report: HolderReport): HolderReport => ({
   newest: report.newest && { epoch: 0, sequence: 0, takenAtMs: report.newest.takenAtMs },
 })
 const unverified = (report: HolderReport): HolderReport => ({ ...report, isVerifying: false })
+/** A failover that is given changed facts. */
+const misinformed = (
+  member: (one: Member) => Partial<Member>,
+  node?: (one: NodeFacts) => Partial<NodeFacts>,
+): Partial<Decisions> => ({
+  failOver: (set, nodes, nowMs) =>
+    real.failOver(
+      set.map((one) => ({ ...one, ...member(one) })),
+      new Map([...nodes].map(([name, one]) => [name, { ...one, ...node?.(one) }])),
+      nowMs,
+    ),
+})
 const unsafe = /two writers|lost write/
 
 /** The number is the first seed that caught it. After a change of the model, the search continues from there. */
@@ -133,6 +148,131 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
           nodes,
         ),
     },
+  ],
+  [
+    'a primary that waits only for named holders',
+    'disasters',
+    1,
+    /lost write/,
+    { chooseAtStart: (evidence, ...rest) => real.chooseAtStart({ ...evidence, possibleHolders: [] }, ...rest) },
+  ],
+  [
+    'a restore that waits only for named holders',
+    'disasters',
+    1,
+    /lost write/,
+    { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, possibleHolders: [] }) },
+  ],
+  [
+    'a primary that overlooks a forgotten holder',
+    'disasters',
+    1,
+    /lost write/,
+    {
+      chooseAtStart: (evidence, ...rest) =>
+        real.chooseAtStart({ ...evidence, reports: evidence.reports.filter(({ role }) => role !== 'orphan') }, ...rest),
+    },
+  ],
+  [
+    'a forgotten holder that stays an orphan',
+    'disasters',
+    1,
+    /no convergence/,
+    { withForgottenHolder: () => undefined },
+  ],
+  [
+    'a primary that trusts its own old disk',
+    'disasters',
+    1,
+    /lost write/,
+    { chooseAtStart: (evidence, { epoch }, version) => real.chooseAtStart(evidence, { epoch }, version) },
+  ],
+  ['a restored Volume that ignores later epochs', 'disasters', 1, /no convergence/, { withDiskEpoch: () => undefined }],
+  [
+    'a restore that takes an unread copy for empty',
+    'disasters',
+    1,
+    /lost write/,
+    { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ state }) => state !== 'unread') },
+  ],
+  [
+    'a damaged successor',
+    'disasters',
+    1,
+    /dropped version/,
+    {
+      inventoryOf: (evidence) =>
+        real.inventoryOf({ ...evidence, reports: evidence.reports.map((one) => ({ ...one, isDamaged: false })) }),
+    },
+  ],
+  [
+    'a confirmation that skips no epochs',
+    'disasters',
+    1,
+    /overturned/,
+    {
+      confirmPrimary: (state) => ({
+        ...real.confirmPrimary(state),
+        epoch: state.epoch + 1,
+        confirmedEpoch: state.epoch + 1,
+      }),
+    },
+  ],
+  [
+    'a promotion that skips no epochs',
+    'disasters',
+    1,
+    /overturned/,
+    {
+      promoteSet: (set, nodes) =>
+        real.promoteSet(
+          set.map((one) => ({ ...one, reports: one.reports.map((report) => ({ ...report, isUnchecked: false })) })),
+          nodes,
+        ),
+    },
+  ],
+  [
+    'a restore that skips no epochs',
+    'disasters',
+    1,
+    /overturned/,
+    { refilledState: (node, epoch) => ({ ...real.refilledState(node, epoch), epoch: epoch + 1 }) },
+  ],
+  [
+    'a failover without maxLoss',
+    'disasters',
+    1,
+    /maxLoss/,
+    misinformed(({ spec }) => ({ spec: { ...spec, policy: { ...spec.policy, maxLossSeconds: 1e9 } } })),
+  ],
+  [
+    'a loss that is counted only until the cut',
+    'disasters',
+    1,
+    /maxLoss/,
+    misinformed(
+      () => ({}),
+      () => ({ deadForMs: undefined }),
+    ),
+  ],
+  [
+    'a failover that trusts the lag of a copy that was away',
+    'disasters',
+    1,
+    /maxLoss/,
+    misinformed(
+      () => ({}),
+      ({ health }) => (health === 'ready' ? { forMs: 1e9 } : {}),
+    ),
+  ],
+  [
+    "a failover that trusts the date of a former primary's version",
+    'disasters',
+    1,
+    /maxLoss/,
+    misinformed(({ reports, status: { epoch } }) => ({
+      reports: reports.map((one) => ({ ...one, newest: one.newest && { ...one.newest, epoch, isDiverged: false } })),
+    })),
   ],
 ])('the simulator catches %s', (_name, mode, firstSeed, rule, broken) => {
   const isCaught = (seed: number) => rule.test(simulate(mode, seed, broken).violation?.rule ?? '')

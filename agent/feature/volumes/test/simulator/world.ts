@@ -13,7 +13,14 @@ export const contains = (all: Writes, some: Writes): boolean => (all & some) ===
 
 export class Violation extends Error {
   constructor(
-    readonly rule: 'two writers' | 'lost write' | 'dropped version' | 'old stream' | 'no convergence',
+    readonly rule:
+      | 'two writers'
+      | 'lost write'
+      | 'dropped version'
+      | 'old stream'
+      | 'overturned'
+      | 'maxLoss'
+      | 'no convergence',
     detail: string,
   ) {
     super(`${rule}: ${detail}`)
@@ -31,6 +38,8 @@ export interface Server {
   revision: number
   /** Its log begins here. */
   firstRevision: number
+  /** Since then, it has had an agent and quorum. */
+  readySinceMs: number
   /** How far its clock is off. */
   clockMs: number
 }
@@ -43,6 +52,8 @@ export interface Model {
   tick(server: Server): void
   powerOff(server: Server, isGraceful: boolean): void
   report(server: Server): HolderReport | undefined
+  /** The time of the oldest write that the primary has and this copy lacks. */
+  behindSinceMs?(copy: Server, state: VolumeState): number | undefined
   /** One more kind of fault, and the end of its effects. */
   disaster?(server: Server, powerOff: (server: Server) => void): void
   heal?(): void
@@ -72,7 +83,7 @@ export class World {
   nowMs = 0
   acknowledged: Writes = 0n
   #proposals: Proposal[] = []
-  #lastWrite = 1n
+  readonly #writeTimesMs: number[] = []
 
   constructor(
     readonly random: Random,
@@ -88,6 +99,7 @@ export class World {
       hasPod: false,
       revision: 0,
       firstRevision: 0,
+      readySinceMs: 0,
       clockMs: 0,
     }))
     this.revisions = [{ epoch: 1, primary: names[0]!, populated: true, copies: [] }]
@@ -115,12 +127,15 @@ export class World {
 
   note(who: string, event: string, detail = ''): void {
     this.counts[event] = (this.counts[event] ?? 0) + 1
-    this.trace.push(`${this.nowMs} ${who} ${event} ${detail}`)
+    this.trace.push(`${this.nowMs / 1000} ${who} ${event} ${detail}`)
   }
 
   newWrite(): Writes {
-    this.#lastWrite <<= 1n
-    return this.#lastWrite
+    return 1n << BigInt(this.#writeTimesMs.push(this.nowMs) - 1)
+  }
+
+  oldestMsOf(writes: Writes): number | undefined {
+    return writes === 0n ? undefined : this.#writeTimesMs[(writes & -writes).toString(2).length - 1]
   }
 
   /** The cluster continues from an earlier state. */
