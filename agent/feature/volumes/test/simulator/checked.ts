@@ -41,6 +41,10 @@ export abstract class CheckedModel extends CopiedModel {
     this.#noteWaivers()
     if (!contains(this.readable(), this.surviving))
       throw new Violation('dropped version', 'the last readable holder of a write was given up')
+    const { stored, decide } = this.world
+    for (const [{ name }, image] of this.finalStates.has(stored) ? this.images : [])
+      if (decide.withDiskEpoch(stored, name, image))
+        throw new Violation('overturned', `${name} would take the volume back after a person gave its data up`)
   }
 
   override report(server: Server): HolderReport | undefined {
@@ -177,8 +181,6 @@ export abstract class CheckedModel extends CopiedModel {
           stored.epoch === state.epoch && !stored.handover ? { ...stored, epoch: state.epoch + 1 } : undefined,
         )
     }
-    if (this.finalStates.has(world.stored) && world.decide.withDiskEpoch(world.stored, server.name, image))
-      throw new Violation('overturned', `${server.name} takes the volume back after a person gave its data up`)
     if (state !== world.viewOf(server))
       yield* world.update(server, (stored) => world.decide.withDiskEpoch(stored, server.name, image))
     const named = (stored: VolumeState) => world.decide.withForgottenHolder(stored, server.name, image)

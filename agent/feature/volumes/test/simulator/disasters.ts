@@ -38,8 +38,7 @@ export class DisasterModel extends CheckedModel {
     const [kind, image] = [world.random.pick(disasters), images.get(server)]
     const replaceDisk = (saved: Image | undefined) => {
       powerOff(server)
-      if (saved) images.set(server, { ...structuredClone(saved), confirmed: {} })
-      else images.delete(server)
+      this.#setDisk(server, saved)
     }
     if (kind === 'backup') this.#backup = newestIn(images.get(world.server(world.stored.primary))) || this.#backup
     if (kind === 'snapshot') {
@@ -61,6 +60,8 @@ export class DisasterModel extends CheckedModel {
     if (kind === 'cluster restore' && !this.#restoreCluster(powerOff)) return
     // The pod may then start on old data, but the newer data must stay.
     if (kind === 'unnoticed rollback' || kind === 'forced removal') this.waived |= world.acknowledged
+    // A later rollback can bring destroyed writes back, after the volume has rightly continued without them.
+    this.waived |= this.surviving & ~this.readable()
     this.surviving &= this.readable()
     world.note(server.name, kind)
   }
@@ -78,15 +79,29 @@ export class DisasterModel extends CheckedModel {
     return [...this.images].some(isForgotten) ? 'a forgotten holder was not compared' : this.unreplicated()
   }
 
-  /** Once in a run: see DESIGN.md. The former members return one by one. */
+  #setDisk(server: Server, saved: Image | undefined): void {
+    if (saved) this.images.set(server, { ...structuredClone(saved), confirmed: {} })
+    else this.images.delete(server)
+  }
+
+  /** Once in a run: see DESIGN.md. The disaster may also have hit the disks, and the last primary may return late or be given up. */
   #restoreCluster(powerOff: (server: Server) => void): boolean {
     const { world } = this
     if (!this.#savedState || this.possibleHolders.length > 0) return false
     this.possibleHolders = world.servers.map(({ name }) => name)
+    const last = world.server(world.stored.primary)
+    const disks = world.random.pick(['kept', 'kept', 'old', 'lost'])
+    if (world.random.chance(0.6)) last.offUntilMs = world.nowMs + 150_000
+    if (world.random.chance(0.2)) {
+      this.givenUp.add(last.name)
+      this.waived |= world.acknowledged
+    }
     world.restore(this.#savedState)
     for (const server of world.servers) {
       powerOff(server)
       this.reset.add(server)
+      if (server !== last && disks !== 'kept')
+        this.#setDisk(server, disks === 'old' ? this.#savedDisks.get(server) : undefined)
     }
     return true
   }

@@ -162,6 +162,7 @@ class Simulation {
   }
 
   #start(server: Server): void {
+    if (this.world.nowMs < (server.offUntilMs ?? 0) && !this.world.isHealed) return
     server.isOn = server.hasAgent = true
     this.#agents.set(server, this.model.loops(server).map(repeated))
   }

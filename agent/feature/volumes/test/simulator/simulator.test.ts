@@ -54,11 +54,11 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a primary that resumes without fencing',
     'mirrored',
-    4,
+    7,
     unsafe,
     { primaryStep: (state, device, note) => (device.isFrozen ? 'resume' : real.primaryStep(state, device, note)) },
   ],
-  ['a store without compare-and-swap', 'mirrored', 7, unsafe, { isSwapAllowed: () => true }],
+  ['a store without compare-and-swap', 'mirrored', 11, unsafe, { isSwapAllowed: () => true }],
   ['a mirror that is never marked as current', 'mirrored', 1, /no convergence/, { markCurrent: () => undefined }],
   [
     'a handover that does not wait for the last transfer',
@@ -70,7 +70,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
         real.nextMove(state.handover ? { ...state, handover: { ...state.handover, flushed: true } } : state, ...rest),
     },
   ],
-  ['a mount during a handover', 'copied', 1, unsafe, { mountRefusal: () => undefined }],
+  ['a mount during a handover', 'copied', 3, unsafe, { mountRefusal: () => undefined }],
   [
     'a diverged version that is not kept',
     'copied',
@@ -82,64 +82,64 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'versions whose numbers can repeat',
     'disasters',
-    328,
+    350,
     /dropped version/,
     { nextVersion: (head, facts) => real.nextVersion(head, { ...facts, run: '' }) },
   ],
   [
     'a primary that does not wait for absent holders',
     'disasters',
-    401,
+    483,
     /lost write/,
     { chooseAtStart: (evidence, ...rest) => real.chooseAtStart({ ...evidence, isAwaited: () => false }, ...rest) },
   ],
   [
     'a primary that does not compare versions',
     'disasters',
-    9,
+    76,
     /lost write/,
     { chooseAtStart: (evidence, disk) => real.chooseAtStart(evidence, disk, undefined) },
   ],
-  ['a copy that trusts its own old disk', 'disasters', 904, /lost write/, { isPrimaryChecked: () => true }],
+  ['a copy that trusts its own old disk', 'disasters', 3266, /lost write/, { isPrimaryChecked: () => true }],
   [
     'a restore that does not wait for absent holders',
     'disasters',
-    27,
+    79,
     /lost write/,
     { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, isAwaited: () => false }) },
   ],
   [
     'a restore that prefers the backup to a copy',
     'disasters',
-    11,
+    35,
     /lost write/,
     { restoreNeed: (restore) => ({ ...real.restoreNeed(restore), leaves: ({ state }) => state === 'absent' }) },
   ],
   [
     'a holder that retires without a verified successor',
     'disasters',
-    108,
+    386,
     /dropped version/,
     { hasSuccessor: () => true },
   ],
   [
     'a removal without a verified successor',
     'disasters',
-    155,
+    360,
     /dropped version/,
     { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, reports: evidence.reports.map(unverified) }) },
   ],
   [
     'a removal that overlooks diverged versions',
     'disasters',
-    14,
+    39,
     /dropped version/,
     { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ kind }) => kind !== 'diverged') },
   ],
   [
     'copies that are ordered by their clocks',
     'disasters',
-    295,
+    782,
     /lost write/,
     {
       promoteSet: (set, nodes) =>
@@ -152,21 +152,21 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a primary that waits only for named holders',
     'disasters',
-    1,
+    1764,
     /lost write/,
     { chooseAtStart: (evidence, ...rest) => real.chooseAtStart({ ...evidence, possibleHolders: [] }, ...rest) },
   ],
   [
     'a restore that waits only for named holders',
     'disasters',
-    1,
+    1948,
     /lost write/,
     { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, possibleHolders: [] }) },
   ],
   [
     'a primary that overlooks a forgotten holder',
     'disasters',
-    1,
+    89,
     /lost write/,
     {
       chooseAtStart: (evidence, ...rest) =>
@@ -176,29 +176,29 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a forgotten holder that stays an orphan',
     'disasters',
-    1,
+    40,
     /no convergence/,
     { withForgottenHolder: () => undefined },
   ],
   [
     'a primary that trusts its own old disk',
     'disasters',
-    1,
+    81,
     /lost write/,
     { chooseAtStart: (evidence, { epoch }, version) => real.chooseAtStart(evidence, { epoch }, version) },
   ],
-  ['a restored Volume that ignores later epochs', 'disasters', 1, /no convergence/, { withDiskEpoch: () => undefined }],
+  ['a restored Volume that ignores later epochs', 'disasters', 4, /no convergence/, { withDiskEpoch: () => undefined }],
   [
     'a restore that takes an unread copy for empty',
     'disasters',
-    1,
+    16,
     /lost write/,
     { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ state }) => state !== 'unread') },
   ],
   [
     'a damaged successor',
     'disasters',
-    1,
+    74,
     /dropped version/,
     {
       inventoryOf: (evidence) =>
@@ -208,7 +208,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a confirmation that skips no epochs',
     'disasters',
-    1,
+    30,
     /overturned/,
     {
       confirmPrimary: (state) => ({
@@ -221,7 +221,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a promotion that skips no epochs',
     'disasters',
-    1,
+    885,
     /overturned/,
     {
       promoteSet: (set, nodes) =>
@@ -234,21 +234,21 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a restore that skips no epochs',
     'disasters',
-    1,
+    209,
     /overturned/,
     { refilledState: (node, epoch) => ({ ...real.refilledState(node, epoch), epoch: epoch + 1 }) },
   ],
   [
     'a failover without maxLoss',
     'disasters',
-    1,
+    21,
     /maxLoss/,
     misinformed(({ spec }) => ({ spec: { ...spec, policy: { ...spec.policy, maxLossSeconds: 1e9 } } })),
   ],
   [
     'a loss that is counted only until the cut',
     'disasters',
-    1,
+    6953,
     /maxLoss/,
     misinformed(
       () => ({}),

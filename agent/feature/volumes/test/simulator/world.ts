@@ -40,6 +40,8 @@ export interface Server {
   firstRevision: number
   /** Since then, it has had an agent and quorum. */
   readySinceMs: number
+  /** It is not started before then, unless the faults end. */
+  offUntilMs?: number
   /** How far its clock is off. */
   clockMs: number
 }
