@@ -84,11 +84,23 @@ export class DisasterModel extends CheckedModel {
     else this.images.delete(server)
   }
 
-  /** Once in a run: see DESIGN.md. The disaster may also have hit the disks, and the last primary may return late or be given up. */
+  /** Once in a run: see DESIGN.md. The former members return one by one. */
   #restoreCluster(powerOff: (server: Server) => void): boolean {
     const { world } = this
     if (!this.#savedState || this.possibleHolders.length > 0) return false
     this.possibleHolders = world.servers.map(({ name }) => name)
+    this.aggravateRestore()
+    world.restore(this.#savedState)
+    for (const server of world.servers) {
+      powerOff(server)
+      this.reset.add(server)
+    }
+    return true
+  }
+
+  /** The disaster may also have hit the disks, and the last primary may return late or be given up. */
+  protected aggravateRestore(): void {
+    const { world } = this
     const last = world.server(world.stored.primary)
     const disks = world.random.pick(['kept', 'kept', 'old', 'lost'])
     if (world.random.chance(0.6)) last.offUntilMs = world.nowMs + 150_000
@@ -96,14 +108,9 @@ export class DisasterModel extends CheckedModel {
       this.givenUp.add(last.name)
       this.waived |= world.acknowledged
     }
-    world.restore(this.#savedState)
-    for (const server of world.servers) {
-      powerOff(server)
-      this.reset.add(server)
-      if (server !== last && disks !== 'kept')
-        this.#setDisk(server, disks === 'old' ? this.#savedDisks.get(server) : undefined)
-    }
-    return true
+    if (disks === 'kept') return
+    for (const server of world.servers)
+      if (server !== last) this.#setDisk(server, disks === 'old' ? this.#savedDisks.get(server) : undefined)
   }
 
   /** As source/fill/refill.ts. A person restores the backup if nothing else is left. */
@@ -187,4 +194,9 @@ export class DisasterModel extends CheckedModel {
     this.reset.add(leaving)
     this.#leaving = undefined
   }
+}
+
+/** A restore spares the disks and servers. Some safeguards matter only when the former holders return soon. */
+export class MildDisasterModel extends DisasterModel {
+  protected override aggravateRestore(): void {}
 }

@@ -5,7 +5,7 @@ import { Random } from '../../../../../test/random/random.ts'
 import { Controller } from './controller.ts'
 import { CopiedModel } from './copied.ts'
 import { type Decisions, decisions } from './decisions.ts'
-import { DisasterModel } from './disasters.ts'
+import { DisasterModel, MildDisasterModel } from './disasters.ts'
 import { MirroredModel } from './mirrored.ts'
 import { type Model, type Server, type Task, Violation, World } from './world.ts'
 
@@ -18,7 +18,7 @@ export interface Outcome extends Pick<World, 'counts' | 'trace'> {
   violation?: Violation
 }
 
-const models = { copied: CopiedModel, mirrored: MirroredModel, disasters: DisasterModel }
+const models = { copied: CopiedModel, mirrored: MirroredModel, disasters: DisasterModel, mild: MildDisasterModel }
 export type Scenario = keyof typeof models
 
 export function simulate(scenario: Scenario, seed: number, broken: Partial<Decisions> = {}): Outcome {

@@ -100,7 +100,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
     /lost write/,
     { chooseAtStart: (evidence, disk) => real.chooseAtStart(evidence, disk, undefined) },
   ],
-  ['a copy that trusts its own old disk', 'disasters', 3266, /lost write/, { isPrimaryChecked: () => true }],
+  ['a copy that trusts its own old disk', 'mild', 3896, /lost write/, { isPrimaryChecked: () => true }],
   [
     'a restore that does not wait for absent holders',
     'disasters',
@@ -258,7 +258,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   [
     'a failover that trusts the lag of a copy that was away',
     'disasters',
-    1,
+    160,
     /maxLoss/,
     misinformed(
       () => ({}),
@@ -267,8 +267,8 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   ],
   [
     "a failover that trusts the date of a former primary's version",
-    'disasters',
-    1,
+    'mild',
+    17,
     /maxLoss/,
     misinformed(({ reports, status: { epoch } }) => ({
       reports: reports.map((one) => ({ ...one, newest: one.newest && { ...one.newest, epoch, isDiverged: false } })),
