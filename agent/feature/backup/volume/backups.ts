@@ -13,7 +13,8 @@ import { captureSnapshot } from './capture/from-snapshot.ts'
 import type { EngineParts } from './context.ts'
 import { Jobs } from './job/jobs.ts'
 import { nextLineage, uidLength } from './model/ancestry.ts'
-import { type Findings, type Lineage, type ReportProgress, withKeyId } from './model/backup.ts'
+import { type Findings, type Lineage, type ReportProgress, splitKeyId, withKeyId } from './model/backup.ts'
+import { missingLast } from './model/choice.ts'
 import type { Outcome } from './model/rpc.ts'
 import { nodeFacts } from './node-facts.ts'
 import { tagsOf } from './restic/snapshots.ts'
@@ -25,6 +26,7 @@ interface Round {
   found: Findings
   lineage: Lineage
   tags: string
+  order: CaptureJob['order']
   /** The key of the volume's node. */
   holder: string | undefined
 }
@@ -34,13 +36,15 @@ export class Backups {
   readonly jobs = new Jobs(60_000)
   /** The last outcome in each destination, by the name of the PV. A retry skips the destinations that are up to date. */
   readonly outcomes = new Map<string, (Outcome & { lineage?: Lineage })[]>()
+  /** The results of `findMissing`, by the name of the PV. Each applies until the PV records another backup. */
+  readonly missing = new Map<string, { lastBackupMs: number; reason: string }>()
   readonly #context: EngineParts
 
   constructor(context: EngineParts) {
     this.#context = context
   }
 
-  /** @param sinceMs a destination that has a backup from this time or later gets no new one */
+  /** @param sinceMs a destination that has a backup from this time or later gets no new one. A person's command gives none. */
   async backUp(volume: LocalVolume, sinceMs = Number.POSITIVE_INFINITY): Promise<Outcome[]> {
     const { stores, disks, log, signal, clock } = this.#context
     const { claim, name, node } = volume
@@ -52,7 +56,7 @@ export class Backups {
       if (!volume.replicated && !(await disks.of(node).has(volume))) {
         throw new Error(`${volume.path} is missing, or is not in the node's data directory`)
       }
-      const round = await this.#begin(volume)
+      const round = await this.#begin(volume, sinceMs === Number.POSITIVE_INFINITY)
       const outcomes: (Outcome & { lineage?: Lineage })[] = []
       for (const [destination, routes] of await stores.all()) {
         signal.throwIfAborted()
@@ -71,20 +75,37 @@ export class Backups {
     return result
   }
 
-  async #begin(volume: LocalVolume): Promise<Round> {
+  /** Looks for the backup that the PV records. restic's check finds nothing wrong if a snapshot or a repository is gone. */
+  async findMissing(volume: LocalVolume): Promise<string | undefined> {
+    const { stores, clock, settings } = this.#context
+    const { name, claim, repository, lastBackup, lastBackupMs, isExcluded } = volume
+    if (!lastBackupMs || isExcluded || settings().enabled === false) return undefined
+    const { backups, unreadable, problems } = await stores.find(claim, repository)
+    // The checks of the repositories report these.
+    if (unreadable.length + problems.length > 0) return undefined
+    const reason = missingLast(backups, { lastBackup, lastBackupMs, nowMs: clock.nowMs() })
+    if (reason) this.missing.set(name, { lastBackupMs, reason })
+    else this.missing.delete(name)
+    return reason
+  }
+
+  async #begin(volume: LocalVolume, isRequested: boolean): Promise<Round> {
     const { stores, clock, client } = this.#context
     const found = await stores.find(volume.claim)
     const lineage = nextLineage(found, volume.lastBackup, randomBytes(uidLength / 2).toString('hex'), clock.nowMs())
     const node = (await nodeFacts(this.#context)).find(({ name }) => name === volume.node)
     const { metadata } = await client.resource(namespaces).get(volume.namespace, { resourceVersion: '0' })
     const origin = { node: volume.node, site: node?.site, namespaceUid: metadata?.uid }
-    return { found, lineage, tags: tagsOf(volume, lineage, origin), holder: node?.key }
+    const own = found.backups.filter(({ repository }) => splitKeyId(repository).volume === volume.repository)
+    const stored = Math.max(0, ...own.map((backup) => backup.lineage?.generation ?? 0))
+    const order = { stored, next: lineage.generation, request: isRequested ? lineage.uid : undefined }
+    return { found, lineage, order, tags: tagsOf(volume, lineage, origin), holder: node?.key }
   }
 
   async #backUpTo(
     routes: BackupStore[],
     volume: LocalVolume,
-    { found, tags }: Round,
+    { found, tags, order }: Round,
     progress: ReportProgress,
   ): Promise<Outcome> {
     const { claim, name, namespace, claimName, path, node } = volume
@@ -94,7 +115,15 @@ export class Backups {
     try {
       const store = await firstWorking(routes, (route) => route.prepare(repository))
       const base = found.backups.find((one) => one.repository === repository && one.destination === store.name)
-      const job: CaptureJob = { name, namespace, claimName, path, tags, baseId: base?.damage ? undefined : base?.id }
+      const job: CaptureJob = {
+        name,
+        namespace,
+        claimName,
+        path,
+        tags,
+        order,
+        baseId: base?.damage ? undefined : base?.id,
+      }
       const files = withRetries(store.files(repository))
       const { backup, problem } = volume.replicated
         ? await captureSnapshot(this.#context, job, files, progress)

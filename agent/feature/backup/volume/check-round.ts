@@ -22,7 +22,7 @@ export class CheckRound {
     const { snapshots, settings, volumes, clock, isInHours, nodeName } = this.context
     const isInUse = settings().enabled || volumes().some(({ lastBackupMs }) => lastBackupMs)
     if (snapshots.destinations.every(({ isReadOnly }) => isReadOnly) || !isInUse) return undefined
-    const { stores, passwords } = await this.engine.open()
+    const { stores, passwords, backups } = await this.engine.open()
     // Another node with the same destination may have repaired it.
     for (const store of stores.own) for (const repository of store.damaged.keys()) await store.health(repository)
     const startMs = clock.nowMs()
@@ -38,6 +38,9 @@ export class CheckRound {
         if (passwords.opens(repository)) await this.#check(store, repository)
       }
     }
+    const first = nodes.find(({ isReady, destinations }) => isReady && destinations.length > 0)
+    if (settings().enabled && first?.name === nodeName)
+      for (const volume of volumes()) await backups.findMissing(volume)
     this.#lastMs = startMs
     return intervalMs
   }

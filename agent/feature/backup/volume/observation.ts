@@ -25,6 +25,11 @@ export function warningsOf(context: BackupContext, engine: Engine | undefined, s
   const damage = (engine?.stores.own ?? []).flatMap(({ name, damaged }) =>
     [...damaged].map(([repository, reason]) => volumeBackupDamaged(claimOf(repository), name, reason)),
   )
+  for (const { name, claim, lastBackupMs, isExcluded } of enabled === false ? [] : context.volumes()) {
+    const missing = engine?.backups.missing.get(name)
+    if (missing && missing.lastBackupMs === lastBackupMs && !isExcluded)
+      damage.push(volumeBackupDamaged(claim, 'its destinations', missing.reason))
+  }
   const schedule = context.snapshots.status()
   const coverage = coverageWarnings({
     volumes: context.volumes(),

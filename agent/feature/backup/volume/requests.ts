@@ -57,7 +57,7 @@ export async function* backUp(
 
 /** Reads every repository in every destination. */
 export async function* verify(
-  { stores, passwords }: Engine,
+  { context, stores, passwords, backups }: Engine,
   only: string | undefined,
 ): AsyncGenerator<{ verdict?: Verdict }> {
   assertClaim(only)
@@ -82,6 +82,10 @@ export async function* verify(
       while (!(await Promise.race([result, Bun.sleep(1000)]))) yield {}
       yield { verdict: { claim: claimOf(repository), repository, destination, ...(await result) } }
     }
+  }
+  for (const volume of context.volumes().filter(({ claim }) => claim === (only ?? claim))) {
+    const damage = await backups.findMissing(volume)
+    yield damage ? { verdict: { claim: volume.claim, repository: volume.repository, damage } } : {}
   }
 }
 

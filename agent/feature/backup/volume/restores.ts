@@ -52,9 +52,10 @@ export class Restores {
    * one, the backup from which it was filled stands in. Later backups of that PV have the data that a person has replaced.
    */
   async choose(claim: string, request: RestoreRequest, lost?: LocalVolume): Promise<Found> {
-    const { stores, clock } = this.#parts
+    const { stores, clock, volumes } = this.#parts
+    const { lastBackup, lastBackupMs } = lost ?? volumes().find((volume) => volume.claim === claim) ?? {}
     const found = await stores.find(claim, request.id === undefined ? lost?.repository : undefined)
-    const { lastBackup, lastBackupMs, source } = lost ?? {}
+    const source = lost?.source
     const hasNone = !lastBackupMs && [found.backups, found.unreadable, found.problems].flat().length === 0
     if (source && hasNone && (request.id ?? request.asOfMs) === undefined)
       return this.choose(claimOf(source.repository), { ...request, id: source.id })

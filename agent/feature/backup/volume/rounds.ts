@@ -69,7 +69,8 @@ async function workThrough(
 function forgetRemoved(context: BackupContext, { loaded }: LazyEngine): void {
   if (!loaded) return
   const present = new Set(context.volumes().map(({ name }) => name))
-  for (const byVolume of [loaded.backups.outcomes, loaded.backups.jobs.failures, loaded.restores.jobs.failures]) {
+  const { backups, restores } = loaded
+  for (const byVolume of [backups.outcomes, backups.missing, backups.jobs.failures, restores.jobs.failures]) {
     for (const name of byVolume.keys()) if (!present.has(name)) byVolume.delete(name)
   }
 }

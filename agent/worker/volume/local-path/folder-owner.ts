@@ -19,15 +19,26 @@ const { symbols: libc } = dlopen('libc.so.6', {
 })
 
 const terminated = (text: string) => Buffer.from(`${text}\0`)
-const attribute = terminated('trusted.skein.pvc')
+const attribute = (label: string) => terminated(`trusted.skein.${label}`)
+
+/** Empty if the folder is missing, or lacks the label. */
+export function readLabel(folder: string, label: string): string {
+  const value = Buffer.alloc(4096)
+  const length = Number(libc.getxattr(terminated(folder), attribute(label), value, value.length))
+  return value.toString('utf8', 0, Math.max(0, length))
+}
+
+/** Writes only if it differs. False if the folder is missing, or its file system has no extended attributes. */
+export function writeLabel(folder: string, label: string, text: string): boolean {
+  if (readLabel(folder, label) === text) return true
+  const value = Buffer.from(text)
+  return libc.setxattr(terminated(folder), attribute(label), value, value.length, 0) === 0
+}
 
 /** Undefined for a folder that is missing or does not say. */
 export function readOwner(folder: string): FolderOwner | undefined {
-  const value = Buffer.alloc(4096)
-  const length = Number(libc.getxattr(terminated(folder), attribute, value, value.length))
-  if (length <= 0) return undefined
   try {
-    const owner = JSON.parse(value.toString('utf8', 0, length)) as FolderOwner
+    const owner = JSON.parse(readLabel(folder, 'pvc') || '{}') as FolderOwner
     return typeof owner.namespace === 'string' && typeof owner.name === 'string' ? owner : undefined
   } catch {
     // Somebody has edited it: the folder is then listed without an owner.
@@ -35,10 +46,6 @@ export function readOwner(folder: string): FolderOwner | undefined {
   }
 }
 
-/** Writes only if it differs. False if the folder is missing, or its file system has no extended attributes. */
 export function writeOwner(folder: string, owner: FolderOwner): boolean {
-  const text = JSON.stringify(owner)
-  if (JSON.stringify(readOwner(folder)) === text) return true
-  const value = Buffer.from(text)
-  return libc.setxattr(terminated(folder), attribute, value, value.length, 0) === 0
+  return writeLabel(folder, 'pvc', JSON.stringify(owner))
 }

@@ -34,6 +34,8 @@ export interface CaptureJob extends Pick<LocalVolume, 'name' | 'namespace' | 'cl
   tags: string
   /** A whole backup in the same repository, whose unchanged files are not read again. */
   baseId?: string
+  /** The generations of the PV's last stored backup and of this backup. `request` is unique to a person's command. */
+  order?: { stored: number; next: number; request?: string }
 }
 
 /** Without a base, restic would choose one by its time, even one that lacks data. */

@@ -52,7 +52,7 @@ export function listingText({ volumes, backups, problems }: BackupListing): stri
 }
 
 export function verdictText({ claim, repository, destination, damage, incomplete, problem }: Verdict): string {
-  const subject = repository ? `${repository} in ${destination}` : destination
+  const subject = [repository, destination].filter(Boolean).join(' in ')
   if (problem) return `! ${subject} was not checked: ${problem}`
   if (damage) return `! ${subject} is damaged: ${damage}\n  skein volumes backup ${claim} repairs it`
   return `${subject} is intact${incomplete ? `, apart from earlier backups that are marked as damaged (${incomplete})` : ''}`

@@ -9,8 +9,10 @@ import { type Captured, type CaptureJob, capture } from '../capture/capture.ts'
 import type { ReportProgress } from '../model/backup.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
 import type { Restic } from '../restic/restic.ts'
+import { distinctBytes } from '../restic/snapshots.ts'
 import { type DiskContext, isOwnFolder } from './context.ts'
 import { type Downloaded, download } from './download.ts'
+import { advanceFolder, resetFolder } from './older-folder.ts'
 
 type Folder = Pick<CaptureJob, 'name' | 'path'>
 
@@ -61,7 +63,7 @@ export class LocalDisk implements Disk {
 
   async capture(job: CaptureJob, { files, progress }: Transfer): Promise<Captured> {
     if (!(await this.has(job))) throw new Error(`${job.path} is missing, or is not in the node's data directory`)
-    const result = capture(this.#context, job, files, progress)
+    const result = advanceFolder(job).then(() => capture(this.#context, job, files, progress))
     const forget = () => {
       this.#reading = undefined
     }
@@ -77,7 +79,9 @@ export class LocalDisk implements Disk {
     this.#assertFree(job, path)
     await clear()
     const { bavail, bsize } = await statfs(storage)
-    if (job.sizeBytes > bavail * bsize) {
+    const freeBytes = bavail * bsize
+    // The size counts the holes in sparse files. The distinct data does not, but needs a margin for repeated content.
+    if (job.sizeBytes > freeBytes && 2 * (await distinctBytes(restic, transfer.files, job.id)) > freeBytes) {
       throw new Error(`the backup needs ${Math.ceil(job.sizeBytes / 1e6)} MB: free some space in ${storage}`)
     }
     // The restic of a killed agent may still be writing to its own target.
@@ -86,6 +90,7 @@ export class LocalDisk implements Disk {
     try {
       const limit = new RateLimit(() => job.rate)
       const { folder, ...result } = await download(restic, { ...job, ...transfer }, { ...transfer, target, limit })
+      resetFolder(folder)
       this.#assertFree(job, path)
       await approve(path)
       while (this.#reading?.name === job.name) await this.#reading.ended

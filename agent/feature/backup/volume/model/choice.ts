@@ -67,7 +67,7 @@ function newestAsOf<T extends Backup>(backups: readonly T[], asOfMs: number | un
 /** The reason why the backup that comes first may not be the last one that was made. */
 function doubtAbout(chosen: LocatedBackup, found: Findings, choice: Choice): string | undefined {
   const { backups } = found
-  const { lastBackup, lastBackupMs = 0, nowMs } = choice
+  const { lastBackup, nowMs } = choice
   // If all backups seem to be of the future, it is this node's clock that is wrong.
   if (!chosen.lineage && isInFuture(chosen, nowMs) && !backups.every((one) => isInFuture(one, nowMs)))
     return `the backup of ${chosen.time} is dated in the future, so it may not be the newest:`
@@ -81,16 +81,26 @@ function doubtAbout(chosen: LocatedBackup, found: Findings, choice: Choice): str
       rankOf(tip) >= Math.max(lastBackup?.generation ?? 0, chosen.lineage ? 0 : rankOf(chosen)),
   )
   if (rival) return `neither of the backups of ${chosen.time} and ${rival.time} descends from the other:`
+  const missing = missingLast(backups, choice, chosen)
+  return missing && `${missing}: add its destination, or`
+}
+
+/** Describes the backup that the cluster has recorded, if neither it nor a later backup is among these. */
+export function missingLast(
+  backups: readonly Backup[],
+  { lastBackup, lastBackupMs = 0, nowMs }: Choice,
+  chosen = newestFirst(backups)[0],
+): string | undefined {
+  const text = `the last backup, of ${new Date(lastBackupMs).toISOString()}, is in none of the destinations`
+  if (!chosen) return text
   const lacksUid =
     lastBackup &&
-    rankOf(chosen) <= lastBackup.generation &&
-    !parents.has(lastBackup.uid) &&
+    ranksOf(backups)(chosen) <= lastBackup.generation &&
+    !parentsOf(backups).has(lastBackup.uid) &&
     !backups.some((one) => uidOf(one) === lastBackup.uid)
   const lacksTime =
     Date.parse(chosen.time) < lastBackupMs &&
     !backups.some(({ time }) => Date.parse(time) === lastBackupMs) &&
     !(chosen.lineage && lastBackupMs > nowMs)
-  if (!lacksUid && !lacksTime) return undefined
-  const last = new Date(lastBackupMs).toISOString()
-  return `the last backup, of ${last}, is in none of the destinations: add its destination, or`
+  return lacksUid || lacksTime ? text : undefined
 }

@@ -67,6 +67,12 @@ export async function listBackups(restic: Restic, files: RepositoryFiles, ids?: 
   return backups
 }
 
+/** The uncompressed size of a backup, with equal chunks counted once. */
+export async function distinctBytes(restic: Restic, files: RepositoryFiles, id: string): Promise<number> {
+  const { output } = await restic.run(files, ['stats', '--no-lock', '--mode=raw-data', id])
+  return JSON.parse(output).total_uncompressed_size
+}
+
 function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
   const values = (key: string) =>
     tags.filter((tag) => tag.startsWith(`${key}=`)).map((tag) => tag.slice(key.length + 1))
