@@ -16,6 +16,9 @@ export type Address = {
   | { kind: 's3'; bucket: string; prefix: string }
 )
 
+/** The same for all spellings of an address, such as with and without a final slash. */
+export const locationOf = (text: string): string => text.split('/').filter(Boolean).join('/')
+
 const expected = 'expected /FOLDER, sftp://USER@HOST[:PORT]/FOLDER or s3://BUCKET[/PREFIX]'
 
 /** The error says what is expected and never repeats the text, which may contain a password. */

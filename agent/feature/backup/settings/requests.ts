@@ -5,6 +5,7 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { backupSecrets, settingsNamespace as namespace } from '../../../framework/settings.ts'
+import { locationOf } from '../destination/address.ts'
 import { withDestination } from '../destination/open.ts'
 import { scheduleByDefault } from '../scheduled/settings.ts'
 import type { BackupSettings } from './cluster-settings.ts'
@@ -55,8 +56,11 @@ export function showSettings({ settings }: Sources): ShownSettings {
 /** Adds a destination, or replaces its credentials and nodes. It is tried first, if this node is to use it. */
 export async function addDestination(
   { client, settings, nodeName, members }: Sources,
-  { address: where, credentials, nodes }: RequestOf<typeof addDestinationCall>,
+  { address: given, credentials, nodes }: RequestOf<typeof addDestinationCall>,
 ): Promise<void> {
+  // Under two names, a destination would get each backup twice, and so keep only half the history.
+  const spellings = [...settings.listed.map(({ address }) => address.text), ...settings.all.keys()]
+  const where = spellings.find((text) => locationOf(text) === locationOf(given)) ?? given
   if (/\s/.test(where)) refuse('the address must not contain spaces: write %20')
   const known = settings.listed.find(({ address }) => address.text === where)
   // A Secret that somebody else has created may be shared, or come from Git.

@@ -16,7 +16,7 @@ import {
   secretSettings,
   warningAbout,
 } from '../../../framework/settings-checks.ts'
-import { type Address, parseAddress } from '../destination/address.ts'
+import { type Address, locationOf, parseAddress } from '../destination/address.ts'
 import { credentialChoices, credentialNames } from '../destination/credentials.ts'
 import { scheduleObject, scheduleSchema } from '../scheduled/settings.ts'
 import { settingsObject as volumesObject, settingsSchema as volumesSchema } from '../volume/model/settings.ts'
@@ -67,7 +67,7 @@ export const destinationLine = ({ address, secret, nodes }: ClusterDestination):
 const destinations: SettingKey<ClusterDestination[]> = {
   parse(text, reject) {
     const all = lines(parseDestination).parse(text, reject) ?? []
-    const distinct = [...new Map(all.map((one) => [one.address.text, one])).values()]
+    const distinct = [...new Map(all.map((one) => [locationOf(one.address.text), one])).values()]
     if (distinct.length < all.length) reject('a destination is listed twice')
     if (distinct.length > maxDestinations) reject(`expected at most ${maxDestinations} destinations`)
     return distinct.slice(0, maxDestinations)

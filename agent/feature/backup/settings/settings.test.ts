@@ -181,6 +181,10 @@ test('the commands add and remove a destination, also for a node that is down', 
   expect(await messageOf(addDestination(sources, { ...request, nodes: ['s9'] }))).toContain('s9 is not a full peer')
   await addDestination(sources, request)
   await addDestination(sources, request)
+  await settle()
+  await addDestination(sources, { ...request, address: 's3://backups/shop/' })
+  const destinations = [bucket, bucket.replace('shop', 'shop/')].join('\n')
+  expect(backupSchema.inspect({ destinations }).problems).toHaveLength(1)
   await announceStores(client, 's2', [
     parseAddress('/usb'),
     { ...parseAddress(request.address), credentials: () => s3 },
