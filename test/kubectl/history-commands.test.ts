@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'bun:test'
 import { drainAndRemoveCall } from '../../agent/cluster/rpc.ts'
 import { scheduleCall } from '../../agent/feature/backup/rpc.ts'
-import { volumeScheduleCall } from '../../agent/feature/backup/volume/model/rpc.ts'
+import { restoreWithOptionsCall, volumeScheduleCall } from '../../agent/feature/backup/volume/model/rpc.ts'
 import { handle } from '../../agent/framework/admin-rpc.ts'
 import { Reconciler } from '../../agent/framework/reconciler.ts'
 import { configmaps, serviceaccounts } from '../../api/schema/generated/resources.ts'
@@ -38,6 +38,10 @@ t.adminCalls.add([
     await create('volumes')
     return { enabled: true, problems: [] }
   }),
+  handle(restoreWithOptionsCall, async function* () {
+    await create('restored')
+    yield {}
+  }),
   handle(drainAndRemoveCall, async function* () {
     yield 'cordoned'
     const changes = [{ key: '/mesh/test', value: Buffer.from('{"format":1}') }]
@@ -62,6 +66,8 @@ test('it refuses a command that has changed more than objects', async () => {
   await t.told('node', 'remove', 'b', '--drain')
   expect(await t.refusal('undo', '--last', '--yes')).toContain('is from skein node remove, which cannot be undone')
   expect(await names()).toContain('unrelated')
+  await t.told('volumes', 'restore', 'shop/data', '--replace')
+  expect(await t.refusal('undo', '--last', '--yes')).toContain('restore, which cannot be undone')
 })
 
 test('an object that a controller has created again gets its content back', async () => {

@@ -131,12 +131,14 @@ export class Restores {
         await replicatedData.untilFilled(name, running.progress, signal)
         this.#parts.users.retryMounts(volume.namespace, volume.claimName)
       }
-      const metadata = { annotations: { [holderAnnotation]: nodes().find((one) => one.name === node)?.key } }
-      // The next backup records the holder too.
-      await client
-        .resource(persistentvolumes)
-        .patch(name, { metadata }, { type: 'merge' })
-        .catch(() => {})
+      // The holder is cleared first, because `undo --last` would skip a command that has changed no object.
+      for (const holder of [null, nodes().find((one) => one.name === node)?.key]) {
+        // The next backup records the holder too.
+        await client
+          .resource(persistentvolumes)
+          .patch(name, { metadata: { annotations: { [holderAnnotation]: holder } } }, { type: 'merge' })
+          .catch(() => {})
+      }
       return [backup, details]
     })
   }

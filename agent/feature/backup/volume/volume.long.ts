@@ -13,8 +13,9 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { join } from 'node:path'
-import { configmaps, nodes } from '../../../../api/schema/generated/resources.ts'
+import { basename, join } from 'node:path'
+import { configmaps, nodes, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import { inventoryOf } from '../../volumes/decision/inventory.ts'
 import { scheduleObject } from '../scheduled/settings.ts'
 import { backUpCall, forgetCall, listBackupsCall, restoreCall, volumeScheduleCall } from './model/rpc.ts'
 import { backupLab } from './test/backup-lab.ts'
@@ -141,10 +142,16 @@ test('--replace puts an earlier state into the PVC, and the present data into th
   useBy('', {})
   expect((await replace()).problem).toContain('the pod db uses this PVC')
   lab.users.length = 0
+  const volume = basename(folder)
+  const revision = async () => (await lab.client.resource(persistentvolumes).get(volume)).metadata?.resourceVersion
+  const before = await revision()
   const { problem, trashed } = await replace()
+  expect(await revision()).not.toBe(before)
   expect([problem, readFileSync(join(folder, 'word'), 'utf8')]).toEqual([undefined, 'monday'])
   expect(s1.trash.list()).toMatchObject([{ id: trashed, owner: { namespace: 'shop', name: 'orders' } }])
   expect(readFileSync(join(s1.trash.directory, '.trash', trashed!, 'data/word'), 'utf8')).toBe('tuesday')
+  const trash = s1.trash.list().map((one) => ({ ...one, node: 's1' }))
+  expect(inventoryOf({ volume, trash, reports: [], isAwaited: () => false })).toMatchObject([{ name: trashed }])
 })
 
 test('--lost reports the volumes of a member that does not respond', async () => {

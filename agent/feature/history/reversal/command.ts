@@ -70,7 +70,8 @@ const isBeyondUndo = (operation: Outline): boolean =>
 export function refuseIrreversibleCommand(operations: readonly Outline[]): void {
   for (const operation of operations) {
     const command = commandOf(operation)
-    if (command && (isBeyondUndo(operation) || nameOf(subjectOf(operation))?.resource === volumeResource))
+    const changesData = command === 'skein volumes restore' || nameOf(subjectOf(operation))?.resource === volumeResource
+    if (command && (isBeyondUndo(operation) || changesData))
       throw new AdminRefusal(
         `revision ${operation.revision} is from ${command}, which cannot be undone: to revert an earlier change, name its revision from skein log`,
       )

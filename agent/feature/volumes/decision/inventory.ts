@@ -32,8 +32,9 @@ export function inventoryOf(evidence: Evidence): Place[] {
   const present = 'present' as const
   // An image that was set aside has the volume's name and a number.
   const isOwn = (name: string) => name === volume || name.replace(/\.\d+$/, '') === volume
-  // The folder that a conversion has left behind is older than the image.
-  const trashNames = state ? [volume] : [volume, `${volume}-local`]
+  // A folder that a conversion or a restore has left behind has a suffix. It is older than the image.
+  const isOwnTrash = (name: string) =>
+    name === volume || (!state && name.replace(/-(local|[0-9a-f]{4})$/, '') === volume)
   return [
     ...reports.filter((report) => isOwn(report.volume)).flatMap((report) => placesIn(report, evidence)),
     ...folders
@@ -41,7 +42,7 @@ export function inventoryOf(evidence: Evidence): Place[] {
       .map(({ node }): Place => ({ kind: 'folder', node, state: present })),
     ...awaited.map((node): Place => ({ kind: kindOn(node, state), node, state: 'absent' })),
     ...trash
-      .filter((folder) => trashNames.includes(folder.volume))
+      .filter((folder) => isOwnTrash(folder.volume))
       .map(({ id, node }): Place => ({ kind: 'trash', node, name: id, state: present })),
     ...(backup ? [{ kind: 'backup' as const, ...backup, state: present }] : []),
   ]
