@@ -1,4 +1,4 @@
-/** Cases in which older data could pass as the newest, with real restic. */
+/** Cases in which the newest backup could be passed over, or fail to restore, with real restic. */
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
@@ -89,5 +89,25 @@ test('holes in files need no free space for a restore', async () => {
     expect(await restore({ to: 'full', node: 's1' })).toContain('free some space')
   } finally {
     await output(['umount', storage])
+  }
+})
+
+test("a node's full disk is no damage, and does not spoil restic's cache permanently", async () => {
+  const { claim, backUp, restore } = await volumeOn('s2', 'full-disk')
+  await backUp('monday')
+  const cache = join(lab.root, 's1/worker/backup/cache')
+  await output(['mount', '-t', 'tmpfs', '-o', 'size=1m', 'none', cache])
+  try {
+    writeFileSync(join(cache, 'CACHEDIR.TAG'), '')
+    writeFileSync(join(cache, 'filler'), Buffer.alloc(2 ** 20))
+    const verdicts = (await s1.items(verifyCall, { claim })).flatMap(({ verdict }) => verdict ?? [])
+    expect(await restore({ to: 'failed', node: 's1' })).toContain('no space')
+    rmSync(join(cache, 'filler'))
+    expect([verdicts, await restore({ to: 'later', node: 's1' })]).toMatchObject([
+      [{ problem: expect.stringContaining('no space') }],
+      undefined,
+    ])
+  } finally {
+    await output(['umount', cache])
   }
 })

@@ -16,7 +16,7 @@ export async function advanceFolder({ path, namespace, claimName, order }: Captu
   if (generation > 0 && generation < stored && !isRepeated) {
     if (request) writeLabel(path, label, `${generation} ${request}`)
     const claim = `${namespace}/${claimName}`
-    const keep = request ? 'repeat this command' : `run skein volumes backup ${claim} twice`
+    const keep = `run skein volumes backup ${claim} ${request || refused ? 'again' : 'twice'}`
     throw new Error(
       `the volume is older than its last backup, as after a start from an old disk: get the newer data with skein volumes restore ${claim} --replace, or ${keep} to keep the present data`,
     )

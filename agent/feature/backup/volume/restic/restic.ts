@@ -1,5 +1,5 @@
 import { mkdtemp } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
 import { linesOf } from '../../../../framework/admin-socket/client.ts'
@@ -45,6 +45,10 @@ const commonFlags = [
 ]
 
 class LockedError extends Error {}
+class CacheError extends Error {}
+
+/** restic 0.19 has no exit codes for these failures of the node's own disk. */
+const [noCache, noSpace] = [/^unable to open cache/, /no space left on device|disk quota exceeded/]
 
 /** restic itself has failed, although the destination answered all its requests. */
 export class ResticError extends Error {
@@ -69,11 +73,19 @@ export class Restic {
     try {
       return await this.#runOnce(files, args, options)
     } catch (error) {
-      if (!(error instanceof LockedError)) throw error
       // This removes only stale locks, such as those from before a power cut.
-      await this.#runOnce(files, ['unlock'], options)
+      if (error instanceof LockedError) await this.#runOnce(files, ['unlock'], options)
+      else if (error instanceof CacheError) await this.#repairCache()
+      else throw error
       return this.#runOnce(files, args, options)
     }
+  }
+
+  /** A full disk or a power cut leaves an empty version file, with which restic 0.19 never opens the repository again. */
+  async #repairCache(): Promise<void> {
+    const { directory } = this.#options
+    for await (const path of new Bun.Glob('cache/*/version').scan({ cwd: directory, absolute: true }))
+      if (Bun.file(path).size === 0) await new OwnDirectory(dirname(path)).remove(path)
   }
 
   /** Gives `work` a private directory, and removes it afterwards. */
@@ -123,6 +135,8 @@ export class Restic {
       if (code === 0 || isIncomplete) return { output, isIncomplete }
       const message = `restic ${args[0]} failed: ${reason || (child.signalCode ?? `exit status ${code}`)}`
       if (code === exitCodes.locked) throw new LockedError(message)
+      if (noCache.test(reason)) throw new CacheError(message)
+      if (noSpace.test(reason)) throw new Error(message)
       // A restic that was killed, for example for lack of memory, has found nothing wrong.
       throw child.signalCode || !reason ? new Error(message) : new ResticError(args[0]!, reason, output)
     } finally {
@@ -142,7 +156,7 @@ async function readOutput(stream: AsyncIterable<Uint8Array>, { progress, onText 
   return output
 }
 
-/** The first error, which is usually the cause, and the last one. */
+/** The cause, which is a full disk or else usually the first error, and the last one. */
 async function readReason(stream: AsyncIterable<Uint8Array>, { onFailedItem }: RunOptions): Promise<string> {
   const reasons: string[] = []
   for await (const line of linesOf(stream)) {
@@ -152,7 +166,7 @@ async function readReason(stream: AsyncIterable<Uint8Array>, { onFailedItem }: R
       .slice(0, 300)
       .replace(/\p{Cc}/gu, ' ')
       .trim()
-    if (text !== '') reasons[Math.min(reasons.length, 1)] = text
+    if (text !== '') reasons[noSpace.test(text) ? 0 : Math.min(reasons.length, 1)] = text
   }
   return reasons.join('; ')
 }
