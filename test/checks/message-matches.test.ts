@@ -16,6 +16,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   // Texts of other programs that come without a code.
   'agent/cli/command-line.ts': [2, 'commander names an unknown command or flag only in its message'],
   'agent/feature/backup/volume/restic/repair.ts': [1, 'restic repair snapshots has no JSON output'],
+  'agent/feature/backup/volume/restic/restic.ts': [3, 'restic has no exit code for a full disk or a broken cache'],
   'agent/feature/bgp/speaker/session-history.ts': [5, "BIRD's log"],
   'agent/feature/dashboard/model/field-position.ts': [
     2,

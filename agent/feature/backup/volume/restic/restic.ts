@@ -48,7 +48,8 @@ class LockedError extends Error {}
 class CacheError extends Error {}
 
 /** restic 0.19 has no exit codes for these failures of the node's own disk. */
-const [noCache, noSpace] = [/^unable to open cache/, /no space left on device|disk quota exceeded/]
+const noCache = /^unable to open cache/
+const noSpace = /no space left on device|disk quota exceeded/
 
 /** restic itself has failed, although the destination answered all its requests. */
 export class ResticError extends Error {
