@@ -64,10 +64,10 @@ export function chooseAtStart(
   return choose([own, ...inventoryOf(evidence)], startNeed(epoch, isUnchecked, version))
 }
 
-/** Whether the primary serves data that no holder is ahead of. A flushed handover may rest on what this node's disk has forgotten. */
+/** Whether the primary serves data that no holder is ahead of. A handover may be flushed, now or soon, with what this node's disk has forgotten. */
 export function isPrimaryChecked(state: VolumeState, reports: readonly HolderReport[]): boolean {
   const report = reports.find(({ node }) => node === state.primary)
-  if (report?.primaryEpoch !== state.epoch || state.handover?.flushed) return false
+  if (report?.primaryEpoch !== state.epoch || state.handover) return false
   return !(report.missing || report.isUnchecked || report.isWaiting)
 }
 

@@ -30,6 +30,10 @@ test('a copied volume loses nothing through restores, rollbacks and damage, and 
   for (const name of events) expect([name, (counts[name] ?? 0) > 3]).toEqual([name, true])
 })
 
+test('a copy that goes back in time just after it has confirmed a handover does not start on its old data', () => {
+  expect(simulate('disasters', 8629).violation).toBeUndefined()
+})
+
 const withoutVersions = (report: HolderReport): HolderReport => ({
   ...report,
   newest: report.newest && { epoch: 0, sequence: 0, takenAtMs: report.newest.takenAtMs },
