@@ -90,6 +90,8 @@ describe.each([
   })
 
   testIf(hasFscrypt, 'needs fscrypt')('the disk is locked, and opens after a power cut', async () => {
+    // Skein accepts an existing key file on the system disk, but does not create one there.
+    await Bun.write(pathOf('disk-key'), crypto.getRandomValues(new Uint8Array(32)))
     const command = ['lock', 'enable', 'file', '--key-file', pathOf('disk-key'), '--data-dir', server.dataDirectory]
     const stdin = readFileSync(pathOf('recovery-key'), 'utf8')
     expect(await server.skein(command, { stdin, timeoutMs: 240_000 })).toMatchObject({ exitCode: 0 })

@@ -8,11 +8,15 @@ import { SmallDisk } from '../lab/small-disk.ts'
 import { until } from '../lab/until.ts'
 import { deployWebDaemon } from '../lab/web-daemon.ts'
 
-const largeConfigMap = JSON.stringify({
+const largeConfigMaps = JSON.stringify({
   apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { generateName: 'large-' },
-  data: { text: randomBytes(150_000).toString('base64') },
+  kind: 'List',
+  items: Array.from({ length: 10 }, () => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { generateName: 'large-' },
+    data: { text: randomBytes(150_000).toString('base64') },
+  })),
 })
 
 describe('the disk of one server is full', () => {
@@ -64,7 +68,7 @@ describe('the disk of one server is full', () => {
     await until('the node ends', async () => {
       await disk.fill()
       // A write that is under way when the leader ends may fail.
-      await first.kubectl(['create', '-f', '-'], { stdin: largeConfigMap }).catch(() => undefined)
+      await first.kubectl(['create', '-f', '-'], { stdin: largeConfigMaps }).catch(() => undefined)
       return (await third.status().catch(() => undefined)) === undefined
     })
     expect(await third.ended()).not.toBe(0)

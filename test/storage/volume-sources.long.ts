@@ -196,7 +196,7 @@ test('backups follow the primary, and survive the loss of all servers', async ()
   // The lab's servers share /var/log, where the restored pod would continue its old log.
   rmSync(logs, { recursive: true })
 
-  // The last server has the primary's name, and so needs no command.
+  // The last server has the primary's name, so its volume is restored automatically once the other holder is given up.
   for (const [number, name] of [
     [3, 's3'],
     [4, 's2'],
@@ -206,7 +206,8 @@ test('backups follow the primary, and survive the loss of all servers', async ()
     cpSync(destination, own, { recursive: true })
     await server.ask('snapshot', 'restore', own, '--name', name, ...key)
     await up(server, '--name', name, '--snapshots', own)
-    for (const lost of name === 's3' ? ['s1', 's2'] : []) await server.ask('node', 'remove', lost, '--drain', '--force')
+    for (const lost of name === 's3' ? ['s1', 's2'] : ['s1'])
+      await server.ask('node', 'remove', lost, '--drain', '--force')
     if (name === 's3') await server.ask('volumes', 'restore', '--lost', '--rate', '2M')
     expect(await found(server, 'db-0')).toBeGreaterThanOrEqual(acknowledged)
     const storageClass = name === 's3' ? 'local-path' : 'copied'
