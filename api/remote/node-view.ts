@@ -25,7 +25,9 @@ export function entryOf(resource: string, item: Item, { graph, hasNetworkPolicie
   const mayRead = edgeReads[resource]!({ ...groupResource(resource), namespace, name }, graph)
   const part = mayRead ? neededPart(resource, item.object, graph.node) : summaryOf(resource, item, hasNetworkPolicies)
   if (part === undefined) return undefined
-  const { managedFields: _, resourceVersion, ...metadata } = part.metadata
+  const { managedFields, resourceVersion, ...rest } = part.metadata
+  // An Ingress without a class belongs to the controller that wrote its status.
+  const metadata = resource === 'ingresses.networking.k8s.io' ? { ...rest, managedFields } : rest
   // Part of an object is sent only when that part changes. The node needs the version of a whole object to update it.
   const version = part === item.object ? resourceVersion : ''
   const text = JSON.stringify([resource, version, { ...part, metadata }])
