@@ -2,6 +2,9 @@ import type { DecryptionKey } from '../archive/encryption.ts'
 import type { StoredFile } from '../destination/destination.ts'
 import { clusterFingerprints, snapshotsAmong } from './name.ts'
 
+/** Less than the error of a hardware clock that is set to local time. */
+const toleranceMs = 10 * 60_000
+
 /** The name of the newest snapshot of the cluster that this key belongs to. Throws with advice. */
 export function newestFor(
   opener: DecryptionKey,
@@ -24,6 +27,6 @@ export function newestFor(
       `${latest.name} is newer than ${newest.name}, but needs another key: unless it belongs to another cluster, restore with the key from the last key rotation instead`,
     )
   }
-  if (newest.takenMs < nowMs + 24 * 3600_000) return newest.name
+  if (newest.takenMs < nowMs + toleranceMs) return newest.name
   throw new Error(`${newest.name} is dated in the future: set this machine's clock, or name the file to restore`)
 }
