@@ -116,13 +116,37 @@ procedure('a node that has lost its log keeps its volume', async () => {
   await expectOrders()
 })
 
+procedure('a server that replaces a dead one under its name restores its volume automatically', async () => {
+  await skein('volumes backup')
+  await sell('lost')
+  const s2 = servers.s2!
+  await s2.powerOff()
+  await s2.uninstall('--state')
+  rmSync(join(s2.dataDirectory, 'worker/storage'), { recursive: true })
+  await eventually('s2 is missed', async () => expect(await skein('node list')).not.toMatch(/s2.*linked/))
+  await s2.up(['--join', await admin.token(), '--replace'])
+  await expectOrders()
+})
+
 procedure("a dead server's local volume returns from the backup", async () => {
   await skein('volumes backup')
   await sell('lost')
   await servers.s2!.powerOff()
-  await skein('node remove s2 --drain --force --timeout 1s')
   await (await addServer('s3')).up(['--join', await admin.token()])
+  await skein('snapshot save', outside.path('before-move'))
+  await skein('node remove s2 --drain --force --timeout 1s')
   await eventually('the volume is restored', () => skein('volumes restore --lost --node s3'))
+  await expectOrders()
+})
+
+procedure('a snapshot from before that move keeps the orders in the moved folder', async () => {
+  await sell()
+  await admin.powerOff()
+  await admin.uninstall('--state')
+  await restoreCluster(admin, outside.path('before-move'))
+  await eventually('s3 is admitted', () => skein('node admit s3', ...recoveryKey))
+  await skein('node remove s2 --drain --force --timeout 1s')
+  await eventually('the PV points at the folder', () => skein('volumes promote default/db --to s3 --yes'))
   await expectOrders()
 })
 
