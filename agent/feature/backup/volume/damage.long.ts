@@ -1,7 +1,7 @@
 /** Damaged and missing files in a destination, with real restic. */
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../test/lab/until.ts'
@@ -16,9 +16,9 @@ const { s1, s2 } = lab
 let count = 0
 
 /** On s2, which uses the destination of s1. */
-async function backedUpVolume(name: string) {
+async function backedUpVolume(name: string, photoBytes = 3e6) {
   const [claim, folder] = [`shop/${name}`, await lab.addVolume(name, 's2')]
-  writeFileSync(join(folder, 'my "photo"'), randomBytes(3e6))
+  writeFileSync(join(folder, 'my "photo"'), randomBytes(photoBytes))
   writeFileSync(join(folder, 'orders'), 'monday')
   await lab.backUp(claim)
   const restore = async (more: object = {}) => {
@@ -84,8 +84,30 @@ test.each([
   expect((await restore()).files).toEqual(both)
 })
 
+test('a damaged index does not hide a damaged pack from the repair', async () => {
+  const { claim, restore, verify } = await backedUpVolume('hidden')
+  for (const type of ['index', 'data']) spoil(lab.stored(claim, type)[0]!)
+  expect((await verify()).damage).toBeString()
+  await lab.backUp(claim)
+  expect((await restore()).files).toEqual(both)
+})
+
+test.each([
+  ['small', 1e5],
+  ['large', 2e7],
+])('a partial restore leaves out every hard link to a %s damaged file', async (name, sizeBytes) => {
+  const { claim, folder, restore } = await backedUpVolume(name, sizeBytes)
+  linkSync(join(folder, 'my "photo"'), join(folder, 'same'))
+  await lab.backUp(claim)
+  spoil(lab.stored(claim, 'data')[0]!)
+  expect(await restore({ isPartial: true })).toMatchObject({
+    files: ['orders'],
+    leftOut: { paths: ['my "photo"', 'same'] },
+  })
+})
+
 test('the weekly checks reach every file, without a new backup', async () => {
-  for (const name of ['spoiled', 'lost', 'index', 'snapshots', 'data'])
+  for (const name of ['spoiled', 'lost', 'index', 'snapshots', 'data', 'hidden', 'small', 'large'])
     await s1.admin.call(forgetCall, { claim: `shop/${name}`, keep: 0 })
   const { claim } = await backedUpVolume('idle')
   const pack = lab.stored(claim, 'data')[0]!

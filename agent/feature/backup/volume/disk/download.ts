@@ -49,8 +49,8 @@ export async function download(
   const [folder, ...others] = (await readdir(target)).map((name) => join(target, name))
   if (!folder || others.length > 0 || !(await lstat(folder)).isDirectory())
     throw new Error('this is not a backup of a volume')
-  const paths = [...new Set([...damaged, ...failed])].sort()
-  for (const path of paths) await removeDamaged(target, path)
+  const paths = await withHardLinks(target, [...damaged, ...failed])
+  for (const path of paths) await removeDamaged(target, path, failed.has(path))
   // restic does not flush, and a power cut must not leave a volume with empty files.
   if ((await Bun.spawn(['sync', '-f', target]).exited) !== 0)
     throw new Error(`${target} cannot be flushed: check its disk`)
@@ -58,10 +58,31 @@ export async function download(
   return { folder, leftOut: paths.length > 0 ? { count: paths.length, paths: named } : undefined }
 }
 
+/** Adds the other names of these files, and sorts them. restic reports a failure only for a file's first name. */
+async function withHardLinks(target: string, paths: readonly string[]): Promise<string[]> {
+  const all = new Set(paths)
+  const inodes = new Set<bigint>()
+  // `removeDamaged` handles a path that is missing.
+  const statsOf = (path: string) => lstat(join(target, path), { bigint: true }).catch(() => undefined)
+  for (const path of all) {
+    const stats = await statsOf(path)
+    if (stats?.isFile() && stats.nlink > 1n) inodes.add(stats.ino)
+  }
+  if (inodes.size > 0) {
+    for await (const path of new Bun.Glob('**').scan({ cwd: target, dot: true, followSymlinks: false })) {
+      const stats = await statsOf(path)
+      if (stats && inodes.has(stats.ino)) all.add(`/${path}`)
+    }
+  }
+  return [...all].sort()
+}
+
 /** A directory stays: it is either empty, or has intact files. */
-async function removeDamaged(target: string, path: string): Promise<void> {
-  const stats = await lstat(join(target, path)).catch(() => {
+async function removeDamaged(target: string, path: string, hasFailed: boolean): Promise<void> {
+  const stats = await lstat(join(target, path)).catch(({ code }) => {
+    // restic does not create a file without any readable chunk. A name that is not UTF-8 may exist under other bytes.
+    if (hasFailed && code === 'ENOENT' && !path.includes('\ufffd')) return undefined
     throw new Error(`the damaged file ${JSON.stringify(path)} cannot be left out: choose another backup with --id`)
   })
-  if (!stats.isDirectory()) await new OwnDirectory(target).remove(join(target, path))
+  if (stats && !stats.isDirectory()) await new OwnDirectory(target).remove(join(target, path))
 }

@@ -35,7 +35,9 @@ export async function repair(restic: Restic, files: RepositoryFiles, packs: read
     if (Bun.CryptoHasher.hash('sha256', content, 'hex') !== name) await files.remove(`snapshots/${name}`)
   }
   await restic.run(files, ['repair', 'index', '--no-cache'])
-  for (const pack of packs) {
+  // restic's check stops at a damaged index, before it reads any pack.
+  const broken = packs.length > 0 ? packs : ((await findDamage(restic, files))?.packs ?? [])
+  for (const pack of broken) {
     if ((await files.sizeOf(`data/${pack}`)) === undefined) continue
     // restic leaves a copy of the pack in its working directory.
     await restic.inScratch((cwd) => restic.run(files, ['repair', 'packs', '--no-cache', pack], { cwd }))
