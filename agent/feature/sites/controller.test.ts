@@ -41,6 +41,13 @@ test('an upgraded cluster gets labels at once, the CRD with its first autonomous
   await lab.untilSites('site-a:a,b site-c:c,d')
 }, 30_000)
 
+test('a member that has rejoined a restored cluster still counts as the oldest of its network', async () => {
+  const restoredMs = Date.now() + 3600_000
+  await using lab = await siteLab({ joinedMs: [restoredMs + 60_000, restoredMs, 2, 3] })
+  await lab.until(async () => (await lab.labelsOf('a'))[siteLabel])
+  expect((await lab.labelsOf('a'))[siteLabel]).toBe('site-a')
+}, 30_000)
+
 test('a user can delete a Site only when it has no nodes', async () => {
   await using lab = await siteLab()
   const { registry } = lab.api

@@ -139,8 +139,11 @@ export class SiteController {
   #members(members: Member[]): SiteMember[] {
     const { membership } = this.#options
     const gone = new Set(membership.gone)
+    // A member that has rejoined a restored cluster is as old as its Node, whose timestamp is rounded down to a second.
+    const sinceMs = ({ name, joinedMs }: Member): number =>
+      Math.min(joinedMs, Date.parse(this.#nodes.get(name)?.metadata?.creationTimestamp ?? '') + 1000 || joinedMs)
     return members
-      .sort((a, b) => a.joinedMs - b.joinedMs)
+      .sort((a, b) => sinceMs(a) - sinceMs(b))
       .flatMap(({ key, name }) => {
         const finding = membership.finding(key)
         if (finding === undefined) return []

@@ -12,7 +12,7 @@ import { SiteController } from '../controller.ts'
 import { controllers } from '../crd.ts'
 
 /** The real API and controllers in memory. The nodes a and b share one network, and c and d another. */
-export async function siteLab({ voters = ['a'], allowsCrds = true } = {}) {
+export async function siteLab({ voters = ['a'], allowsCrds = true, joinedMs = [0, 1, 2, 3] } = {}) {
   const store = new MemoryStore({ clock })
   const api = await startLocalApi({ store, clock, log, peer: 'a' })
   const client = api.client('alice')
@@ -25,7 +25,7 @@ export async function siteLab({ voters = ['a'], allowsCrds = true } = {}) {
       { rendezvous: [], listens: false, neighbours: [neighbourOf[name]!], site },
     )
   for (const [number, name] of Object.keys(neighbourOf).entries()) {
-    const value = encodeRecord({ format: 1, key: name, name, role: 'peer', number, joinedMs: number })
+    const value = encodeRecord({ format: 1, key: name, name, role: 'peer', number, joinedMs: joinedMs[number]! })
     const changes = [{ key: stateKeys.member(name), value }]
     await membership.change('join', () => ({ changes, preconditions: [], value: undefined }))
     await announce(name)
