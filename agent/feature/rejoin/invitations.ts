@@ -69,7 +69,11 @@ function awaitedWarning({ membership, liveKeyring }: InvitationSources, former: 
   if (exclusion !== undefined) return nodeAwaited(member.name, exclusion, false)
   if (report?.declined !== undefined) return nodeAwaited(member.name, `it declines, because ${report.declined}`, false)
   if (validInvitation(membership, liveKeyring.current, former) !== undefined)
-    return nodeAwaited(member.name, 'it is admitted, and rejoins when it next asks', false)
+    return nodeAwaited(
+      member.name,
+      'it is admitted, and rejoins when it next asks, which it does only while it has no quorum',
+      false,
+    )
   if (report === undefined) return nodeAwaited(member.name, 'it has not asked to rejoin yet', true)
   const isNewer = member.role === 'peer' && report.revision > revision
   const newer = `, and has a newer state (revision ${report.revision}, not ${revision}) that skein recover on it would keep`

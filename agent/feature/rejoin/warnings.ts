@@ -7,13 +7,13 @@ export const nodeAwaited = defineWarning(
     scope: 'cluster',
     summary: 'A member from before a restore or recovery has not rejoined yet.',
     remedy:
-      'Run skein node admit for it, unless it was removed or stolen. If it will not return, give it up with skein node remove.',
+      'Run skein node admit for it, unless it was removed or stolen. If it will not return, give it up with skein node remove --drain.',
   },
   (node: string, state: string, canBeAdmitted: boolean) => ({
     subject: node,
     text: `${node} is awaited since the restore or recovery: ${state}`,
     separator: '. ',
-    remedy: `${canBeAdmitted ? `Unless it was removed or stolen, run skein node admit ${node}. ` : ''}To give it up, run skein node remove ${node}`,
+    remedy: `${canBeAdmitted ? `Unless it was removed or stolen, run skein node admit ${node}. ` : ''}To give it up, run skein node remove ${node} --drain`,
   }),
 )
 
