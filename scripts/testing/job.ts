@@ -125,11 +125,12 @@ export async function runQueues(queues: readonly Queue[]): Promise<Run> {
   const interrupt = (name: string) => interruption.abort(new Error(`interrupted by ${name}`))
   for (const name of stopSignals) process.once(name, interrupt)
   let started = 0
-  const workers = queues.flatMap(({ jobs, width }) => {
+  const waiting = queues.map(({ jobs }) => [...jobs])
+  const workers = queues.flatMap(({ width }, index) => {
     const usual = width > 1 ? 'on-failure' : queues.length > 1 ? 'afterwards' : 'live'
-    const waiting = [...jobs]
+    const next = () => waiting[index]!.shift() ?? waiting[0]!.pop()
     return Array.from({ length: width }, async () => {
-      for (let job = waiting.shift(); job && !signal.aborted; job = waiting.shift()) {
+      for (let job = next(); job && !signal.aborted; job = next()) {
         const output = job.logFile === undefined ? usual : 'on-failure'
         outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output, watch, signal))
       }

@@ -52,7 +52,8 @@ export function allParts(): Part[] {
 
 /** Rows of parts that run beside each other: whole clusters mostly wait, and the other tests compute on one core. */
 export function lanesOf(parts: readonly Part[]): Part[][] {
-  return [...Map.groupBy(parts, ({ name }) => /^(outside|conformance|cluster|fault)\//.test(name)).values()]
+  const isCluster = ({ name }: Part) => /^(outside|conformance|cluster|fault)\//.test(name)
+  return [parts.filter((part) => !isCluster(part)), parts.filter(isCluster)].filter((lane) => lane.length > 0)
 }
 
 /** The long runs (`*.long.ts`, in no full run) whose path has `name` in it. */

@@ -26,7 +26,7 @@ export interface Queue {
 
 export interface Plan {
   parts: Part[]
-  /** They run at the same time. */
+  /** They run at the same time. A queue that has finished takes jobs from the end of the first. */
   queues: Queue[]
   needsRoot: boolean
   isFullRun: boolean
