@@ -95,7 +95,10 @@ function describeShell(shell: keyof typeof askers): void {
     const asked = shell === 'bash' ? ['skein', ...line.split(' ')] : [`skein ${line}`]
     const { stdout, stderr } = Bun.spawnSync([program!, ...flags[shell], script, ...asked], { stdin: 'ignore' })
     const words = [...stdout.toString().matchAll(/<([^<>]+)>/g)].map(([, word]) => basename(word!))
-    expect({ words: words.sort(), err: stderr.toString() }).toEqual({ words: offered, err: '' })
+    // fish 4 also offers flags that merely contain the typed letters.
+    const prefix = (shell === 'fish' && /--\S*$/.exec(line)?.[0]) || ''
+    const matching = words.filter((word) => word.startsWith(prefix))
+    expect({ words: matching.sort(), err: stderr.toString() }).toEqual({ words: offered, err: '' })
   })
 }
 
