@@ -29,7 +29,7 @@ describe('the npm package', () => {
       const [file] = new Bun.Glob('skein-*.tgz').scanSync(scratch.path)
       // The container has no network.
       await container.output(['npm', 'install', '--global', join(scratch.path, file!)], { timeoutMs: limitMs })
-      const { stdout } = await container.run(['npm', 'list', '--global', '--all', 'skein'])
+      const { stdout } = await container.run(['npm', 'list', '--global', '--all', '--unicode', 'skein'])
       expect(stdout).toMatch(/^\S+\n└── skein@[\d.]+(-\w+)?\n+$/)
       expect(await runFirstPod(container)).toBe('started\n')
     },
