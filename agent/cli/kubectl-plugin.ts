@@ -1,5 +1,5 @@
-import { throughKubectl } from '../feature/history/commands/kubectl-plugin.ts'
-import { history } from '../feature/history/feature.ts'
+import { throughKubectl } from '../feature/data/history/commands/kubectl-plugin.ts'
+import { history } from '../feature/data/history/feature.ts'
 import type { CommandEntry } from '../framework/command.ts'
 import { commandTable } from './table.ts'
 

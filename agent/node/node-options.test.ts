@@ -86,7 +86,7 @@ test("the manifests, which every command loads, import no package and none of th
     }
   }
   const files = [...loaded].map((file) => relative(join(import.meta.dir, '../..'), file))
-  expect(files).toContain('agent/feature/backup/flags.ts')
+  expect(files).toContain('agent/feature/data/backup/flags.ts')
   expect([...packages]).toEqual(['node:path'])
   expect(files.filter((file) => /^(api|mesh|agent\/(cluster|worker))\//.test(file))).toEqual([])
 })

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { BunPlugin } from 'bun'
-import { bundleDashboard } from '../../agent/feature/dashboard/assets/bundle.ts'
+import { bundleDashboard } from '../../agent/feature/operations/dashboard/assets/bundle.ts'
 
 /** Builds the page, and puts it in the place of its embedded.ts: as files, which take no memory until they are asked for. */
 export async function embedPagePlugin(dist: string, plugins: BunPlugin[] = []): Promise<BunPlugin> {

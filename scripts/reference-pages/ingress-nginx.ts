@@ -1,6 +1,6 @@
-import type { CatalogueEntry } from '../../agent/feature/ingress/model/catalogue.ts'
-import { annotationCatalogue, settingCatalogue } from '../../agent/feature/ingress/nginx/catalogue.ts'
-import { variableNames } from '../../agent/feature/ingress/nginx/values.ts'
+import type { CatalogueEntry } from '../../agent/feature/network/ingress/model/catalogue.ts'
+import { annotationCatalogue, settingCatalogue } from '../../agent/feature/network/ingress/nginx/catalogue.ts'
+import { variableNames } from '../../agent/feature/network/ingress/nginx/values.ts'
 import { differences } from '../../test/ingress/differential/nginx-differences.ts'
 import { code, table } from './markdown.ts'
 

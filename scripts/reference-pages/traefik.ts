@@ -1,10 +1,10 @@
-import { ignoredKinds } from '../../agent/feature/ingress/model/traefik-kinds.ts'
+import { ignoredKinds } from '../../agent/feature/network/ingress/model/traefik-kinds.ts'
 import {
   annotationCatalogue,
   middlewareCatalogue,
   routeCatalogue,
   tlsOptionCatalogue,
-} from '../../agent/feature/ingress/traefik/catalogue.ts'
+} from '../../agent/feature/network/ingress/traefik/catalogue.ts'
 import { differences, traefikRelease } from '../../test/ingress/differential/traefik-differences.ts'
 import { catalogueTable } from './ingress-nginx.ts'
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AuditFiles } from '../../agent/feature/audit/audit-files.ts'
+import { AuditFiles } from '../../agent/feature/access/audit/audit-files.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { startTestServer } from '../kubectl/test-server.ts'
 import { benchToken, type ServedBench } from './bench-pod.ts'

@@ -40,6 +40,10 @@ test('the top folders of agent/, each taken as a whole, import one way', () => {
   expect(folderCycles('agent', 2)).toEqual([])
 })
 
+test("the worker's folders, each taken as a whole, import one way", () => {
+  expect(folderCycles('agent/worker', 3)).toEqual([])
+})
+
 test('a circle is found by way of others, and only its own files are named', () => {
   const circles = importCircles(arrowsOf({ a: ['b', 'x'], b: ['c'], c: ['a'], x: ['y'], y: ['node:fs'], z: ['a'] }))
   expect(circles).toEqual([['a', 'b', 'c']])

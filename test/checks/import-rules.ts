@@ -76,11 +76,12 @@ const agentOrder = [
 const ofAgent = ['api', 'mesh', 'package.json']
 const below = (folder: string): string[] => agentOrder.slice(0, agentOrder.indexOf(folder))
 
-const features = readdirSync(join(root, 'agent/feature')).map((name) => `agent/feature/${name}`)
+const foldersIn = (folder: string) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`)
+const features = foldersIn('agent/feature').flatMap(foldersIn)
 const featureIndexes = features.map((folder) => `${folder}/index.ts`)
 
 const browserSafe = ['api/object', 'api/schema']
-const viewApi = 'agent/feature/dashboard/browser/view-api.ts'
+const viewApi = 'agent/feature/operations/dashboard/browser/view-api.ts'
 
 /** The folders of api/. Each may import only those before it. */
 const apiOrder = [
@@ -151,8 +152,11 @@ export const importRules: readonly ImportRule[] = [
   ...agentOrder.map((from) => ({ from, to: [...ofAgent, ...below(from)] })),
   ...features.map((from) => ({ from, to: [...ofAgent, ...below('agent/feature'), ...featureIndexes] })),
   // What runs in a browser. A feature's `shared` folder holds what both its view and its server code import.
-  { from: 'agent/feature/dashboard/model', to: browserSafe },
-  { from: 'agent/feature/dashboard/browser', to: [...browserSafe, 'agent/feature/dashboard/model'] },
+  { from: 'agent/feature/operations/dashboard/model', to: browserSafe },
+  {
+    from: 'agent/feature/operations/dashboard/browser',
+    to: [...browserSafe, 'agent/feature/operations/dashboard/model'],
+  },
   ...features.flatMap((folder) => [
     { from: `${folder}/shared`, to: browserSafe, packages: [] },
     { from: `${folder}/view`, to: [...browserSafe, viewApi, `${folder}/shared`], packages: ['preact', 'preact/hooks'] },

@@ -62,14 +62,14 @@ test('every way of naming a module counts', () => {
 })
 
 test.each([
-  ['history/view/index.tsx', '../../dashboard/browser/view-api.ts', true],
-  ['history/view/index.tsx', '../shared/kinds.ts', true],
-  ['history/view/index.tsx', '../../dashboard/browser/shell.tsx', false],
-  ['history/view/index.tsx', '../start.ts', false],
-  ['history/view/index.tsx', 'node:fs', false],
-  ['history/shared/kinds.ts', '../start.ts', false],
-  ['history/shared/kinds.ts', 'node:fs', false],
-  ['dashboard/browser/shell.tsx', '../../history/view/index.tsx', false],
+  ['data/history/view/index.tsx', '../../../operations/dashboard/browser/view-api.ts', true],
+  ['data/history/view/index.tsx', '../shared/kinds.ts', true],
+  ['data/history/view/index.tsx', '../../../operations/dashboard/browser/shell.tsx', false],
+  ['data/history/view/index.tsx', '../start.ts', false],
+  ['data/history/view/index.tsx', 'node:fs', false],
+  ['data/history/shared/kinds.ts', '../start.ts', false],
+  ['data/history/shared/kinds.ts', 'node:fs', false],
+  ['operations/dashboard/browser/shell.tsx', '../../../data/history/view/index.tsx', false],
 ])('browser code: %s may import %s: %p', (file, target, isAllowed) => {
   expect(check(`agent/feature/${file}`, `import { a } from '${target}'`)).toHaveLength(isAllowed ? 0 : 1)
 })

@@ -6,29 +6,35 @@ import { productFiles } from './syntax.ts'
 /** For each file: how many matches it may have, and why a code cannot replace them. */
 const exceptions: Record<string, [count: number, why: string]> = {
   // The one decoder of a format that is stored, or that nodes of earlier releases send.
-  'agent/feature/alerts/legacy-sentences.ts': [1, 'nodes of earlier releases send their warnings as sentences'],
-  'agent/feature/history/api/obstacle-warning.ts': [1, 'an HTTP warning has only a text'],
-  'agent/feature/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
-  'agent/feature/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
+  'agent/feature/operations/alerts/legacy-sentences.ts': [
+    1,
+    'nodes of earlier releases send their warnings as sentences',
+  ],
+  'agent/feature/data/history/api/obstacle-warning.ts': [1, 'an HTTP warning has only a text'],
+  'agent/feature/data/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
+  'agent/feature/network/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
   'api/server/pod/pod-streams.ts': [1, 'a tunnel is reset with a text only'],
   'mesh/tunnel/refusal.ts': [1, 'a tunnel is refused with a text only'],
 
   // Texts of other programs that come without a code.
   'agent/cli/command-line.ts': [2, 'commander names an unknown command or flag only in its message'],
-  'agent/feature/backup/volume/restic/repair.ts': [1, 'restic repair snapshots has no JSON output'],
-  'agent/feature/backup/volume/restic/restic.ts': [3, 'restic has no exit code for a full disk or a broken cache'],
-  'agent/feature/bgp/speaker/session-history.ts': [5, "BIRD's log"],
-  'agent/feature/dashboard/model/field-position.ts': [
+  'agent/feature/data/backup/volume/restic/repair.ts': [1, 'restic repair snapshots has no JSON output'],
+  'agent/feature/data/backup/volume/restic/restic.ts': [3, 'restic has no exit code for a full disk or a broken cache'],
+  'agent/feature/network/bgp/speaker/session-history.ts': [5, "BIRD's log"],
+  'agent/feature/operations/dashboard/model/field-position.ts': [
     2,
     "Kubernetes' decoding errors name the field only in the message",
   ],
-  'agent/feature/disk-health/kernel-log.ts': [2, "the kernel's log"],
-  'agent/feature/history/commands/kubectl-history.ts': [1, "kubectl's standard error"],
-  'agent/feature/ingress/haproxy/haproxy.ts': [4, "HAProxy's alerts, and the configuration lines that they point to"],
-  'agent/feature/ingress/haproxy/servers.ts': [1, "HAProxy's runtime API"],
-  'agent/feature/volumes/copy/btrfs-stream.ts': [1, 'the output of btrfs'],
-  'agent/feature/volumes/copy/scrub.ts': [1, 'the output of btrfs'],
-  'agent/feature/volumes/image/subvolumes.ts': [2, 'the output of btrfs'],
+  'agent/feature/data/disk-health/kernel-log.ts': [2, "the kernel's log"],
+  'agent/feature/data/history/commands/kubectl-history.ts': [1, "kubectl's standard error"],
+  'agent/feature/network/ingress/haproxy/haproxy.ts': [
+    4,
+    "HAProxy's alerts, and the configuration lines that they point to",
+  ],
+  'agent/feature/network/ingress/haproxy/servers.ts': [1, "HAProxy's runtime API"],
+  'agent/feature/data/volumes/copy/btrfs-stream.ts': [1, 'the output of btrfs'],
+  'agent/feature/data/volumes/copy/scrub.ts': [1, 'the output of btrfs'],
+  'agent/feature/data/volumes/image/subvolumes.ts': [2, 'the output of btrfs'],
   'agent/network/host-firewall/firewalld.ts': [1, "firewall-cmd's output"],
   'agent/worker/image/images.ts': [1, 'containerd names a corrupt layer only in its message'],
   'agent/worker/image/pull-errors.ts': [2, "containerd gives a registry's outage and its refusal the same code"],
@@ -38,23 +44,26 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'api/webhook/connection.ts': [1, "the TLS library lists a certificate's names in its message"],
 
   // No decision depends on the wording.
-  'agent/feature/k3s/aliases.ts': [1, "finds a flag's name in an error, to add the name that the user wrote"],
+  'agent/feature/applications/k3s/aliases.ts': [
+    1,
+    "finds a flag's name in an error, to add the name that the user wrote",
+  ],
   'agent/config/config-files.ts': [
     3,
     "finds flag names and the user's values in an error, to add a file and line to it",
   ],
-  'agent/feature/volumes/mirror/mirrored-volume.ts': [1, "compares the enumerated answer to a peer's message"],
+  'agent/feature/data/volumes/mirror/mirrored-volume.ts': [1, "compares the enumerated answer to a peer's message"],
   'agent/framework/logging/text.ts': [1, 'escapes control characters'],
   'api/schema/validation/admissionregistration/policy.ts': [1, "validates a user's message field"],
 
   // Syntax and identifiers that contain a space.
   'agent/control/controller/certificate/signers.ts': [1, "Kubernetes' names of key usages"],
-  'agent/feature/dashboard/browser/cluster/collection.ts': [1, "Kubernetes' names of table columns"],
-  'agent/feature/dashboard/model/kubeconfig.ts': [1, 'PEM'],
-  'agent/feature/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],
-  'agent/feature/ingress/haproxy/backends.ts': [1, "HAProxy's configuration syntax"],
-  'agent/feature/volumes/image/image-file.ts': [1, '/proc/mounts'],
-  'agent/feature/volumes/mirror/host.ts': [1, '/proc/drbd'],
+  'agent/feature/operations/dashboard/browser/cluster/collection.ts': [1, "Kubernetes' names of table columns"],
+  'agent/feature/operations/dashboard/model/kubeconfig.ts': [1, 'PEM'],
+  'agent/feature/operations/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],
+  'agent/feature/network/ingress/haproxy/backends.ts': [1, "HAProxy's configuration syntax"],
+  'agent/feature/data/volumes/image/image-file.ts': [1, '/proc/mounts'],
+  'agent/feature/data/volumes/mirror/host.ts': [1, '/proc/drbd'],
   'agent/network/services/table.ts': [1, 'keys of the form KIND NAME'],
   'agent/worker/runtime/host-capabilities.ts': [1, '/proc/mounts'],
   'agent/worker/stats/usage.ts': [1, '/proc/stat'],

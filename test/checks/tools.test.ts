@@ -21,6 +21,13 @@ test('the types are right (tsc --noEmit, strict)', async () => {
 
 test("the page's types are right, which are those of a browser", async () => {
   expect(
-    await run(process.execPath, 'node_modules/.bin/tsc', '-p', 'agent/feature/dashboard/browser', '--pretty', 'false'),
+    await run(
+      process.execPath,
+      'node_modules/.bin/tsc',
+      '-p',
+      'agent/feature/operations/dashboard/browser',
+      '--pretty',
+      'false',
+    ),
   ).toBe('')
 }, 300_000)

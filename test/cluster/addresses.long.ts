@@ -1,7 +1,7 @@
 /** Three servers on a plain switch, and a client there that knows nothing of them. Prints how long addresses are away. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import type { PoolList } from '../../agent/feature/load-balancer/rpc.ts'
+import type { PoolList } from '../../agent/feature/network/load-balancer/rpc.ts'
 import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'

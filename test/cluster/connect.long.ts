@@ -1,7 +1,7 @@
 /** A laptop behind a random NAT, and three servers: speed, limits, failures and revocation. It prints its measurements. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import { limits } from '../../agent/feature/connect/server/usage.ts'
+import { limits } from '../../agent/feature/network/connect/server/usage.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import type { Host } from '../lab/host.ts'
 import { type Client, Laptop } from '../lab/laptop.ts'

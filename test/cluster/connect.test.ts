@@ -1,7 +1,7 @@
 /** A laptop and a server, each behind a NAT with random ports. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import type { ConnectReport } from '../../agent/feature/connect/shared/report.ts'
+import type { ConnectReport } from '../../agent/feature/network/connect/shared/report.ts'
 import { Lab } from '../lab/lab.ts'
 import { type Client, Laptop } from '../lab/laptop.ts'
 import type { Server } from '../lab/server.ts'

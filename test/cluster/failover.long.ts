@@ -1,7 +1,7 @@
 /** Failover on real agents: three voters in an office, and a shop with two servers. Release 0.2.0 has no failover. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
-import { failoverStatusCall } from '../../agent/feature/failover/rpc.ts'
+import { failoverStatusCall } from '../../agent/feature/sites/failover/rpc.ts'
 import { askNode } from '../../agent/framework/command/running-node.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { leaderOf } from '../lab/leader.ts'

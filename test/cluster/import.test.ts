@@ -7,7 +7,7 @@ import {
   localPathVolume,
   object,
   service,
-} from '../../agent/feature/import/test/objects.ts'
+} from '../../agent/feature/applications/import/test/objects.ts'
 import { runtimeSocketOf, stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
 import { startTestServer, type TestServer } from '../kubectl/test-server.ts'
 import { output } from '../lab/command.ts'

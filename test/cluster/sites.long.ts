@@ -1,7 +1,7 @@
 /** Sites on real nodes: an office and a shop behind NAT. One node runs the last release. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
-import type { SiteList } from '../../agent/feature/sites/rpc.ts'
+import type { SiteList } from '../../agent/feature/sites/sites/rpc.ts'
 import { pageLink, Visit } from '../dashboard/visit.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { releaseExecutable } from '../lab/other-release.ts'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { type NodeTraffic, type Purpose, sumOf, totalOf } from '../../agent/feature/traffic/usage.ts'
+import { type NodeTraffic, type Purpose, sumOf, totalOf } from '../../agent/feature/network/traffic/usage.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'

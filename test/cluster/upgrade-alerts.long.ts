@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { Notification } from '../../agent/feature/alerts/notification.ts'
+import type { Notification } from '../../agent/feature/operations/alerts/notification.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { messageOf } from '../lab/failure.ts'
 import { releaseExecutable } from '../lab/other-release.ts'

@@ -1,7 +1,7 @@
 /** Revocation on three real nodes, two of them behind NAT. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import type { Revoked } from '../../agent/feature/users/rpc.ts'
+import type { Revoked } from '../../agent/feature/access/users/rpc.ts'
 import { openStream } from '../kubectl/open-stream.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'

@@ -17,9 +17,9 @@ setDefaultTimeout(300_000)
 
 const features = join(import.meta.dir, '../../agent/feature')
 const featuresWith = (part: 'page' | 'objectTab') =>
-  [...new Bun.Glob('*/view/index.tsx').scanSync(features)]
+  [...new Bun.Glob('*/*/view/index.tsx').scanSync(features)]
     .filter((file) => readFileSync(join(features, file), 'utf8').includes(` ${part}: `))
-    .map((file) => file.split('/')[0]!)
+    .map((file) => file.split('/')[1]!)
 
 const ownObjects = [
   'deployments.apps/shop/till',

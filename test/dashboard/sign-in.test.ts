@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
 import type { Browser } from 'playwright-core'
-import { configurationFor, signInSecret } from '../../agent/feature/oidc/test/objects.ts'
+import { configurationFor, signInSecret } from '../../agent/feature/access/oidc/test/objects.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
@@ -23,7 +23,10 @@ beforeAll(async () => {
   server = await lab.server('s1', { images: [], flags: ['--dht', 'none'] })
   await server.up()
   child = Bun.spawn(
-    server.host.command([process.execPath, join(import.meta.dir, '../../agent/feature/oidc/test/fake-provider.ts')]),
+    server.host.command([
+      process.execPath,
+      join(import.meta.dir, '../../agent/feature/access/oidc/test/fake-provider.ts'),
+    ]),
   )
   provider = JSON.parse(new TextDecoder().decode((await child.stdout.getReader().read()).value))
   const root = { anonymous: { enabled: true, conditions: [{ path: '/livez' }] } }

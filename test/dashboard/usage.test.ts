@@ -1,8 +1,8 @@
 /** The usage graphs in Chromium. SKEIN_PICTURE names a file for a screenshot. */
 import { afterAll, expect, test } from 'bun:test'
-import { hourOf, saveHour } from '../../agent/feature/usage/hour-files.ts'
-import type { Step } from '../../agent/feature/usage/ledger.ts'
-import { stepMs } from '../../agent/feature/usage/shared/series.ts'
+import { hourOf, saveHour } from '../../agent/feature/operations/usage/hour-files.ts'
+import type { Step } from '../../agent/feature/operations/usage/ledger.ts'
+import { stepMs } from '../../agent/feature/operations/usage/shared/series.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { Lab } from '../lab/lab.ts'

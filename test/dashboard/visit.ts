@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page, Request } from 'playwright-core'
-import type { OpenedDashboard } from '../../agent/feature/dashboard/rpc.ts'
+import type { OpenedDashboard } from '../../agent/feature/operations/dashboard/rpc.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 

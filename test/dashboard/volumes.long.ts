@@ -1,7 +1,7 @@
 /** What an administrator and a tenant see of volumes, in commands and in Chromium, while one of two servers fails. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import type { Browser } from 'playwright-core'
-import type { VolumeSummary } from '../../agent/feature/volumes/shared/summary.ts'
+import type { VolumeSummary } from '../../agent/feature/data/volumes/shared/summary.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'

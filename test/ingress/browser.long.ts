@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import type { PoolList } from '../../agent/feature/load-balancer/rpc.ts'
+import type { PoolList } from '../../agent/feature/network/load-balancer/rpc.ts'
 import { openBrowser } from '../lab/browser.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'

@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'bun:test'
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { gatewayCrds } from '../../agent/feature/ingress/gateway/crds.ts'
+import { gatewayCrds } from '../../agent/feature/network/ingress/gateway/crds.ts'
 import type { CustomResourceDefinition, JSONSchemaProps } from '../../api/schema/generated/types/apiextensions-v1.ts'
 import { Lab } from '../lab/lab.ts'
 import { writeProgramImage } from '../operators/images.ts'

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { otherAddress, ProxyLab } from '../../agent/feature/ingress/test/proxy-lab.ts'
+import { otherAddress, ProxyLab } from '../../agent/feature/network/ingress/test/proxy-lab.ts'
 import { ingresses } from '../../api/schema/generated/resources.ts'
 import { output } from '../lab/command.ts'
 import { until } from '../lab/until.ts'

@@ -1,9 +1,9 @@
 /** Gives the same Kubernetes objects and the same requests to Skein's proxy and to Traefik. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { traefik } from '../../agent/feature/ingress/model/annotation-reader.ts'
-import { ingressRouteKinds, middlewareKinds } from '../../agent/feature/ingress/model/traefik-kinds.ts'
-import { ingressOf, nodeAddress, otherAddress, ProxyLab } from '../../agent/feature/ingress/test/proxy-lab.ts'
-import { traefikClass, traefikCrds } from '../../agent/feature/ingress/traefik/crds.ts'
+import { traefik } from '../../agent/feature/network/ingress/model/annotation-reader.ts'
+import { ingressRouteKinds, middlewareKinds } from '../../agent/feature/network/ingress/model/traefik-kinds.ts'
+import { ingressOf, nodeAddress, otherAddress, ProxyLab } from '../../agent/feature/network/ingress/test/proxy-lab.ts'
+import { traefikClass, traefikCrds } from '../../agent/feature/network/ingress/traefik/crds.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import { endpointslices, ingressclasses, ingresses, namespaces, secrets } from '../../api/schema/generated/resources.ts'
 import { until } from '../lab/until.ts'

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
-import { historyPath } from '../../agent/feature/history/shared/kinds.ts'
+import { historyPath } from '../../agent/feature/data/history/shared/kinds.ts'
 import { linesOf } from '../../agent/framework/admin-socket/client.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 import { at, historyRequests, named, rbac } from './history-requests.ts'

@@ -1,4 +1,4 @@
-import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/history/shared/kinds.ts'
+import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/data/history/shared/kinds.ts'
 import { until } from '../lab/until.ts'
 import type { startHistoryCluster } from './history-cluster.ts'
 

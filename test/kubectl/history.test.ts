@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
-import { followCall } from '../../agent/feature/history/api/rpc.ts'
+import { followCall } from '../../agent/feature/data/history/api/rpc.ts'
 import { streamAdminItems } from '../../agent/framework/admin-socket/client.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'

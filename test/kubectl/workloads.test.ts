@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { type Control, startControl } from '../../agent/control/control.ts'
 import { addNodes, FakeWorkers, fakeNode } from '../../agent/control/test/fake-worker.ts'
-import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
+import { controllers as featureControllers } from '../../agent/feature/network/load-balancer/controller/load-balancers.ts'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
-import { isOpen } from '../../agent/feature/lock/disk/mounting.ts'
-import { kernelHasFscrypt } from '../../agent/feature/lock/disk/obstacles.ts'
-import { nextData } from '../../agent/feature/volumes/index.ts'
+import { isOpen } from '../../agent/feature/access/lock/disk/mounting.ts'
+import { kernelHasFscrypt } from '../../agent/feature/access/lock/disk/obstacles.ts'
+import { nextData } from '../../agent/feature/data/volumes/index.ts'
 import { output, run } from './command.ts'
 import { SmallDisk } from './small-disk.ts'
 

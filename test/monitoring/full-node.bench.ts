@@ -1,7 +1,7 @@
 /** What 110 pods cost when they start at once, and what scraping their node costs: scripts/bench full-node [EXECUTABLE] */
 import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
-import { scrapeTargets } from '../../agent/feature/monitoring/scrape.ts'
+import { scrapeTargets } from '../../agent/feature/operations/monitoring/scrape.ts'
 import { defaultLimits } from '../../agent/worker/node/flags.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'

@@ -2,9 +2,15 @@
 
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import { definitions } from '../../agent/feature/helm/definition.ts'
-import { recordKey } from '../../agent/feature/import/shared/summary.ts'
-import { fileServer, job, localPathVolume, object, service } from '../../agent/feature/import/test/objects.ts'
+import { definitions } from '../../agent/feature/applications/helm/definition.ts'
+import { recordKey } from '../../agent/feature/applications/import/shared/summary.ts'
+import {
+  fileServer,
+  job,
+  localPathVolume,
+  object,
+  service,
+} from '../../agent/feature/applications/import/test/objects.ts'
 import { chartArchive, helmChart } from '../fixtures/helm-chart.ts'
 import { k3sBinding, ofHelmChart } from '../fixtures/k3s-helm.ts'
 import { Lab } from '../lab/lab.ts'

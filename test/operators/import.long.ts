@@ -13,7 +13,7 @@ import {
   ownedBy,
   service,
   tillCrd,
-} from '../../agent/feature/import/test/objects.ts'
+} from '../../agent/feature/applications/import/test/objects.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'

@@ -1,6 +1,6 @@
 /** The servers, the bucket and the database of recovery.long.ts. */
 import { expect, test } from 'bun:test'
-import type { Listing } from '../../agent/feature/backup/shared/snapshots.ts'
+import type { Listing } from '../../agent/feature/data/backup/shared/snapshots.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'

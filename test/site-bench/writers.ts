@@ -1,5 +1,5 @@
-import type { Conflict } from '../../agent/feature/autonomy/shared/conflict-kind.ts'
-import { historyPath, type Operation } from '../../agent/feature/history/shared/kinds.ts'
+import { historyPath, type Operation } from '../../agent/feature/data/history/shared/kinds.ts'
+import type { Conflict } from '../../agent/feature/sites/autonomy/shared/conflict-kind.ts'
 import { isBranchRevision } from '../../api/object/branch-revision.ts'
 import type { ConfigMap } from '../../api/schema/generated/types/core-v1.ts'
 import type { Shop } from '../lab/sites/shop.ts'

@@ -1,7 +1,7 @@
 /** Creates and observes `copied` volumes on the servers of a lab. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Ledger } from '../../agent/feature/volumes/copy/ledger.ts'
+import type { Ledger } from '../../agent/feature/data/volumes/copy/ledger.ts'
 import { type ReplicatedVolume, volumeDriver } from '../../api/object/volume-kind.ts'
 import { claim, manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'

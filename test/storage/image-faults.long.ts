@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { loopsBelow } from '../../agent/feature/volumes/image/loop.ts'
+import { loopsBelow } from '../../agent/feature/data/volumes/image/loop.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { mountsBelow } from '../../agent/worker/host/mount.ts'
 import { Lab } from '../lab/lab.ts'

@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { mirrorPorts } from '../../agent/feature/volumes/mirror/endpoints.ts'
+import { mirrorPorts } from '../../agent/feature/data/volumes/mirror/endpoints.ts'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import { create, logged, sizedClaim, volumesOf } from './copied-volumes.ts'
 import type { MirrorCluster } from './mirror-cluster.ts'

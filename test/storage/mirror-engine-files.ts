@@ -4,9 +4,9 @@ import { drbdPin } from '../../scripts/payload/packages.ts'
 import { output } from '../lab/command.ts'
 import { databaseFiles, withLibraries } from './machine-programs.ts'
 
-/** What agent/feature/volumes/mirror/test/main.ts needs in its virtual machine. */
+/** What agent/feature/data/volumes/mirror/test/main.ts needs in its virtual machine. */
 export async function engineFiles(scratch: string): Promise<Record<string, string>> {
-  const main = resolve(import.meta.dir, '../../agent/feature/volumes/mirror/test/main.ts')
+  const main = resolve(import.meta.dir, '../../agent/feature/data/volumes/mirror/test/main.ts')
   await output([process.execPath, 'build', '--target=bun', '--outdir', scratch, main])
   const { file } = fetchPackages('linux-x64').find(({ name }) => name === drbdPin.name)!
   await output(['dpkg-deb', '--extract', file, join(scratch, 'drbd')])

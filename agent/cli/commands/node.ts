@@ -8,7 +8,7 @@ import {
   type VotersView,
   votersCall,
 } from '../../cluster/rpc.ts'
-import { rejoinSubcommands } from '../../feature/rejoin/subcommands.ts'
+import { rejoinSubcommands } from '../../feature/operations/rejoin/subcommands.ts'
 import {
   askNode,
   declareDataDirectory,

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { diskFailing } from '../../feature/disk-health/warnings.ts'
+import { diskFailing } from '../../feature/data/disk-health/warnings.ts'
 import type { NodeStatus } from '../../framework/status.ts'
 import { componentFailed } from '../../framework/warnings.ts'
 import { podToPod } from '../../network/probe/warnings.ts'

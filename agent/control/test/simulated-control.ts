@@ -2,7 +2,7 @@ import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import type { Ask } from '../../../test/fixtures/scenes/stage.ts'
 import { startTestServer } from '../../../test/kubectl/test-server.ts'
-import { controllers as featureControllers } from '../../feature/load-balancer/controller/load-balancers.ts'
+import { controllers as featureControllers } from '../../feature/network/load-balancer/controller/load-balancers.ts'
 import { startControl } from '../control.ts'
 import { VirtualTime } from './virtual-time.ts'
 

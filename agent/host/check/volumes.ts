@@ -1,5 +1,5 @@
-import { imageObstacle } from '../../feature/volumes/image/host-support.ts'
-import { mirrorObstacle } from '../../feature/volumes/mirror/host.ts'
+import { imageObstacle } from '../../feature/data/volumes/image/host-support.ts'
+import { mirrorObstacle } from '../../feature/data/volumes/mirror/host.ts'
 import { degraded, ok, type RequirementResult } from './result.ts'
 
 export async function checkVolumes(): Promise<RequirementResult[]> {

@@ -13,7 +13,7 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { clusterAuthority, clusterCaBundle } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
 import type { ControllerFactory } from '../../control/controller-runtime/context.ts'
-import type { UserCertificates } from '../../feature/users/index.ts'
+import type { UserCertificates } from '../../feature/access/users/index.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'

@@ -2,9 +2,6 @@
 
 import { formatReference, parseReference } from '../oci/reference.ts'
 
-/** A Node's status lists only this many images, the largest ones. */
-export const maxListedImages = 50
-
 export interface ListedImage {
   id: string
   tags: string[]

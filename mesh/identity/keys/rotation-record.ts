@@ -1,4 +1,4 @@
-/** What the replicated state holds about key rotation. agent/feature/keys/DESIGN.md explains the protocol. */
+/** What the replicated state holds about key rotation. agent/feature/access/keys/DESIGN.md explains the protocol. */
 import type { PeerKey } from '../../link/links.ts'
 
 /** `isolate` occurs only after an exposure. The old keys are retired in the step from `switched` to `complete`. */

@@ -1,6 +1,6 @@
 /** API clients and credentials for the tests of key rotation. */
 import { join } from 'node:path'
-import type { KeyStatus } from '../../../agent/feature/keys/shared/key-status.ts'
+import type { KeyStatus } from '../../../agent/feature/access/keys/shared/key-status.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { manifest, scriptPod } from '../../lab/script-pod.ts'
 import type { Server } from '../../lab/server.ts'

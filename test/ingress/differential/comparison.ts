@@ -1,5 +1,5 @@
 /** Compares Skein's proxy with a reference proxy. The reference listens in the lab's second namespace. */
-import { nodeAddress, otherAddress } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import { nodeAddress, otherAddress } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 import type { Difference } from './difference.ts'
 import { type Observation, observe, type Probe } from './exchange.ts'
 

@@ -1,7 +1,7 @@
 /** A client and pods that neither normalize nor validate anything, so that they show exactly what a proxy does. */
 import { connect } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { otherAddress, type ProxyLab } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import { otherAddress, type ProxyLab } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 
 export interface Probe {
   host: string

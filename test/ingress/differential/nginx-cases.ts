@@ -1,5 +1,5 @@
 /** Sets of annotations, each for the host `NAME.test`, with the requests that it gets in addition to the common ones. */
-import { type IngressSketch, nodeAddress } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import { type IngressSketch, nodeAddress } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 import type { Probe } from './exchange.ts'
 
 type Values = Record<string, string>

@@ -2,7 +2,7 @@
  * An nginx configuration with the directives that ingress-nginx uses for these annotations. It shares no code with
  * Skein's translation. Endpoints and certificates are static here, while ingress-nginx chooses them in Lua.
  */
-import type { IngressSketch } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import type { IngressSketch } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 
 type Values = Record<string, string | undefined>
 type Lines = (string | false | undefined)[]

@@ -1,5 +1,5 @@
 /** The sets of objects that are compared with Traefik. Each has the host `NAME.test`, for which `@` stands in a rule. */
-import { otherAddress } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import { otherAddress } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 import type { Probe } from './exchange.ts'
 
 type Request = string | Partial<Probe>

@@ -1,8 +1,8 @@
 /** Runs Traefik from conda-forge with its Kubernetes providers, so that it reads the same objects as Skein. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { traefikKinds } from '../../../agent/feature/ingress/model/traefik-kinds.ts'
-import type { ProxyLab } from '../../../agent/feature/ingress/test/proxy-lab.ts'
+import { traefikKinds } from '../../../agent/feature/network/ingress/model/traefik-kinds.ts'
+import type { ProxyLab } from '../../../agent/feature/network/ingress/test/proxy-lab.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import {
   configmaps,

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { SessionList } from '../../../agent/feature/bgp/rpc.ts'
+import type { SessionList } from '../../../agent/feature/network/bgp/rpc.ts'
 import { processesOf } from '../../../agent/payload/processes.ts'
 import type { ServiceSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Host } from '../host.ts'

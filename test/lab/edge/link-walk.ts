@@ -4,7 +4,7 @@
  */
 import { keyPair } from 'hypercore-crypto'
 import { readKnownPeers } from '../../../agent/cluster/known-peers.ts'
-import type { LinkServices } from '../../../agent/feature/edge/protocol/rpc.ts'
+import type { LinkServices } from '../../../agent/feature/sites/edge/protocol/rpc.ts'
 import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { openNodeKey } from '../../../mesh/identity/node-key.ts'
 import { Recorder, startNode } from '../../../mesh/link/test/node.ts'

@@ -1,4 +1,4 @@
-/** The admin calls about this node's trash. agent/feature/volumes makes them available to the other nodes. */
+/** The admin calls about this node's trash. agent/feature/data/volumes makes them available to the other nodes. */
 
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'

@@ -1,5 +1,5 @@
 // The program of a HelmChart's Job. It decides from the release's history which Helm commands to run.
-// See agent/feature/helm/DESIGN.md.
+// See agent/feature/applications/helm/DESIGN.md.
 
 package main
 
@@ -24,7 +24,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// JobRequest in agent/feature/helm/request.ts describes the fields.
+// JobRequest in agent/feature/applications/helm/request.ts describes the fields.
 type request struct {
 	Release, Namespace, Driver, Owner, Hash, FailurePolicy, ServerSide, Timeout, Version string
 	Uninstall, TakeOwnership, ForceConflicts, FollowsLatest                              bool

@@ -1,0 +1,182 @@
+import { writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import type { RotationPhase } from '../../../../mesh/identity/keys/rotation-record.ts'
+import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
+import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
+import { realPathOf } from '../../../cluster/node-record.ts'
+import {
+  askNode,
+  declareDataDirectory,
+  nodeItems,
+  type RunningNodeFlags,
+} from '../../../framework/command/running-node.ts'
+import { parseTime, timeForms } from '../../../framework/command/time.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../../framework/command.ts'
+import { durationMs } from '../../../framework/duration.ts'
+import {
+  admitCall,
+  keyStatusCall,
+  type RotateRequest,
+  retireKeysCall,
+  rotateKeysCall,
+  watchRotationCall,
+} from './rpc.ts'
+import { phaseTexts } from './shared/key-status.ts'
+import { statusText } from './status-text.ts'
+
+interface RotateFlags extends RunningNodeFlags {
+  stolen?: string[]
+  exposed?: boolean
+  force?: boolean
+  since?: string
+  retireAfter?: string
+  recoveryKeyFile?: string
+  wait: boolean
+}
+
+const maxRetireAfterMs = 366 * 24 * 3600_000
+
+const rotate: Subcommand<RotateFlags> = {
+  name: 'rotate',
+  summary: "replace the cluster's keys while pods keep running",
+  examples: {
+    'skein keys rotate': 'Switch to new keys now, and retire the old keys after a day.',
+    'skein keys rotate --stolen shop-3 --since 12h': 'Remove a stolen node and lock out its keys.',
+    'skein keys rotate --recovery-key-file /media/usb/recovery.key': 'Also create a first or new recovery key.',
+  },
+  declare(command) {
+    command
+      .option(
+        '--stolen <node>',
+        'remove this node and lock out its keys; may be repeated',
+        (name: string, names: string[] = []) => [...names, name],
+      )
+      .option('--force', 'with --stolen: remove a connected node even if it has the only data of a volume')
+      .option('--exposed', 'lock out the old keys without removing a node; needs --since')
+      .option(
+        '--since <time>',
+        'distrust nodes and certificates added since then; by default, when the stolen node was last online',
+      )
+      .option(
+        '--retire-after <duration>',
+        'how long the old keys stay valid; by default 24h, or 2m with --stolen or --exposed',
+      )
+      .option('--recovery-key-file <file>', 'create a new recovery key, and write it to this new file')
+      .option('--no-wait', 'return as soon as the rotation has started')
+  },
+  async run(flags, _, context) {
+    const request = requestOf(flags)
+    if (flags.recoveryKeyFile !== undefined) {
+      assertOutside(flags.dataDir, flags.recoveryKeyFile)
+      await askNode(flags, rotateKeysCall, { ...request, isDryRun: true })
+      request.recoveryPublicKey = await saveRecoveryKey(resolve(flags.recoveryKeyFile))
+    }
+    const { warnings } = await askNode(flags, rotateKeysCall, request).catch((error: Error) => {
+      if (request.recoveryPublicKey === undefined) throw error
+      throw new CommandError(
+        `${error.message}; the key in ${flags.recoveryKeyFile} is valid only if skein keys status shows a new rotation`,
+      )
+    })
+    for (const warning of warnings) context.log.warn(warning)
+    if (flags.recoveryKeyFile !== undefined) {
+      context.log.warn(
+        `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new snapshots and all encrypted disks: move it off this server now, and keep any previous key for older snapshots`,
+      )
+    }
+    if (flags.wait) await follow(flags, context, flags.stolen || flags.exposed ? 'complete' : 'switched')
+    return printStatus(flags, context)
+  },
+}
+
+const status: Subcommand<RunningNodeFlags> = {
+  name: 'status',
+  summary: 'show the keys of each node, and what remains to be done',
+  examples: { 'skein keys status': 'Show the phase of the rotation, and who still uses the old keys.' },
+  run: (flags, _, context) => printStatus(flags, context),
+}
+
+const retire: Subcommand<RunningNodeFlags> = {
+  name: 'retire',
+  summary: 'retire the old keys now, even if clients still use them',
+  examples: { 'skein keys retire': 'Finish the running rotation.' },
+  async run(flags, _, context) {
+    await askNode(flags, retireKeysCall)
+    await follow(flags, context, 'complete')
+    return printStatus(flags, context)
+  },
+}
+
+const admit: Subcommand<RunningNodeFlags> = {
+  name: 'admit',
+  summary: 'trust a quarantined node or a suspended certificate again',
+  examples: { 'skein keys admit shop-7': 'Reconnect this node and give it the new keys.' },
+  declare(command) {
+    command.argument('<name>', "a node's name, a user's name, or a certificate's ID")
+  },
+  async run(flags, [name = ''], { print, output }) {
+    const result = await askNode(flags, admitCall, { name })
+    print(output === 'json' ? JSON.stringify(result) : `Admitted ${result.admitted.join(', ')}.`)
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [status, rotate, retire, admit] }
+
+function requestOf({ stolen = [], exposed = false, force, since, retireAfter }: RotateFlags): RotateRequest {
+  const usage = (text: string) => new CommandError(text, usageStatus)
+  if (exposed && since === undefined)
+    throw usage('--exposed needs --since: the earliest time at which the keys may have been copied')
+  if (since !== undefined && !exposed && stolen.length === 0) throw usage('--since needs --stolen or --exposed')
+  if (force && stolen.length === 0) throw usage('--force needs --stolen')
+  const sinceMs = since === undefined ? undefined : parseTime(since, new Date())
+  if (since !== undefined && !new Date(sinceMs ?? Number.NaN).toJSON())
+    throw usage(`--since ${since}: expected ${timeForms}`)
+  const retireAfterMs = retireAfter === undefined ? undefined : (durationMs(retireAfter) ?? Number.POSITIVE_INFINITY)
+  if ((retireAfterMs ?? 0) > maxRetireAfterMs)
+    throw usage(`--retire-after ${retireAfter}: expected a duration such as 30m or 7d, up to 366d`)
+  return { stolen, isExposed: exposed, isForced: force, sinceMs, retireAfterMs }
+}
+
+/** An encrypted data directory would lock its own key in. */
+function assertOutside(dataDir: string, file: string): void {
+  if (!`${realPathOf(dirname(resolve(file)))}/`.startsWith(`${realPathOf(resolve(dataDir))}/`)) return
+  throw new CommandError(
+    `--recovery-key-file ${file} is in the data directory, and would be lost with it: choose another place`,
+    usageStatus,
+  )
+}
+
+/** The key is on disk before the cluster uses it. The node gets only the public half, which is returned. */
+async function saveRecoveryKey(path: string): Promise<string> {
+  const { text, publicKey } = createRecoveryKey()
+  try {
+    await writeFile(path, `${text}\n`, { flag: 'wx', mode: 0o600, flush: true })
+    await syncDirectory(dirname(path))
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    throw new CommandError(
+      `--recovery-key-file ${path} ${code === 'EEXIST' ? 'already exists: specify a new file' : `cannot be written: ${message}`}`,
+    )
+  }
+  return publicKey
+}
+
+async function follow(flags: RunningNodeFlags, { print, output }: CommandContext, until: RotationPhase): Promise<void> {
+  if (output === 'text') print('The rotation continues if you interrupt this command.')
+  for await (const phase of nodeItems(flags, watchRotationCall)) {
+    if (output === 'text') print(`${phase}: ${phaseTexts[phase]}${phase === until ? '\n' : ''}`)
+    if (phase === until) return
+  }
+}
+
+async function printStatus(flags: RunningNodeFlags, { print, output }: CommandContext): Promise<number> {
+  const found = await askNode(flags, keyStatusCall)
+  print(output === 'json' ? JSON.stringify(found) : statusText(found))
+  return 0
+}

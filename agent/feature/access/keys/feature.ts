@@ -1,0 +1,11 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Rotates the cluster's keys, and locks out a stolen node. */
+export const keys = defineFeature({
+  name: 'keys',
+  commands: [
+    { name: 'keys', summary: "rotate the cluster's keys, also after a theft", load: () => import('./command.ts') },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

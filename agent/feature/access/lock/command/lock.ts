@@ -1,0 +1,163 @@
+import { resolve } from 'node:path'
+import {
+  declareRecoveryKey,
+  type RecoveryFlags,
+  readRecoveryKey,
+} from '../../../../framework/command/recovery-input.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../../../framework/command.ts'
+import { type Method, methods } from '../shared/summary.ts'
+import { readOutcome } from '../state/outcome.ts'
+import {
+  addMethodsCall,
+  approveCall,
+  enableLockCall,
+  type LockStatus,
+  removeMethodCall,
+  testLockCall,
+} from '../state/rpc.ts'
+import { awaitConversion, readLockStatus } from './progress.ts'
+import { lockText } from './text.ts'
+
+type ChoiceFlags = RunningNodeFlags & { keyFile?: string }
+
+const methodList = methods.join(', ')
+const keyFileFlag = [
+  '--key-file <file>',
+  'for the method file: a file on another device, which is created if missing',
+] as const
+
+function methodOf(name: string): Method {
+  const method = methods.find((known) => known === name.replace('neighbor', 'neighbour'))
+  // The text is not repeated, because it may be a misplaced recovery key.
+  if (method === undefined) throw new CommandError(`unknown unlock method: expected one of ${methodList}`, usageStatus)
+  return method
+}
+
+function choiceOf(names: string[], { keyFile }: ChoiceFlags) {
+  const chosen = [...new Set(names.map(methodOf))]
+  if (chosen.includes('file') !== Boolean(keyFile))
+    throw new CommandError('the method file and --key-file require each other', usageStatus)
+  return { methods: chosen, keyFile: keyFile && resolve(keyFile) }
+}
+
+function show(lock: LockStatus, context: CommandContext): number {
+  context.print(context.output === 'json' ? JSON.stringify(lock) : lockText(lock))
+  return 0
+}
+
+const status: Subcommand<RunningNodeFlags> = {
+  name: 'status',
+  summary: 'show what is encrypted on this node, and what unlocks it',
+  examples: { 'skein lock status': 'Show the encrypted directories and the unlock methods.' },
+  run: async ({ dataDir }, _args, context) => show(await readLockStatus(dataDir), context),
+}
+
+const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
+  name: 'enable',
+  summary: 'encrypt the data directory and the volumes of this node',
+  description:
+    "The node's pods are stopped while its data is copied, which needs as much free space as the data. The recovery key and each method are tested first. Any one of them unlocks the node. Run the command again to encrypt a disk that was added later.",
+  examples: {
+    'skein lock enable neighbour cluster': 'Unlock by a node on the same network, or by a node at another site.',
+    'skein lock enable tpm': "Unlock by this server's TPM.",
+    'skein lock enable manual': 'Require the recovery key at every boot.',
+  },
+  declare(command) {
+    command.argument('<methods...>', `${methodList}; or manual, which adds no method`).option(...keyFileFlag)
+    command.option(
+      '--wipe',
+      'overwrite the free space, which holds deleted files (default: if the disk cannot discard)',
+    )
+    command.option('--no-wipe', 'never overwrite the free space')
+    declareRecoveryKey(command)
+  },
+  async run(flags, names, context) {
+    const choice = choiceOf(
+      names.filter((name) => name !== 'manual'),
+      flags,
+    )
+    const lock = await askNode(flags, enableLockCall, {
+      ...choice,
+      wipes: flags.wipe,
+      recoveryKey: (await readRecoveryKey(flags)).text,
+    })
+    if (lock.state !== 'encrypting') return show(lock, context)
+    const report = (line: string) => context.output === 'text' && context.print(line)
+    report('the trial unlocks succeeded; the encryption continues even if you interrupt this command')
+    show(await awaitConversion(flags.dataDir, report), context)
+    const remnants = readOutcome(resolve(flags.dataDir), 'remnants')
+    if (remnants)
+      report(`the disk of ${remnants} cannot discard free blocks, so files that were deleted earlier remain on it`)
+    report('Free blocks may still hold old keys: run skein keys rotate when all nodes are encrypted.')
+    report('Keep no copy of the recovery key on this server: it unlocks the disk.')
+    return 0
+  },
+}
+
+const add: Subcommand<ChoiceFlags> = {
+  name: 'add',
+  summary: 'add unlock methods, after a trial unlock',
+  examples: { 'skein lock add file --key-file /media/stick/skein.key': 'Also unlock while this USB stick is mounted.' },
+  declare(command) {
+    command.argument('<methods...>', methodList).option(...keyFileFlag)
+  },
+  run: async (flags, names, context) => show(await askNode(flags, addMethodsCall, choiceOf(names, flags)), context),
+}
+
+const remove: Subcommand<RunningNodeFlags> = {
+  name: 'remove',
+  summary: 'remove an unlock method',
+  description: 'The data stays encrypted. Without any method, every boot needs the recovery key.',
+  examples: { 'skein lock remove tpm': 'Stop unlocking by the TPM.' },
+  declare(command) {
+    command.argument('<method>', methodList)
+  },
+  run: async (flags, [name = ''], context) =>
+    show(await askNode(flags, removeMethodCall, { method: methodOf(name) }), context),
+}
+
+const test: Subcommand<RunningNodeFlags> = {
+  name: 'test',
+  summary: 'make a trial unlock with every method',
+  description: 'The exit status is 1 if no method works, so that a boot would need the recovery key.',
+  examples: { 'skein lock test': 'Check before a reboot that this node will unlock.' },
+  async run(flags, _args, context) {
+    const lock = await askNode(flags, testLockCall)
+    show(lock, context)
+    return lock.unlockers.some(({ problem }) => !problem) ? 0 : 1
+  },
+}
+
+const approve: Subcommand<RunningNodeFlags> = {
+  name: 'approve',
+  summary: 'let the cluster unlock a node that asks from a new address',
+  description: 'Make sure first that the server was not stolen. The approval lasts 10 minutes.',
+  examples: { 'skein lock approve till-2 203.0.113.7': 'Unlock till-2, whose site has a new public address.' },
+  declare(command) {
+    command
+      .argument('<node>', 'name of the locked node')
+      .argument('<address>', 'its address, as the warning unlock-requested shows it')
+  },
+  async run(flags, [node = '', address = ''], context) {
+    await askNode(flags, approveCall, { node, address })
+    context.print(
+      context.output === 'json'
+        ? JSON.stringify({ node, address })
+        : `${node} unlocks at its next attempt, within about 2 minutes`,
+    )
+    return 0
+  },
+}
+
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [status, enable, add, remove, test, approve],
+  defaultSubcommand: 'status',
+}

@@ -1,0 +1,34 @@
+import { adminCall } from '../../../../framework/admin-rpc.ts'
+import { field } from '../../../../framework/request-schema.ts'
+import type { Unlocker } from '../shared/summary.ts'
+
+export interface LockStatus {
+  state: 'unencrypted' | 'encrypting' | 'locked' | 'unlocked'
+  /** While encrypting. */
+  step?: string
+  /** `problem` is the reason why the last attempt or trial failed. */
+  unlockers: (Unlocker & { problem?: string })[]
+  encrypted?: string[]
+  /** Places that may hold data of this node. */
+  unencrypted?: { path: string; reason: string }[]
+}
+
+declare module '../../../../framework/status.ts' {
+  interface NodeStatus {
+    /** Absent on a node that is not encrypted. */
+    lock?: LockStatus
+  }
+}
+
+const choice = { methods: field.array(field.string), keyFile: field.optional(field.string) }
+
+/** In the state `encrypting`, the node restarts after its response. */
+export const enableLockCall = adminCall('lock-enable', {
+  ...choice,
+  recoveryKey: field.string,
+  wipes: field.optional(field.boolean),
+}).returns<LockStatus>()
+export const addMethodsCall = adminCall('lock-add', choice).returns<LockStatus>()
+export const removeMethodCall = adminCall('lock-remove', { method: field.string }).returns<LockStatus>()
+export const testLockCall = adminCall('lock-test').returns<LockStatus>()
+export const approveCall = adminCall('lock-approve', { node: field.string, address: field.string }).returns<void>()

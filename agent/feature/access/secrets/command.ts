@@ -1,0 +1,54 @@
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
+import { type EncryptionStatus, encryptCall, statusCall } from './rpc.ts'
+import { statusText } from './status-text.ts'
+
+/** The command stops waiting after this long without progress. */
+const patienceMs = 5 * 60_000
+
+const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean }> = {
+  name: 'encrypt',
+  summary: 'encrypt all Secrets, now and from now on',
+  examples: {
+    'skein secrets encrypt': 'Enable encryption in a cluster that was created without it.',
+    'skein secrets encrypt --forget-history': 'Also erase the unencrypted versions of Secrets from every node.',
+  },
+  declare(command) {
+    command.option('--forget-history', 'permanently erase the unencrypted versions of Secrets from the change history')
+  },
+  async run(flags, _arguments, context) {
+    const isJson = context.output === 'json'
+    const { snapshot } = await askNode(flags, encryptCall, { forgetsHistory: flags.forgetHistory === true })
+    if (snapshot !== undefined && !isJson)
+      context.print(`Took snapshot ${snapshot}. Only a restore can now bring back the previous release.`)
+    const status = await finished(flags)
+    context.print(isJson ? JSON.stringify({ ...status, snapshot }) : statusText(status))
+    return 0
+  },
+}
+
+const status: Subcommand<RunningNodeFlags> = {
+  name: 'status',
+  summary: 'show whether Secrets are encrypted, and where unencrypted copies remain',
+  examples: { 'skein secrets status': 'Show the state of the encryption.' },
+  async run(flags, _arguments, context) {
+    const status = await askNode(flags, statusCall)
+    context.print(context.output === 'json' ? JSON.stringify(status) : statusText(status))
+    return 0
+  },
+}
+
+async function finished(flags: RunningNodeFlags): Promise<EncryptionStatus> {
+  let last: EncryptionStatus | undefined
+  for (let progressMs = performance.now(); performance.now() - progressMs < patienceMs; await Bun.sleep(200)) {
+    const status = await askNode(flags, statusCall)
+    if (status.state === 'enabled' && !status.erasure?.some(({ state }) => state === 'erasing')) return status
+    if (!Bun.deepEquals(status, last)) progressMs = performance.now()
+    last = status
+  }
+  throw new CommandError(
+    'no progress for 5 minutes; the nodes keep trying: check "skein status" and "skein secrets status"',
+  )
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [status, encrypt] }

@@ -1,0 +1,11 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Records client certificates, and revokes users. */
+export const users = defineFeature({
+  name: 'users',
+  commands: [
+    { name: 'user', summary: 'list and revoke users and their certificates', load: () => import('./command.ts') },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,42 @@
+import { adminCall } from '../../../framework/admin-rpc.ts'
+import { field } from '../../../framework/request-schema.ts'
+import type { CertificateSummary, UserOverview } from './shared/summary.ts'
+
+/** Something that may still give a revoked user access. */
+export interface Leftover {
+  kind: string
+  namespace?: string
+  name: string
+  reason: 'names the user' | 'written by the user' | 'requested by the user'
+}
+
+export interface Revoked {
+  /** The known certificates that have lost access. */
+  certificates: CertificateSummary[]
+  /** Users with a working certificate whose name differs only in case, prefix or mail domain. */
+  similarUsers: string[]
+  /** False without quorum: the revocation applies on the nodes that were reached, and is committed later. */
+  isCommitted: boolean
+  unconfirmedNodes: string[]
+  leftovers: Leftover[]
+  /** Whether a certificate of the group system:masters still works. */
+  hasAdministrator: boolean
+  /** The snapshot that was taken before the feature level was raised. */
+  snapshot?: string
+}
+
+/** Either a user's name, or the beginning of a certificate's ID. */
+export interface Target {
+  name?: string
+  id?: string
+}
+
+const target = { name: field.optional(field.string), id: field.optional(field.string) }
+
+export const listCall = adminCall('user-list').returns<UserOverview>()
+export const recordCall = adminCall('user-record', { certificatePem: field.string }).returns<{
+  isNameRevoked: boolean
+}>()
+export const revokeCall = adminCall('user-revoke', target).returns<Revoked>()
+/** Returns the target's certificates in their new state. */
+export const admitCall = adminCall('user-admit', target).returns<{ certificates: CertificateSummary[] }>()

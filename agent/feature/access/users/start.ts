@@ -1,0 +1,110 @@
+import type { Revocations } from '../../../../api/auth/revocations.ts'
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../../framework/data-directory.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { UserAdmin } from './admin.ts'
+import { Ledger } from './ledger.ts'
+import { leftoversOf } from './leftovers.ts'
+import { revocationCall } from './peer-rpc.ts'
+import type { UserChange } from './records.ts'
+import { userReports } from './report-api.ts'
+import { revocationsOf } from './revocations.ts'
+import { admitCall, listCall, recordCall, revokeCall } from './rpc.ts'
+import { UserCertificates } from './user-certificates.ts'
+import { revocationPending } from './warnings.ts'
+
+interface Needs {
+  directory: DataDirectory
+  assignment: NodeAssignment
+  mesh: Mesh
+  cluster: OpenCluster
+  localApi: LocalApi
+  log: Logger
+}
+
+/** The sender of a revocation commits it. Its receivers wait this long before they try too. */
+const senderFirstMs = 5000
+
+export async function start(
+  node: Needs,
+): Promise<Started<{ revocations: Revocations; userCertificates: UserCertificates }>> {
+  const { mesh, cluster, localApi } = node
+  const log = node.log.child('users')
+  const nowMs = () => mesh.consensus.clock.nowMs()
+  const { nodeName } = node.assignment
+  const ledger = await Ledger.open({
+    store: cluster.store,
+    nodeName,
+    directory: node.directory.pendingUsers,
+    nowMs,
+    log,
+  })
+  const certificates = new UserCertificates(ledger)
+  const admin = new UserAdmin({
+    ledger,
+    certificates,
+    requireLevel: () => cluster.levels.require(keyManagementLevel, 'revoking a user'),
+    broadcast: (change) => broadcast(node, change),
+    leftoversOf: (name) => leftoversOf(localApi.registry, name),
+  })
+  revocationCall.serve(mesh.tunnels, async (change) => {
+    // A removed node may still reach a cut-off peer, so this call must never grant access.
+    if (!isRevocation(change)) throw new Error('only revocations are accepted')
+    await ledger.hold(change, senderFirstMs)
+  })
+  localApi.registry.define(userReports(certificates))
+  return {
+    gives: { revocations: revocationsOf(ledger), userCertificates: certificates },
+    stop: () => ledger.stop(),
+    warnings() {
+      const late = [...ledger.pending].filter(
+        (one) => isRevocation(one) && nowMs() - one.value.timeMs > 2 * senderFirstMs,
+      )
+      return late.length === 0 ? [] : [revocationPending(late.length)]
+    },
+    metrics() {
+      const overview = certificates.overview()
+      return [
+        gauge('skein_revoked_users', 'User names that are revoked.', overview.revokedUsers.length),
+        ...[...Map.groupBy(overview.certificates, ({ state }) => state)].map(([state, { length }]) =>
+          gauge('skein_client_certificates', 'Known client certificates, by state.', length, { state }),
+        ),
+      ]
+    },
+    admin: [
+      handle(listCall, () => certificates.overview()),
+      handle(recordCall, ({ certificatePem }) => admin.record(certificatePem)),
+      handle(revokeCall, async (target) => {
+        const revoked = await admin.revoke(target)
+        log.info('revoked access', { user: target.name, id: target.id })
+        return revoked
+      }),
+      handle(admitCall, async (target) => {
+        const admitted = await admin.admit(target)
+        log.info('restored access', { user: target.name, id: target.id })
+        return admitted
+      }),
+    ],
+  }
+}
+
+const isRevocation = ({ kind, value }: UserChange) =>
+  (kind === 'revoked' || kind === 'revokedName') && 'isSet' in value && value.isSet
+
+async function broadcast({ mesh, cluster }: Needs, change: UserChange): Promise<string[]> {
+  const others = cluster.membership.members.filter(({ key }) => key !== mesh.links.self)
+  const results = await Promise.allSettled(
+    others.map(({ key }) =>
+      within(revocationCall.timeoutMs, revocationCall.ask(mesh.tunnels, key, change), () => new Error('no response')),
+    ),
+  )
+  return others.filter((_, index) => results[index]!.status === 'rejected').map(({ name }) => name)
+}

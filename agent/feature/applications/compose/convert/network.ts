@@ -1,0 +1,136 @@
+import { isIP } from 'node:net'
+import type { ContainerPort, PodSpec, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { NetworkPolicy, NetworkPolicyPeer } from '../../../../../api/schema/generated/types/networking-v1.ts'
+import { aliasesAnnotation, maxAliases } from '../../../../network/dns/aliases.ts'
+import { projectLabel, serviceLabel } from '../model/plan.ts'
+import { definitionOf, identityOf, metadataOf, type ServiceContext } from './context.ts'
+import { objectName } from './names.ts'
+import { isLoopback, portsOf } from './ports.ts'
+
+interface Network {
+  /** The label of its pods. */
+  label: string
+  isInternal: boolean
+  peer: NetworkPolicyPeer
+  aliases: string[]
+}
+
+export interface Networking {
+  objects: (Service | NetworkPolicy)[]
+  labels: Record<string, string>
+  ports: ContainerPort[]
+  pod: Partial<PodSpec>
+}
+
+/** `names` are the service's name in the file, and the names that `links` give it. */
+export function networkingOf(context: ServiceContext, names: string[]): Networking {
+  const { service, name } = context
+  const mode = service.get('network_mode').text() ?? 'bridge'
+  const isBridge = mode === 'bridge' || mode === 'default'
+  // Such a service often sends its traffic through a VPN container, so it must not get a direct route instead.
+  if (!isBridge && mode !== 'host' && mode !== 'none')
+    service.get('network_mode').unsupported("a service cannot share another's network, so it gets no network")
+  if (!isBridge) service.get('networks').unsupported('cannot be combined with network_mode')
+  const networks = isBridge ? networksOf(context) : []
+  const ports = portsOf(service, mode === 'host')
+  const written = [...names, service.get('container_name').text(), service.get('hostname').text()]
+  const aliases = new Set(
+    [...written, ...networks.flatMap((network) => network.aliases)].map((alias) => alias?.toLowerCase() ?? name),
+  )
+  aliases.delete(name)
+  if (aliases.size > maxAliases) service.fail(`a service can have at most ${maxAliases} aliases`)
+  const headless: Service = {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      ...metadataOf(context),
+      ...(aliases.size > 0 && { annotations: { [aliasesAnnotation]: [...aliases].join(',') } }),
+    },
+    // The name resolves to the pod itself, so every port works. Docker also resolves unhealthy containers.
+    spec: { clusterIP: 'None', publishNotReadyAddresses: true, selector: { [serviceLabel]: name } },
+  }
+  return {
+    objects: mode === 'host' ? [headless] : [headless, policyOf(context, networks, ports)],
+    labels: Object.fromEntries(networks.map(({ label }) => [label, 'true'])),
+    ports,
+    pod: {
+      ...resolverOf(context),
+      ...(mode === 'host' && { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }),
+    },
+  }
+}
+
+function networksOf({ service, root }: ServiceContext): Network[] {
+  const listed = service.get('networks').entries()
+  if (listed.length === 0) listed.push(['default', service.get('networks').get('default')])
+  return listed.map(([key, attachment]) => {
+    const definition = definitionOf(root, 'networks', key, attachment)
+    const { name, isExternal } = identityOf(definition, key)
+    const isShared = isExternal || definition.get('name').isSet
+    if (isExternal) definition.get('external').note('reach the services of other projects as SERVICE.PROJECT')
+    if (!['bridge', 'overlay', undefined].includes(definition.get('driver').text()))
+      definition.get('driver').unsupported('pods use the pod network; for a LAN address, use a LoadBalancer Service')
+    for (const option of ['ipam', 'driver_opts', 'enable_ipv6', 'attachable'])
+      definition.get(option).note('has no effect: pods get their addresses from the pod network')
+    for (const option of ['ipv4_address', 'ipv6_address'])
+      attachment.get(option).unsupported("pods have no fixed address; use the service's name")
+    const label = `${isShared ? 'shared-network' : 'network'}.compose.skein/${objectName(name)}`
+    const namespaceSelector = isShared ? { matchExpressions: [{ key: projectLabel, operator: 'Exists' }] } : undefined
+    return {
+      label,
+      isInternal: definition.get('internal').flag() ?? false,
+      peer: { podSelector: { matchLabels: { [label]: 'true' } }, namespaceSelector },
+      aliases: attachment.get('aliases').texts(),
+    }
+  })
+}
+
+/** Without a policy, every pod of the cluster could reach ports that are unpublished or bound to 127.0.0.1. */
+function policyOf(context: ServiceContext, networks: Network[], published: ContainerPort[]): NetworkPolicy {
+  const isInternal = networks.every((network) => network.isInternal)
+  const ports = published
+    .filter(({ hostIP }) => !isLoopback(hostIP))
+    .map(({ containerPort, protocol }) => ({ port: containerPort, protocol }))
+  if (isInternal && ports.length > 0)
+    context.service.get('ports').note('other machines cannot connect, because the service has only internal networks')
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: metadataOf(context),
+    spec: {
+      podSelector: { matchLabels: { [serviceLabel]: context.name } },
+      policyTypes: isInternal ? ['Ingress', 'Egress'] : ['Ingress'],
+      ingress: [
+        ...networks.map(({ peer }) => ({ from: [peer] })),
+        ...(ports.length > 0 && !isInternal ? [{ ports }] : []),
+      ],
+      egress: isInternal ? networks.map(({ peer }) => ({ to: [peer] })) : undefined,
+    },
+  }
+}
+
+function resolverOf({ service, node }: ServiceContext): Partial<PodSpec> {
+  const hostAliases = service
+    .get('extra_hosts')
+    .items()
+    .flatMap((item) => {
+      const text = item.required()
+      const separator = text.search(/[=:]/)
+      const address = text.slice(separator + 1).replace(/^\[|\]$/g, '')
+      const ip = address === 'host-gateway' ? node.address : address
+      if (ip === undefined)
+        return item.unsupported('host-gateway needs a running node, whose address it stands for') ?? []
+      if (separator < 1 || !isIP(ip)) item.fail('expected NAME=ADDRESS')
+      return [{ ip, hostnames: [text.slice(0, separator).toLowerCase()] }]
+    })
+  const searches = service.get('dns_search').texts()
+  const options = service
+    .get('dns_opt')
+    .texts()
+    .map((text) => ({ name: text.split(':')[0], value: text.split(':')[1] }))
+  const written = service.get('hostname').text()
+  const hostname = written && objectName(written)
+  if (hostname !== written)
+    service.get('hostname').note(`the name resolves, but the container's own host name is ${hostname}`)
+  return { hostname, hostAliases, dnsConfig: searches.length + options.length > 0 ? { searches, options } : undefined }
+}

@@ -1,0 +1,59 @@
+import type { Container, Pod, PodSpec, Volume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { projectLabel } from '../model/plan.ts'
+import type { ServiceContext } from './context.ts'
+import { type Mount, podVolumes } from './volumes.ts'
+
+/** The marker file makes the next run repeat a copy that was interrupted. */
+const script = `set -e
+command -v cp >/dev/null && command -v ls >/dev/null && command -v rm >/dev/null || exit 127
+while [ $# -gt 0 ]; do
+  if [ -d "$1" ] && { [ -e "$2/.skein-copying" ] || [ -z "\`ls -A "$2"\`" ]; }; then
+    : >"$2/.skein-copying"
+    cp -a "$1/." "$2/"
+    rm "$2/.skein-copying"
+  fi
+  shift 2
+done`
+
+/**
+ * Docker fills an empty volume with the image's files, and Kubernetes does not. An init container could do the copy, but
+ * it would keep an image without a shell from ever starting.
+ */
+export function copyPodOf(
+  { name, plan: { namespace } }: Pick<ServiceContext, 'name' | 'plan'>,
+  mounts: Mount[],
+  spec: PodSpec,
+): Pod | undefined {
+  const copied = mounts.filter(({ copiesImage }) => copiesImage)
+  if (copied.length === 0) return undefined
+  const target = (index: number) => `/.skein-volume-${index}`
+  const { volumes, volumeMounts } = podVolumes(
+    copied.map(({ source }, index) => ({ source, at: { mountPath: target(index) } })),
+  )
+  const command = ['/bin/sh', '-c', script, 'copy', ...copied.flatMap(({ at }, index) => [at.mountPath, target(index)])]
+  return oneOffPod(`${name}-volume-copy`, namespace, spec, { name: 'copy', command, volumeMounts }, volumes)
+}
+
+/** Makes the node pull the image as it would for the service, with the namespace's credentials. It runs nothing. */
+export function pullPodOf(name: string, namespace: string, spec: PodSpec): Pod {
+  return oneOffPod(`${name}-image-pull`, namespace, spec, { name: 'pull', command: ['/.skein-pull-only'] })
+}
+
+function oneOffPod(name: string, namespace: string, spec: PodSpec, own: Container, volumes?: Volume[]): Pod {
+  const { image, imagePullPolicy } = spec.containers[0]!
+  const securityContext = { runAsUser: 0, seccompProfile: { type: 'RuntimeDefault' } }
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace, labels: { [projectLabel]: namespace } },
+    spec: {
+      nodeSelector: spec.nodeSelector,
+      runtimeClassName: spec.runtimeClassName,
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 1,
+      containers: [{ ...own, image, imagePullPolicy, securityContext }],
+      volumes,
+    },
+  }
+}

@@ -1,0 +1,106 @@
+/** What a container runs: its image, command, health check and hooks. */
+import type { Container, LifecycleHandler } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Setting } from './setting.ts'
+
+/** The largest value of a 32-bit field, for counts that Docker does not limit. */
+export const unlimited = 2 ** 31 - 1
+
+export function processOf(service: Setting): Partial<Container> {
+  const entrypoint = wordsOf(service.get('entrypoint'))?.map(literal)
+  const args = wordsOf(service.get('command'))?.map(literal)
+  // Kubernetes treats an empty list as absent, and would use the image's value.
+  const clearsEntrypoint = entrypoint?.join('') === ''
+  if (clearsEntrypoint && !args?.length) service.get('entrypoint').fail('an empty entrypoint needs a command')
+  if (!entrypoint && args?.length === 0)
+    service.get('command').note("the image's CMD is used; set entrypoint to clear it")
+  const [postStart, preStop] = [hookOf(service.get('post_start')), hookOf(service.get('pre_stop'))]
+  return {
+    ...imageOf(service),
+    ...(clearsEntrypoint ? { command: args } : { command: entrypoint, args }),
+    workingDir: service.get('working_dir').text(),
+    stdin: service.get('stdin_open').flag(),
+    tty: service.get('tty').flag(),
+    lifecycle: postStart || preStop ? { postStart, preStop } : undefined,
+  }
+}
+
+function imageOf(service: Setting): Partial<Container> {
+  const [image, build, policy] = [service.get('image').text(), service.get('build'), service.get('pull_policy')]
+  const advice = 'Skein does not build images; build it elsewhere, and push it or run skein images import'
+  if (!image) service.fail(build.isSet ? `${advice}, then name it with the key image` : 'the key image is required')
+  if (/\s|[:/@]$|^[:/]/.test(image)) service.get('image').fail(`"${image}" is not an image name; is a variable empty?`)
+  build.note(advice)
+  const written = policy.text() ?? 'missing'
+  if (written === 'always') return { image, imagePullPolicy: 'Always' }
+  if (written === 'never' || written === 'build') return { image, imagePullPolicy: 'Never' }
+  if (written !== 'missing' && written !== 'if_not_present') policy.note('the image is pulled only if it is missing')
+  return { image, imagePullPolicy: 'IfNotPresent' }
+}
+
+/** Keeps Kubernetes from expanding `$(NAME)` and `$$`. */
+function literal(word: string): string {
+  return word.replace(/\$(?=[$(])/g, '$$$$')
+}
+
+/** Splits a string by the quoting rules of a shell. Compose runs no shell for it. */
+function wordsOf(setting: Setting): string[] | undefined {
+  if (typeof setting.tree !== 'string') return setting.isSet ? setting.texts() : undefined
+  const text = setting.tree
+  const words: string[] = []
+  let word: string | undefined
+  let quote: string | undefined
+  for (let index = 0; index < text.length; index++) {
+    let sign = text[index]!
+    if (!quote && /[ \t\n]/.test(sign)) {
+      if (word !== undefined) words.push(word)
+      word = undefined
+      continue
+    }
+    if (sign === '\\' && quote !== "'") {
+      sign = text[++index] ?? ''
+      if (sign === '\n') continue
+    } else if (sign === quote || (!quote && `"'`.includes(sign))) {
+      quote = quote ? undefined : sign
+      sign = ''
+    } else if (!quote && ';&|<>'.includes(sign))
+      setting.note(`${sign} is passed on as text; use sh -c "..." to run a shell`)
+    word = (word ?? '') + sign
+  }
+  if (quote) setting.fail('the closing quote is missing')
+  return word === undefined ? words : [...words, word]
+}
+
+function hookOf(hooks: Setting): LifecycleHandler | undefined {
+  const [first, ...others] = hooks.items()
+  for (const other of others) other.unsupported('only the first hook runs; join the commands with sh -c')
+  return first && { exec: { command: wordsOf(first.get('command')) ?? first.fail('the key command is required') } }
+}
+
+/** Docker does not restart an unhealthy container, so there is no liveness probe. */
+export function healthOf(service: Setting): { probes: Partial<Container>; unhealthyAfterSeconds: number } | undefined {
+  const check = service.get('healthcheck')
+  const test = check.get('test')
+  const [form, ...words] = typeof test.tree === 'string' ? ['CMD-SHELL', test.tree] : test.texts()
+  if (check.get('disable').flag() || form === 'NONE') {
+    check.skip()
+    return undefined
+  }
+  if (form === undefined) return check.note("the image's HEALTHCHECK is not run; add the key test")
+  if ((form !== 'CMD' && form !== 'CMD-SHELL') || words.length === 0)
+    test.fail('expected CMD or CMD-SHELL, and then a command')
+  const exec = { command: form === 'CMD' ? words : ['/bin/sh', '-c', ...words] }
+  const periodSeconds = check.get('interval').seconds() || 30
+  const timeoutSeconds = check.get('timeout').seconds() || 30
+  const failureThreshold = check.get('retries').count() || 3
+  const startSeconds = check.get('start_period').seconds() ?? 0
+  const startInterval = check.get('start_interval').seconds() || Math.min(5, periodSeconds)
+  return {
+    probes: {
+      readinessProbe: { exec, periodSeconds, timeoutSeconds, failureThreshold },
+      startupProbe: startSeconds
+        ? { exec, periodSeconds: startInterval, timeoutSeconds, failureThreshold: unlimited }
+        : undefined,
+    },
+    unhealthyAfterSeconds: startSeconds + (failureThreshold + 1) * (periodSeconds + timeoutSeconds),
+  }
+}

@@ -1,0 +1,53 @@
+/** What the converter produces and the node carries out. */
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { Deployment } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+
+export { projectLabel, serviceLabel } from '../shared/labels.ts'
+
+export const conditions = ['service_started', 'service_healthy', 'service_completed_successfully'] as const
+export type Condition = (typeof conditions)[number]
+
+export interface Dependency {
+  service: string
+  condition: Condition
+  isRequired: boolean
+  /** An update of the dependency also restarts the dependent service. */
+  restarts: boolean
+}
+
+export interface ServicePlan {
+  name: string
+  dependencies: Dependency[]
+  replicas: number
+  /** Its Service, NetworkPolicy, Secrets and ConfigMap. */
+  objects: KubernetesObject[]
+  workload: Deployment | Job
+  /** Copies the image's files into empty volumes before the workload starts. */
+  copyPod?: Pod
+  /** The same for the volumes that only the image declares. The node adds it. */
+  imageVolumeCopyPod?: Pod
+  /** The workload before the node added those volumes. */
+  withoutImageVolumes?: Deployment | Job
+  /** The time after its start at which Docker would call a container unhealthy. */
+  unhealthyAfterSeconds?: number
+}
+
+export interface Plan {
+  namespace: string
+  directory: string
+  claims: PersistentVolumeClaim[]
+  /** Objects that the user must have created. */
+  external: { kind: string; name: string; key?: string }[]
+  /** Each service comes after its dependencies. */
+  services: ServicePlan[]
+  /** Services of inactive profiles, which are left as they are. */
+  inactive: string[]
+}
+
+export interface TargetNode {
+  name: string
+  /** Where pods reach the host. */
+  address?: string
+}

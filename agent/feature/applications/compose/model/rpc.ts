@@ -1,0 +1,41 @@
+import { adminCall } from '../../../../framework/admin-rpc.ts'
+import { type Field, field } from '../../../../framework/request-schema.ts'
+import type { Plan, TargetNode } from './plan.ts'
+
+export interface Progress {
+  /** A service, or `volume NAME`. */
+  subject: string
+  message: string
+}
+
+/** The API validates the objects. */
+const object = <Kind>() => field.record((value) => value) as Field<Kind>
+
+const plan: Field<Plan> = field.object({
+  namespace: field.string,
+  directory: field.string,
+  claims: field.array(object<Plan['claims'][number]>()),
+  external: field.array(field.object({ kind: field.string, name: field.string, key: field.optional(field.string) })),
+  services: field.array(object<Plan['services'][number]>()),
+  inactive: field.array(field.string),
+})
+
+export const targetNodeCall = adminCall('compose-node').returns<TargetNode>()
+
+export const upCall = adminCall('compose-up', {
+  plan,
+  /** The user named the project, so it may come from another directory than before. */
+  isNamed: field.boolean,
+  removesOrphans: field.boolean,
+  recreates: field.boolean,
+  waitsForHealth: field.boolean,
+  timeoutMs: field.number,
+}).streams<Progress>()
+
+export const downCall = adminCall('compose-down', {
+  namespace: field.string,
+  /** Absent if the user named the project. */
+  directory: field.optional(field.string),
+  removesVolumes: field.boolean,
+  timeoutMs: field.number,
+}).streams<Progress>()

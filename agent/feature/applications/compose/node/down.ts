@@ -1,0 +1,40 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { RequestOf } from '../../../../framework/admin-rpc.ts'
+import type { downCall, Progress } from '../model/rpc.ts'
+import { orderAnnotation, StoredProject } from './stored-project.ts'
+
+/** Removes what `skein up` created. The namespace stays, because it can hold the user's own objects. */
+export async function* down(
+  client: Client,
+  node: string,
+  request: RequestOf<typeof downCall>,
+  signal: AbortSignal,
+): AsyncGenerator<Progress> {
+  const project = new StoredProject(client, request.namespace, request.timeoutMs, signal)
+  const objects = await project.objects()
+  if (objects.length === 0)
+    yield { subject: request.namespace, message: 'there is no such project, so nothing was removed' }
+  else await project.assertOrigin({ node, directory: request.directory })
+  const { claims = [], others = [] } = Object.groupBy(objects, ({ kind }) =>
+    kind === 'PersistentVolumeClaim' ? 'claims' : 'others',
+  )
+  yield* removeServices(project, others)
+  for (const claim of claims) {
+    if (request.removesVolumes) yield* project.remove(claim)
+    yield {
+      subject: `volume ${claim.metadata!.name}`,
+      message: request.removesVolumes ? 'deleted' : 'kept; --volumes deletes it',
+    }
+  }
+}
+
+/** Stops each workload before its dependencies, and then deletes the other objects. */
+export async function* removeServices(project: StoredProject, objects: KubernetesObject[]): AsyncGenerator<Progress> {
+  const position = ({ metadata }: KubernetesObject) => Number(metadata!.annotations?.[orderAnnotation] ?? -1)
+  for (const object of objects.toSorted((a, b) => position(b) - position(a))) {
+    yield* project.remove(object)
+    if (object.kind === 'Deployment' || object.kind === 'Job')
+      yield { subject: object.metadata!.name!, message: 'removed' }
+  }
+}

@@ -1,0 +1,45 @@
+/** Decides whether a service's pods must be replaced. */
+import { createHash } from 'node:crypto'
+import type { Deployment } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import type { ServicePlan } from '../model/plan.ts'
+import { applying } from './preflight.ts'
+import type { StoredProject } from './stored-project.ts'
+import { revisionAnnotation, type StartedService } from './waiting.ts'
+
+type Workload = ServicePlan['workload']
+
+const endOfJob = new Set(['Complete', 'SuccessCriteriaMet', 'Failed', 'FailureTarget'])
+
+export function isCurrent(stored: Workload | undefined, revision: string): boolean {
+  const isSame = stored?.spec?.template.metadata?.annotations?.[revisionAnnotation] === revision
+  const hasExited = stored?.status?.conditions?.some(({ type, status }) => status === 'True' && endOfJob.has(type))
+  return isSame && !hasExited && !stored?.metadata?.deletionTimestamp
+}
+
+/** Applies the service's objects other than its workload. Returns the revision of its pods. */
+export async function applyObjects(
+  project: StoredProject,
+  service: ServicePlan,
+  started: Map<string, StartedService>,
+  recreates: boolean,
+): Promise<string> {
+  let inputs = ''
+  for (const object of service.objects) {
+    const { metadata } = await project.resource(object).patch(object.metadata!.name!, object, applying)
+    // The UID is a salt: a user who can read only pods cannot test guessed passwords against the hash.
+    if (object.kind === 'Secret' || object.kind === 'ConfigMap') inputs += metadata!.uid! + JSON.stringify(object)
+  }
+  for (const need of service.dependencies) if (need.restarts) inputs += started.get(need.service)!.revision
+  if (service.withoutImageVolumes && !recreates) {
+    // A container that an earlier release started would lose its data to an empty volume.
+    const stored = await project.find(service.workload)
+    const earlier = revisionOf(service.withoutImageVolumes, inputs)
+    if (isCurrent(stored, earlier) && ((stored as Deployment).spec!.replicas ?? 1) === 1) return earlier
+  }
+  return revisionOf(service.workload, inputs)
+}
+
+function revisionOf({ kind, spec }: Workload, inputs: string): string {
+  const hash = createHash('sha256').update(JSON.stringify(kind === 'Job' ? spec : spec!.template))
+  return hash.update(inputs).digest('hex').slice(0, 16)
+}

@@ -1,0 +1,134 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client, ResourceClient } from '../../../../../api/client/client.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import type { KubernetesObject, ObjectMeta } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import {
+  configmaps,
+  deployments,
+  jobs,
+  namespaces,
+  networkpolicies,
+  nodes,
+  persistentvolumeclaims,
+  pods,
+  secrets,
+  services,
+} from '../../../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { projectLabel, serviceLabel } from '../model/plan.ts'
+import type { Progress } from '../model/rpc.ts'
+
+/** On the Namespace: `NODE:DIRECTORY`. */
+export const originAnnotation = 'skein.local/compose-origin'
+/** On a workload: its position in the start order. */
+export const orderAnnotation = 'skein.local/compose-order'
+
+/** In the order of removal: a NetworkPolicy must outlast its pods. */
+const kinds: Record<string, ResourceRef> = {
+  Deployment: deployments,
+  Job: jobs,
+  Pod: pods,
+  Service: services,
+  NetworkPolicy: networkpolicies,
+  Secret: secrets,
+  ConfigMap: configmaps,
+  PersistentVolumeClaim: persistentvolumeclaims,
+}
+
+const checkIntervalMs = 200
+const quietMs = 2000
+
+export function serviceOf({ metadata }: KubernetesObject): string | undefined {
+  return metadata?.labels?.[serviceLabel]
+}
+
+function ignoreNotFound(error: unknown): undefined {
+  if (!isReason(error, 'NotFound')) throw error
+}
+
+/** The objects of one project in the API, for the duration of one command. */
+export class StoredProject {
+  constructor(
+    readonly client: Client,
+    readonly namespace: string,
+    readonly timeoutMs: number,
+    readonly signal: AbortSignal,
+  ) {}
+
+  resource({ kind }: KubernetesObject): ResourceClient<KubernetesObject> {
+    this.signal.throwIfAborted()
+    return this.client.resource(kinds[kind!]!, this.namespace)
+  }
+
+  /** The stored object of the same kind and name. */
+  async find<Kind extends KubernetesObject>(object: Kind, resourceVersion?: string): Promise<Kind | undefined> {
+    return (await this.resource(object).get(object.metadata!.name!, { resourceVersion }).catch(ignoreNotFound)) as
+      | Kind
+      | undefined
+  }
+
+  /** Reads this node's own copy, so waiting causes no traffic. */
+  async cached<Kind extends KubernetesObject>(ref: ResourceRef<Kind>, labelSelector?: string): Promise<Kind[]> {
+    return (await this.client.resource(ref, this.namespace).list({ labelSelector, resourceVersion: '0' })).items
+  }
+
+  /** The objects that `skein up` created. */
+  async objects(): Promise<KubernetesObject[]> {
+    const lists = Object.keys(kinds).map(async (kind) => {
+      const { items } = await this.resource({ kind }).list({ labelSelector: `${projectLabel}=${this.namespace}` })
+      return items
+        .filter(({ metadata }) => !(metadata as ObjectMeta).ownerReferences?.length)
+        .map(({ metadata }) => ({ kind, metadata }))
+    })
+    return (await Promise.all(lists)).flat()
+  }
+
+  /**
+   * Two unrelated projects get the same name if their directories have the same name. An absent directory is not compared.
+   * Returns the project's node if that was removed: any other node may then take the project over.
+   */
+  async assertOrigin(expected: { node: string; directory?: string }): Promise<string | undefined> {
+    const namespace = await this.client.resource(namespaces).get(this.namespace).catch(ignoreNotFound)
+    const [node, ...path] = namespace?.metadata?.annotations?.[originAnnotation]?.split(':') ?? []
+    if (node === undefined) return undefined
+    if (expected.node !== node && (await this.client.resource(nodes).get(node).catch(ignoreNotFound)))
+      throw new AdminRefusal(
+        `the project ${this.namespace} belongs to the node ${node}; run the command there, or set another --project-name. If that server is lost, first run skein node remove ${node} --drain --force`,
+      )
+    if (expected.directory && expected.directory !== path.join(':'))
+      throw new AdminRefusal(
+        `the project ${this.namespace} was started from ${path.join(':')}; if you mean that project, add --project-name ${this.namespace}`,
+      )
+    return expected.node === node ? undefined : node
+  }
+
+  /** Deletes an object. For a workload or a pod, waits until its containers have stopped. */
+  async *remove(object: KubernetesObject): AsyncGenerator<Progress> {
+    const name = object.metadata!.name!
+    const hasPods = object.kind === 'Deployment' || object.kind === 'Job'
+    await this.resource(object)
+      .delete(name, { propagationPolicy: hasPods ? 'Foreground' : 'Background' })
+      .catch(ignoreNotFound)
+    if (hasPods || object.kind === 'Pod')
+      yield* this.wait(name, async () => (await this.find(object, '0')) && 'stopping')
+  }
+
+  /** Waits until `obstacle` returns undefined, and reports the obstacles that last. Throws AdminRefusal at the timeout. */
+  async *wait(subject: string, obstacle: () => Promise<string | undefined>): AsyncGenerator<Progress> {
+    const startMs = performance.now()
+    let reported: string | undefined
+    for (let message = await obstacle(); message !== undefined; message = await obstacle()) {
+      const waitedMs = performance.now() - startMs
+      if (waitedMs > this.timeoutMs)
+        throw new AdminRefusal(
+          `${subject}: timed out (${message}); see kubectl -n ${this.namespace} get events, or raise --timeout`,
+        )
+      if (waitedMs > quietMs && message !== reported) {
+        reported = message
+        yield { subject, message }
+      }
+      await sleep(checkIntervalMs, undefined, { signal: this.signal })
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { type Plan, projectLabel, type ServicePlan } from '../model/plan.ts'
+import type { Progress, upCall } from '../model/rpc.ts'
+import { adopt } from './adoption.ts'
+import { removeServices } from './down.ts'
+import { prepareImages } from './images.ts'
+import { awaitAll, type LocalNode } from './outcome.ts'
+import { assertNoTenant, preflight } from './preflight.ts'
+import { applyObjects, isCurrent } from './revision.ts'
+import { orderAnnotation, StoredProject, serviceOf } from './stored-project.ts'
+import { awaitService, copyImageFiles, revisionAnnotation, type StartedService } from './waiting.ts'
+
+/** Starts or updates the services in the order of their dependencies. It can be repeated after any interruption. */
+export async function* up(
+  client: Client,
+  node: LocalNode,
+  request: RequestOf<typeof upCall>,
+  signal: AbortSignal,
+): AsyncGenerator<Progress> {
+  const { plan } = request
+  const project = new StoredProject(client, plan.namespace, request.timeoutMs, signal)
+  const before = await project.objects()
+  const origin = { node: node.name, directory: request.isNamed ? undefined : plan.directory }
+  const former = before.length > 0 ? await project.assertOrigin(origin) : undefined
+  if (former !== undefined) yield* adopt(project, plan, former, node.name)
+  if (!request.isNamed) await assertNoTenant(project)
+  yield* preflight(project, plan, node.name)
+  await releaseExternalClaims(project, plan)
+  for (const pod of before.filter(({ kind }) => kind === 'Pod')) yield* project.remove(pod)
+  yield* prepareImages(project, plan, node.inspectImage)
+  const known = new Set([undefined, ...plan.inactive, ...plan.services.map(({ name }) => name)])
+  const orphans = before.filter((object) => !known.has(serviceOf(object)))
+  if (request.removesOrphans) yield* removeServices(project, orphans)
+  else
+    for (const name of new Set(orphans.map(serviceOf)))
+      yield { subject: name!, message: 'no longer in the file; remove it with --remove-orphans' }
+  yield* createClaims(project, plan)
+  const started = new Map<string, StartedService>()
+  for (const service of plan.services) {
+    yield* awaitDependencies(project, service, started)
+    const next = { ...service, revision: await applyObjects(project, service, started, request.recreates) }
+    const wanted = new Set([...service.objects, service.workload].map(keyOf))
+    const outdated = before.filter((object) => serviceOf(object) === service.name && !wanted.has(keyOf(object)))
+    for (const object of outdated) yield* project.remove(object)
+    yield* applyWorkload(project, next, started.size, request.recreates)
+    started.set(service.name, next)
+  }
+  yield* awaitAll(project, node, [...started.values()], request.waitsForHealth)
+}
+
+function keyOf({ kind, metadata }: KubernetesObject): string {
+  return `${kind}/${metadata!.name}`
+}
+
+/** A volume that was created here and has since been marked as external must survive `skein down --volumes`. */
+async function releaseExternalClaims(project: StoredProject, { external }: Plan): Promise<void> {
+  const patch = { metadata: { labels: { [projectLabel]: null } } }
+  for (const { kind, name } of external)
+    if (kind === 'PersistentVolumeClaim') await project.resource({ kind }).patch(name, patch, { type: 'merge' })
+}
+
+/** An existing PVC is used as it is, so that users can choose its class and size. */
+async function* createClaims(project: StoredProject, { claims }: Plan): AsyncGenerator<Progress> {
+  for (const claim of claims) {
+    const subject = `volume ${claim.metadata!.name}`
+    yield* project.wait(subject, async () =>
+      (await project.find(claim, '0'))?.metadata?.deletionTimestamp ? 'being deleted' : undefined,
+    )
+    if (await project.find(claim)) continue
+    await project.resource(claim).create(claim)
+    yield { subject, message: 'created' }
+  }
+}
+
+async function* awaitDependencies(
+  project: StoredProject,
+  { name, dependencies }: ServicePlan,
+  started: Map<string, StartedService>,
+): AsyncGenerator<Progress> {
+  for (const { service, condition, isRequired } of dependencies) {
+    try {
+      yield* awaitService(project, started.get(service)!, condition)
+    } catch (error) {
+      if (!(error instanceof AdminRefusal)) throw error
+      if (isRequired) throw new AdminRefusal(`${name} depends on ${error.message}`)
+      yield { subject: name, message: `continuing without ${error.message}` }
+    }
+  }
+}
+
+async function* applyWorkload(
+  project: StoredProject,
+  service: StartedService,
+  position: number,
+  recreates: boolean,
+): AsyncGenerator<Progress> {
+  const { name, revision, replicas, copyPod, imageVolumeCopyPod } = service
+  const workload = structuredClone(service.workload)
+  const template = workload.spec!.template.metadata!
+  template.annotations = { ...template.annotations, [revisionAnnotation]: revision }
+  const annotations = { [orderAnnotation]: String(position) }
+  const stored = await project.find(workload)
+  const resource = project.resource(workload)
+  if (isCurrent(stored, revision) && !recreates) {
+    const spec = workload.kind === 'Deployment' ? { replicas } : {}
+    await resource.patch(name, { metadata: { annotations }, spec }, { type: 'merge' })
+    yield { subject: name, message: 'up to date' }
+    return
+  }
+  for (const pod of [copyPod, imageVolumeCopyPod]) if (pod) yield* copyImageFiles(project, name, pod)
+  if (stored && workload.kind === 'Deployment' && !recreates && !stored.metadata!.deletionTimestamp) {
+    // Server-side apply cannot publish one container port twice, so the whole spec is replaced.
+    const metadata = {
+      ...stored.metadata,
+      resourceVersion: undefined,
+      annotations: { ...stored.metadata!.annotations, ...annotations },
+    }
+    await resource.update({ ...workload, metadata })
+  } else {
+    if (stored) yield* project.remove(workload)
+    await resource.create({ ...workload, metadata: { ...workload.metadata, annotations } })
+  }
+  yield { subject: name, message: stored ? 'recreated' : 'created' }
+}

@@ -1,0 +1,188 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import {
+  clusterrolebindings,
+  customresourcedefinitions,
+  jobs,
+  namespaces,
+  rolebindings,
+  secrets,
+} from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { helmChart } from '../../../../test/fixtures/helm-chart.ts'
+import { k3sBinding } from '../../../../test/fixtures/k3s-helm.ts'
+import { SimulatedCluster } from '../../../control/test/cluster.ts'
+import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
+import { VirtualTime } from '../../../control/test/virtual-time.ts'
+import { controllers } from './controllers.ts'
+import {
+  chartLabel,
+  helmChartConfigs,
+  helmCharts,
+  helmNodeLabel,
+  managedByAnnotation,
+  readyConditionOf,
+} from './shared/kind.ts'
+
+const crd = 'helmcharts.helm.cattle.io'
+const merge = { type: 'merge' } as const
+let time: VirtualTime
+let cluster: SimulatedCluster
+let fate: Fate
+/** The Job's name for each pod that has started. */
+let started: Map<string, string>
+
+const of = <T extends KubernetesObject>(ref: ResourceRef<T>) =>
+  cluster.client.resource(ref, ref.namespaced ? 'shop' : undefined)
+const created = async <T extends KubernetesObject>(ref: ResourceRef<T>) =>
+  (await of(ref).list({ labelSelector: chartLabel })).items
+const create = (spec = {}) => of(helmCharts).create(helmChart('shop', 'till', spec))
+const bindingNames = async () => (await of(clusterrolebindings).list()).items.map(({ metadata }) => metadata!.name)
+/** In virtual time. */
+const settle = (ms = 20_000) => new Promise((resolve) => setTimeout(resolve, ms))
+const ready = () => settle().then(async () => readyConditionOf(await of(helmCharts).get('till')))
+
+beforeEach(async () => {
+  time = new VirtualTime(1)
+  fate = 'succeed'
+  started = new Map()
+  const fateOf = ({ metadata }: Pod) => {
+    started.set(metadata!.uid!, metadata!.labels!['job-name']!)
+    return fate
+  }
+  cluster = await SimulatedCluster.start({ nodes: 0, clock: time, fateOf, featureControllers: controllers })
+  const node = fakeNode('one')
+  node.metadata!.labels![helmNodeLabel] = 'true'
+  await addNodes(cluster.client, [node])
+  await of(namespaces).create({ metadata: { name: 'shop' } })
+  await settle()
+})
+
+afterEach(async () => {
+  await cluster.stop()
+  time.restore()
+})
+
+test('a Job runs for each change of the values, and for nothing else', async () => {
+  await create({
+    valuesSecrets: [
+      { name: 'values', keys: ['a'] },
+      { name: 'optional', keys: ['a'], ignoreUpdates: true },
+    ],
+  })
+  expect((await ready())?.message).toBe('spec.valuesSecrets: this namespace has no Secret values with the key a')
+  await of(secrets).create({ metadata: { name: 'values' }, stringData: { a: 'a: 1' } })
+  expect((await ready())?.status).toBe('True')
+  expect([await created(rolebindings), await created(secrets)]).toEqual([[], []])
+  await of(secrets).create({ metadata: { name: 'optional' }, stringData: { a: 'a: 1' } })
+  await of(helmCharts).patch('till', { spec: { timeout: '10m' } }, merge)
+  await cluster.changeLeader()
+  await settle()
+  expect(started.size).toBe(1)
+  await of(secrets).patch('values', { stringData: { a: 'a: 2' } }, merge)
+  await settle()
+  await of(helmChartConfigs).create({
+    ...helmChart('shop', 'till'),
+    kind: 'HelmChartConfig',
+    spec: { valuesContent: 'b: 1' },
+  })
+  await settle()
+  expect(started.size).toBe(3)
+})
+
+test("a new leader keeps the running Job, which has only its namespace's permissions", async () => {
+  fate = 'run'
+  await create({ targetNamespace: 'kube-system' })
+  await settle()
+  await cluster.changeLeader()
+  expect([(await ready())?.reason, started.size]).toEqual(['Installing', 1])
+  expect(await created(rolebindings)).toMatchObject([{ roleRef: { name: 'admin' } }])
+  expect(await created(clusterrolebindings)).toEqual([])
+})
+
+test('a pod that cannot start is reported', async () => {
+  fate = 'pend'
+  await create()
+  await settle(120_000)
+  expect((await ready())?.message).toContain('has not started')
+})
+
+const unmanaged = { metadata: { annotations: { 'helmcharts.helm.cattle.io/unmanaged': '' } } }
+
+test.each<[string, boolean, () => Promise<unknown>]>([
+  ['the HelmChart', true, () => of(helmCharts).delete('till')],
+  ['it in the foreground', true, () => of(helmCharts).delete('till', { propagationPolicy: 'Foreground' })],
+  [
+    'an unmanaged one',
+    false,
+    () =>
+      of(helmCharts)
+        .patch('till', unmanaged, merge)
+        .then(() => of(helmCharts).delete('till')),
+  ],
+  ['the CRD', false, () => of(customresourcedefinitions).delete(crd)],
+  ['the namespace', false, () => of(namespaces).delete('shop')],
+])('deleting %s uninstalls: %p', async (what, uninstalls, remove) => {
+  await of(clusterrolebindings).create(k3sBinding('shop', 'till'))
+  await create()
+  await settle()
+  await remove()
+  await settle(60_000)
+  // An unmanaged HelmChart may be on its way to another controller.
+  if (what !== 'an unmanaged one') expect(await bindingNames()).not.toContain('helm-shop-till')
+  expect([...started.values()]).toEqual(['helm-install-till', ...(uninstalls ? ['helm-delete-till'] : [])])
+  expect([(await of(helmCharts).list()).items, await created(rolebindings), await created(jobs)]).toEqual([[], [], []])
+})
+
+test("another controller's CRD and HelmCharts are left alone until they are handed over", async () => {
+  const setRevision = (revision: string | null) =>
+    of(customresourcedefinitions).patch(
+      crd,
+      { metadata: { annotations: { 'skein.local/crd-revision': revision } } },
+      merge,
+    )
+  const setManager = (name: string | null) =>
+    of(helmCharts).patch('till', { metadata: { annotations: { [managedByAnnotation]: name } } }, merge)
+  await setRevision(null)
+  await create()
+  await settle()
+  await setManager('helm-controller')
+  await setRevision('0')
+  await settle()
+  expect(started.size).toBe(0)
+  await setManager(null)
+  expect((await ready())?.status).toBe('True')
+})
+
+test("invalid fields are named, and a user's Secret is not overwritten", async () => {
+  await of(secrets).create({ metadata: { name: 'helm-inputs-till' } })
+  await create()
+  expect((await ready())?.message).toContain('another Secret is named')
+  const invalid = {
+    bootstrap: true,
+    jobImage: 'a',
+    helmVersion: 'v2',
+    timeout: '300',
+    targetNamespace: '-a',
+    chartContent: 'a',
+    repo: 'file:///charts',
+  }
+  for (const [field, value] of Object.entries(invalid)) {
+    await of(helmCharts).patch('till', { spec: { [field]: value } }, merge)
+    expect((await ready())?.message).toStartWith(`spec.${field}: `)
+  }
+  expect(started.size).toBe(0)
+})
+
+test('deleting a HelmChart keeps the bindings of an administrator and of another namespace', async () => {
+  await of(clusterrolebindings).create({ ...k3sBinding('shop', 'till'), metadata: { name: 'helm-shop-till' } })
+  await of(clusterrolebindings).create(k3sBinding('shop-two', 'till'))
+  for (const name of ['till', 'two-till']) {
+    await of(helmCharts).create(helmChart('shop', name))
+    await settle()
+    await of(helmCharts).delete(name)
+    await settle()
+    expect(await bindingNames()).toContain(`helm-shop-${name}`)
+  }
+})

@@ -1,0 +1,10 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Installs the charts that HelmChart objects describe, as k3s does. */
+export const helm = defineFeature({
+  name: 'helm',
+  settings: () => import('./settings.ts'),
+  warnings: () => [import('./warnings.ts')],
+  controllers: () => import('./controllers.ts'),
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,93 @@
+/** The forms of `skein images` that can act on other nodes. */
+import type { Command } from 'commander'
+import { askNode, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { tableText } from '../../../framework/command/table-text.ts'
+import { type CommandContext, CommandError, type Subcommand, usageStatus } from '../../../framework/command.ts'
+import { shortId } from '../../../worker/image/listing.ts'
+import { parseReference } from '../../../worker/oci/reference.ts'
+import { type ImageTask, imageTaskCall, type NodeResult } from './rpc.ts'
+import { imageHeads, imageRows, removalText } from './text.ts'
+
+export type TargetFlags = RunningNodeFlags & { node?: string; site?: string; allNodes?: boolean }
+
+export function declareTargets(command: Command): void {
+  command
+    .option('--node <name>', 'act on this node instead of the local one')
+    .option('--site <name>', 'act on all nodes of this site')
+    .option('--all-nodes', 'act on all nodes of the cluster')
+}
+
+const targetCount = ({ node, site, allNodes }: TargetFlags): number =>
+  [node, site, allNodes].filter((flag) => flag !== undefined).length
+
+export const hasTargets = (flags: TargetFlags): boolean => targetCount(flags) > 0
+
+export const pull: Subcommand<TargetFlags & { pullSecret?: string; now?: boolean }> = {
+  name: 'pull',
+  summary: 'fetch an image before pods need it',
+  description:
+    "Each site downloads the image once. Outside a site's hours for bulk transfers, the download is queued. It continues if you interrupt the command.",
+  examples: {
+    'skein images pull registry.example.com/app:2 --site shop-12': 'Put an image on all nodes of a site.',
+    'skein images pull registry.example.com/app:2 --all-nodes --pull-secret shop/login':
+      'Put a private image on all nodes.',
+  },
+  declare(command) {
+    command
+      .argument('<image>', 'the name of the image')
+      .option('--pull-secret <namespace/name>', 'the Secret with the credentials for the registry')
+      .option('--now', "ignore the site's hours for bulk transfers")
+    declareTargets(command)
+  },
+  async run(flags, [image = ''], context) {
+    const { pullSecret: secret, now } = flags
+    if (!parseReference(image)) {
+      throw new CommandError(`${image} is not an image name such as registry.example.com/app:2`, usageStatus)
+    }
+    if (secret !== undefined && !/^[^/]+\/[^/]+$/.test(secret)) {
+      throw new CommandError('--pull-secret expects NAMESPACE/NAME', usageStatus)
+    }
+    const line = ({ node, images, isQueued }: NodeResult) =>
+      isQueued
+        ? `${node}: queued until the site's hours for bulk transfers`
+        : `${node}: pulled ${image} (${images.map(({ id }) => shortId(id))})`
+    return runTask(flags, { pull: { image, secret, now } }, context, (nodes) => nodes.map(line).join('\n'))
+  },
+}
+
+export function listOnNodes(flags: TargetFlags, context: CommandContext): Promise<number> {
+  const rows = ({ node, images }: NodeResult) => images.flatMap(imageRows).map((row) => [node, ...row])
+  return runTask(flags, {}, context, (nodes) => tableText(['NODE', ...imageHeads], nodes.flatMap(rows)))
+}
+
+export function removeOnNodes(
+  flags: TargetFlags,
+  remove: ImageTask['remove'],
+  context: CommandContext,
+): Promise<number> {
+  const lines = ({ node, images, cancelled = [] }: NodeResult) => [
+    ...images.map((image) => `${node}: ${removalText(image)}`),
+    ...cancelled.map((name) => `${node}: cancelled the queued pull of ${name}`),
+  ]
+  return runTask(flags, { remove }, context, (nodes) => nodes.flatMap(lines).join('\n') || 'nothing to remove')
+}
+
+/** Prints what succeeded, and then fails if any node did. */
+async function runTask(
+  flags: TargetFlags,
+  task: ImageTask,
+  context: CommandContext,
+  text: (succeeded: NodeResult[]) => string,
+): Promise<number> {
+  if (targetCount(flags) > 1) throw new CommandError('give only one of --node, --site and --all-nodes', usageStatus)
+  const { node, site, allNodes } = flags
+  const { nodes } = await askNode(flags, imageTaskCall, { task, node, site, allNodes })
+  const succeeded = nodes.filter(({ error }) => error === undefined)
+  if (context.output === 'json') context.print(JSON.stringify({ nodes }))
+  else if (succeeded.length > 0) context.print(text(succeeded))
+  const failures = [...Map.groupBy(nodes, ({ error }) => error)].flatMap(([error, failed]) =>
+    error === undefined ? [] : `${failed.map((one) => one.node).join(', ')}: ${error}`,
+  )
+  if (failures.length > 0) throw new CommandError(failures.join('; '))
+  return 0
+}

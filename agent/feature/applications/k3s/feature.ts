@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { k3sFlags } from './flags.ts'
+
+/** Accepts the flags of k3s that have another name in Skein, and keeps a kubeconfig file as k3s does. */
+export const k3s = defineFeature({
+  name: 'k3s',
+  flags: k3sFlags,
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})
+
+export const edgeK3s = defineFeature({
+  name: 'edge-k3s',
+  flags: k3sFlags,
+  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+})

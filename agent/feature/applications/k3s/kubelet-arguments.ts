@@ -1,0 +1,79 @@
+import { OptionError, refuse } from '../../../framework/flags.ts'
+
+/** A value for one of Skein's flags, and how the administrator wrote it. */
+export interface Alias {
+  flag: string
+  value: string
+  source: string
+}
+
+const sameNames =
+  `allowed-unsafe-sysctls cluster-domain container-log-max-files container-log-max-size cpu-manager-policy
+  cpu-manager-policy-options eviction-hard eviction-soft image-credential-provider-bin-dir image-credential-provider-config
+  image-gc-high-threshold image-gc-low-threshold kube-reserved max-pods memory-manager-policy node-ip pod-manifest-path
+  reserved-cpus resolv-conf shutdown-grace-period shutdown-grace-period-critical-pods system-reserved
+  topology-manager-policy topology-manager-scope`.split(/\s+/)
+
+const ownNames = new Map([
+  ...sameNames.map((name) => [name, name] as const),
+  ['node-labels', 'node-label'],
+  ['register-with-taints', 'node-taint'],
+  ['hostname-override', 'name'],
+])
+
+/** Skein behaves like this anyway. */
+const redundant = [
+  'anonymous-auth=false',
+  'authorization-mode=Webhook',
+  'fail-swap-on=false',
+  'node-ip=0.0.0.0',
+  'node-ip=::',
+  'read-only-port=0',
+  'serialize-image-pulls=false',
+]
+
+const advice: readonly (readonly [RegExp, string])[] = [
+  [/^config(-dir)?$/, 'write its settings as keys such as max-pods and shutdown-grace-period'],
+  [/^feature-gates$/, 'there are no feature gates. For swap, set swap-behavior'],
+  [/^(cloud-provider|provider-id)$/, 'there is no cloud provider. Set node-external-ip and node-label'],
+  [/^node-status-/, 'see skein failover'],
+  [/^root-dir$/, 'set data-dir'],
+  [/^(cgroup-root|container-runtime-endpoint)$/, 'set it as a key of its own'],
+  [/^v$/, 'set log-level'],
+]
+
+const gracePeriods = 'eviction-soft-grace-period'
+
+/** Translates `--kubelet-arg`. Throws an OptionError that names every argument without an equivalent. */
+export function kubeletAliases(texts: readonly string[]): Alias[] {
+  const all = texts.map((text) => {
+    const [name = '', ...rest] = text.trim().replace(/^--?/, '').split('=')
+    if (!/^[\w-]+$/.test(name)) refuse('--kubelet-arg', text, 'FLAG=VALUE, such as max-pods=200')
+    return { name, value: rest.join('='), source: `--kubelet-arg ${text}` }
+  })
+  const used = all.filter(({ name, value }) => name !== gracePeriods && !redundant.includes(`${name}=${value}`))
+  const refusals = used
+    .filter(({ name }) => !ownNames.has(name))
+    .map(({ name, source }) => {
+      const instead = advice.find(([pattern]) => pattern.test(name))?.[1] ?? 'Skein has no such setting, so remove it'
+      return `${source}: does not apply: ${instead}`
+    })
+  if (refusals.length > 0) throw new OptionError(refusals.join('; '))
+  const periods = all.filter(({ name }) => name === gracePeriods).flatMap(({ value }) => value.split(','))
+  return used.map(({ name, value, source }) => {
+    const flag = `--${ownNames.get(name)}`
+    if (!name.startsWith('eviction-')) return { flag, value, source }
+    if (value === '' || name === 'eviction-hard') return { flag, value: value || 'none', source }
+    const thresholds = value.split(',').map((threshold) => withGracePeriod(threshold.trim(), periods, source))
+    return { flag, value: thresholds.join(), source }
+  })
+}
+
+/** The kubelet takes the periods in a second flag, in Go's notation such as `1m30s`. */
+function withGracePeriod(threshold: string, periods: readonly string[], source: string): string {
+  const signal = threshold.split('<')[0]
+  const period = periods.findLast((text) => text.trim().startsWith(`${signal}=`))?.split('=')[1]
+  const parts = period && /^(?:(\d{1,6})h)?(?:(\d{1,6})m)?(?:(\d{1,6})s)?$/.exec(period)
+  if (!parts) throw new OptionError(`${source}: also needs an argument such as ${gracePeriods}=${signal}=1m30s`)
+  return `${threshold}=${parts.slice(1).reduce((seconds, part) => seconds * 60 + Number(part ?? 0), 0)}s`
+}

@@ -1,0 +1,17 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { registryFlags } from './flags.ts'
+
+/** Applies a registries.yaml in k3s's format to each image pull. It has no background work. */
+export const registries = defineFeature({
+  name: 'registries',
+  flags: registryFlags,
+  settings: () => import('./settings.ts'),
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})
+
+export const edgeRegistries = defineFeature({
+  name: 'edge-registries',
+  flags: registryFlags,
+  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+})

@@ -1,0 +1,144 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import { NodeRegistries } from './node-registries.ts'
+import { parseRegistries } from './parse-registries.ts'
+import { planPull } from './pull-plan.ts'
+import { compileRewrite } from './rewrite.ts'
+
+let root: string
+let file: string
+let secret: Secret | undefined
+let node: NodeRegistries
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'skein-registries-'))
+  file = join(root, 'registries.yaml')
+  secret = undefined
+  node = new NodeRegistries({
+    file,
+    isFileRequired: false,
+    secret: () => secret,
+    certsDirectory: join(root, 'certs.d'),
+    usesOnlyMirrors: false,
+  })
+})
+
+afterEach(async () => {
+  await node.stop()
+  rmSync(root, { recursive: true })
+})
+
+const parse = (text: string) => parseRegistries('file', { text, isGuessed: false })
+const prepare = (image = 'nginx') =>
+  node.prepare(image, { configuration: join(root, 'certs.d'), generated: join(root, 'out'), imports: '' })
+const hosts = () => Bun.TOML.parse(readFileSync(join(root, 'out/docker.io/hosts.toml'), 'utf8'))
+const warnings = () =>
+  node
+    .warnings()
+    .map(({ line }) => line)
+    .join()
+
+const sample = `# Café
+login: &login
+  username: 007
+  password: other
+mirrors:
+  "*":
+    endpoint: [cache.test/v2/hub/, localhost:5000]
+  own.test:
+configs:
+  cache.test:
+    tls:
+      ca_file: # none
+      insecure_skip_verify: True
+  https://index.docker.io/v2:
+    auth:
+      <<: *login
+      password: 0644
+`
+
+test.each([sample, `\uFEFF${sample.replaceAll('\n', '\r\n')}`, Buffer.from(`\uFEFF${sample}`, 'utf16le')])(
+  'a file as editors save it (%#)',
+  async (content) => {
+    writeFileSync(file, content)
+    expect(await prepare()).toEqual([
+      { username: '007', password: '0644', serverAddress: 'https://registry-1.docker.io' },
+    ])
+    expect(hosts()).toMatchObject({
+      host: { 'https://cache.test/v2/hub': { skip_verify: true, override_path: true }, 'http://localhost:5000/v2': {} },
+    })
+    expect(hosts()).not.toHaveProperty('skip_verify')
+  },
+)
+
+test('the registry itself comes last and without rewrites, unless it is disabled', () => {
+  const registries = parse('mirrors: {a.test: {endpoint: ["https://a.test:443"], rewrite: {a: b}}, b.test: }')
+  const plan = (host: string, isOnly: boolean) =>
+    planPull(registries, host, isOnly).map(({ host, rewrites }) => `${host} ${rewrites.length}`)
+  expect(plan('a.test', false)).toEqual(['a.test:443 1', 'a.test 0'])
+  expect(['a.test', 'b.test', 'c.test'].map((host) => plan(host, true))).toEqual([['a.test:443 1'], [], ['c.test 0']])
+})
+
+test.each([
+  ['(.*)', 'hub/$1', 'hub/team/app'],
+  ['^team/(?P<rest>.+)', `\${rest}_x`, 'app_x'],
+  ['^', 'hub/', 'hub/team/app'],
+  ['a', 'o', 'teom/opp'],
+])('the rewrite %s', (pattern, replacement, result) => {
+  expect(compileRewrite(pattern, replacement)('team/app')).toBe(result)
+})
+
+test.each([
+  ['mirrors:\n\ta.test:', /^file:2: .*tab/],
+  ['mirrors:\n  *:\n    endpoint: a', /^file:2: .*quotes/],
+  ['mirrors:\n  a.test:\n  endpoint: [a]', /^file:3: .*indentation/],
+  ['mirrors:\n  a.test:\n    endpoints: [a]', /^file:3: .*expected endpoint or rewrite/],
+  ['mirrors: {a.test/team: }', /without a path/],
+  ['mirrors: {a: {endpoint: "https://me:hunter2@a"}}', /Credentials belong/],
+  ['mirrors: {a: {rewrite: {"(": b}}}', /regular expression/],
+  ['mirrors: {a: {rewrite: {"(.*)": $1_x}}}', /braces/],
+  ['mirrors: &a {<<: *a}', /aliases/],
+  ['configs: {a: {auth: {username: me, password: !hunter2 }}}', /quotes/],
+  ['configs: {a: {auth: {username: me, password:hunter2}}}', /unknown key/],
+  ['configs: {a: {auth: {auth: hunter2}}}', /base64/],
+  ['configs: {a: {tls: {cert_file: /a}}}', /key_file/],
+])('%j is refused without quoting it', (text, message) => {
+  expect(() => parse(text)).toThrow(message)
+  expect(() => parse(text)).not.toThrow('hunter2')
+})
+
+test('nothing is written without settings, or for a name that is no host', async () => {
+  expect(await prepare()).toEqual([])
+  writeFileSync(file, sample)
+  for (const image of ['own.test/app', '../app']) await prepare(image)
+  expect(['out', 'hosts.toml'].some((name) => existsSync(join(root, name)))).toBe(false)
+})
+
+test('an invalid file fails pulls, unless it was valid before', async () => {
+  writeFileSync(file, 'mirror:')
+  await expect(prepare()).rejects.toThrow('registries.yaml:1: unknown key')
+  writeFileSync(file, sample)
+  expect(warnings()).toBe('')
+  writeFileSync(file, 'mirror:')
+  expect(await prepare()).toHaveLength(1)
+  expect(warnings()).toContain('previous settings')
+})
+
+test('certs.d overrides the file, which overrides the Secret', async () => {
+  const mirror = (host: string) => `mirrors: {docker.io: {endpoint: ${host}}}`
+  secret = { metadata: { resourceVersion: '1' }, data: { 'registries.yaml': btoa(mirror('all.test')) } }
+  await prepare()
+  expect(hosts()).toHaveProperty(['host', 'https://all.test/v2'])
+  writeFileSync(file, mirror('node.test'))
+  const ca = join(root, 'certs.d/node.test/ca.crt')
+  await Bun.write(ca, 'certificate')
+  await prepare()
+  expect(hosts()).toMatchObject({ host: { 'https://node.test/v2': { ca: [ca] } } })
+  await Bun.write(join(root, 'certs.d/docker.io/hosts.toml'), '# own')
+  await prepare()
+  expect(existsSync(join(root, 'out/docker.io'))).toBe(false)
+  expect(warnings()).toContain('hosts.toml applies instead')
+})

@@ -1,0 +1,44 @@
+import { ConfigError } from '../../../config/setting.ts'
+import { type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
+import { type SettingsCheck, secretSettings } from '../../../framework/settings-checks.ts'
+import { parseRegistries, type Registries } from './parse-registries.ts'
+
+export const registriesSecret = 'skein-registries'
+const mainKey = 'registries.yaml'
+
+/** Throws ConfigError. */
+export function parseRegistriesSecret(data: SettingsData): Registries {
+  const text = data[mainKey] ?? ''
+  const name = `${registriesSecret}/${mainKey}`
+  if (/[\0\uFFFD]/.test(text)) throw new ConfigError(`${name} is not UTF-8: save the file as UTF-8`)
+  if (text.length > 256 * 1024) throw new ConfigError(`${name} is larger than 256 KiB, which is the limit`)
+  return parseRegistries(name, { text: text.replace(/^\uFEFF+/gm, '').replace(/\r\n?/g, '\n'), isGuessed: false }, data)
+}
+
+const anyText = { parse: (text: string) => text }
+
+const schema = new SettingsSchema({
+  isSecret: true,
+  keys: {
+    [mainKey]: { ...anyText, required: "a registries.yaml in k3s's format" },
+    'ca.crt': anyText,
+    'tls.crt': anyText,
+    'tls.key': anyText,
+  },
+  unknownKeyEffect: 'It is used only if registries.yaml names it',
+  checkCombination(data, reject) {
+    try {
+      parseRegistriesSecret(data)
+    } catch (error) {
+      reject(mainKey, (error as Error).message)
+    }
+  },
+})
+
+export const settingsChecks = (): SettingsCheck[] => [
+  {
+    ...secretSettings({ type: 'Opaque', prefix: registriesSecret }, schema, 'warning'),
+    title: `Secret ${registriesSecret}`,
+    matches: ({ metadata }) => metadata.name === registriesSecret && metadata.namespace === settingsNamespace,
+  },
+]

@@ -1,0 +1,68 @@
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import type { Informer } from '../../../../api/client/informer.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { ComponentSources } from '../../../cluster/component-options.ts'
+import { configDirectory } from '../../../config/location.ts'
+import type { Started } from '../../../framework/feature.ts'
+import type { ValueOf } from '../../../framework/flags.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { settingsNamespace } from '../../../framework/settings.ts'
+import type { WorkerOptions } from '../../../worker/worker-options.ts'
+import type { registryFlags } from './flags.ts'
+import { NodeRegistries } from './node-registries.ts'
+import { registriesSecret } from './settings.ts'
+
+interface Needs extends ComponentSources {
+  options: ComponentSources['options'] & ValueOf<typeof registryFlags>
+}
+
+/** A node whose store cannot be read must still pull images. */
+const syncTimeoutMs = 10_000
+
+type Gives = Required<Pick<WorkerOptions, 'preparePull'>>
+
+export async function start(node: Needs & { localApi: LocalApi }): Promise<Started<Gives>> {
+  const selection = { namespace: settingsNamespace, fieldSelector: `metadata.name=${registriesSecret}`, log: node.log }
+  return open(node, createInformer(node.localApi.client('system:skein:registries'), secrets, selection))
+}
+
+/** An edge node may not read the cluster's Secret, so it has only its own file. */
+export async function startOnEdge(node: Needs): Promise<Started<Gives>> {
+  return open(node, undefined)
+}
+
+function open({ options, directory }: Needs, informer: Informer<Secret> | undefined): Started<Gives> {
+  const registries = new NodeRegistries({
+    file: options.registriesFile ?? join(configDirectory(), 'registries.yaml'),
+    isFileRequired: options.registriesFile !== undefined,
+    secret: () => informer?.list().find(({ type }) => type === 'Opaque'),
+    certsDirectory: options.worker.runtimeEndpoint ? undefined : directory.registries,
+    usesOnlyMirrors: options.usesOnlyMirrors,
+  })
+  let synced: Promise<unknown> | undefined
+  return {
+    gives: {
+      async preparePull(image, directories) {
+        synced ??= Promise.race([informer?.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
+        await synced
+        return registries.prepare(image, directories)
+      },
+    },
+    metrics: () => [
+      gauge(
+        'skein_registries_mirrored',
+        'Registries that have an entry under mirrors in registries.yaml.',
+        registries.mirroredCount,
+      ),
+    ],
+    warnings: () => registries.warnings(),
+    stop() {
+      informer?.stop()
+      return registries.stop()
+    },
+  }
+}

@@ -1,0 +1,60 @@
+import { createReadStream, type Dirent } from 'node:fs'
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { type Destination, parentsOf, partialName } from './destination.ts'
+
+const ignoring =
+  (code: string) =>
+  (error: NodeJS.ErrnoException): undefined => {
+    if (error.code !== code) throw error
+  }
+
+/**
+ * Never creates the folder. It may be missing because a disk is not mounted, and copies would then go to the wrong
+ * disk.
+ */
+export function folderAt(path: string): Destination {
+  const remove = (name: string) => rm(join(path, name), { force: true })
+  const entriesOf = (folder: string): Promise<Dirent[]> =>
+    readdir(join(path, folder), { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error
+      if (folder === '') throw new Error('there is no such folder: create it, or mount its disk')
+      return []
+    })
+  return {
+    folders: async (folder) => (await entriesOf(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name),
+    sizeOf: (name) => stat(join(path, name)).then(({ size }) => size, ignoring('ENOENT')),
+    async list(folder = '') {
+      const files = []
+      for (const { name } of await entriesOf(folder)) {
+        // It may have been removed meanwhile.
+        const found = await stat(join(path, folder, name)).catch(() => undefined)
+        if (found?.isFile()) files.push({ name, sizeBytes: found.size })
+      }
+      return files
+    },
+    async *read(name, range) {
+      yield* createReadStream(join(path, name), range && { start: range.start, end: range.end - 1 })
+    },
+    async write(name, chunks) {
+      for (const parent of parentsOf(name)) {
+        const folder = join(path, parent)
+        await mkdir(folder, 0o700).then(() => syncDirectory(dirname(folder)), ignoring('EEXIST'))
+      }
+      const partial = partialName(name)
+      // Exclusive creation does not follow a symbolic link that another user has planted under this name.
+      const handle = await open(join(path, partial), 'wx', 0o600)
+      try {
+        for await (const chunk of chunks) await handle.writeFile(chunk)
+        await handle.sync()
+        await rename(join(path, partial), join(path, name))
+      } finally {
+        await handle.close()
+        await remove(partial)
+      }
+      await syncDirectory(dirname(join(path, name)))
+    },
+    remove,
+  }
+}

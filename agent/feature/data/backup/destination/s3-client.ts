@@ -1,0 +1,91 @@
+import { backoffMs } from '../../../../../mesh/clock/backoff.ts'
+import { destinationTimeoutMs } from './destination.ts'
+import { type S3Access, type S3Request, signRequest } from './s3-signature.ts'
+
+interface S3Response {
+  headers: Headers
+  body: Buffer
+}
+
+export class S3Error extends Error {
+  /** @param status 0 if there was no response */
+  constructor(
+    message: string,
+    readonly status: number,
+    readonly isTemporary: boolean,
+  ) {
+    super(message)
+  }
+}
+
+/** Enough for one part at 64 kbit/s. */
+const transferTimeoutMs = 15 * 60_000
+const maxAttempts = 4
+const retryBackoff = { firstMs: 200, maxMs: 2000 }
+const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+
+/** The contents of each element of this name. S3's inner elements have no attributes. */
+export function elements(xml: Buffer | string, name: string): string[] {
+  return String(xml)
+    .split(`<${name}>`)
+    .slice(1)
+    .map((rest) => rest.split(`</${name}>`, 1)[0]!)
+}
+
+/** The text of the first element of this name, or ''. */
+export function textOf(xml: Buffer | string, name: string): string {
+  return (elements(xml, name)[0] ?? '').replace(/&(#?\w{1,7});/g, (whole, entity: string) =>
+    entity.startsWith('#') ? String.fromCodePoint(Number(`0${entity.slice(1)}`)) : (entities[entity] ?? whole),
+  )
+}
+
+/** Retries temporary errors. Throws S3Error. */
+export async function send(access: S3Access, request: S3Request): Promise<S3Response> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await sendOnce(access, request)
+    } catch (error) {
+      if (!(error instanceof S3Error && error.isTemporary) || attempt === maxAttempts) throw error
+      await Bun.sleep(backoffMs(retryBackoff, attempt))
+    }
+  }
+}
+
+async function sendOnce(access: S3Access, request: S3Request): Promise<S3Response> {
+  const { method } = request
+  const { url, headers } = signRequest(access, request, Date.now())
+  const timeoutMs = request.body || headers.range ? transferTimeoutMs : destinationTimeoutMs
+  const signal = AbortSignal.timeout(timeoutMs)
+  const unreachable = ({ code, name }: NodeJS.ErrnoException): never => {
+    if (signal.aborted) throw new S3Error(`the server did not respond within ${timeoutMs / 60_000} minutes`, 0, false)
+    throw new S3Error(`${url.host} is unreachable (${code ?? name})`, 0, true)
+  }
+  const { pace } = access
+  // Bun's own timeout would end a slow upload after five minutes, and compression would hide an object's size.
+  const options = {
+    method,
+    headers: {
+      ...headers,
+      'accept-encoding': 'identity',
+      ...(request.body && { 'content-length': String(request.body.byteLength) }),
+    },
+    body: pace && request.body?.byteLength ? pace('upload', [request.body]) : request.body,
+    signal,
+    redirect: 'manual' as const,
+    timeout: false,
+  }
+  const response = await fetch(url, options).catch(unreachable)
+  const chunks = (response.body ?? []) as AsyncIterable<Uint8Array>
+  const body = Buffer.concat(await Array.fromAsync(pace?.('download', chunks) ?? chunks).catch(unreachable))
+  const { ok, status } = response
+  // The completion of a multipart upload can fail after the status 200 was sent.
+  if (ok && !(method === 'POST' && body.includes('<Error'))) return { headers: response.headers, body }
+  const code = textOf(body, 'Code') || `status ${status}`
+  // A server may quote the request's headers.
+  const said = textOf(body, 'Message')
+  const reason = access.sessionToken ? said.replaceAll(access.sessionToken, '*') : said
+  const region = response.headers.get('x-amz-bucket-region') || access.region
+  const hint = region === access.region ? '' : `; the bucket is in the region ${region.slice(0, 40)}: check AWS_REGION`
+  const message = `${reason.slice(0, 300) || 'the server refused the request'} (${code})${hint}`
+  throw new S3Error(message, status, ok || status >= 500 || status === 429 || code === 'RequestTimeout')
+}

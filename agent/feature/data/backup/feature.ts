@@ -1,0 +1,39 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { backupFlags } from './flags.ts'
+
+/** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
+export const backup = defineFeature({
+  name: 'backup',
+  settings: () => import('./settings/schema.ts'),
+  flags: backupFlags,
+  commands: [
+    {
+      name: 'snapshot',
+      aliases: ['backup'],
+      summary: 'back up the cluster with snapshots, and restore it on a fresh server',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts')],
+  load: () => import('./start.ts'),
+})
+
+/** Starts right after the store, so that a snapshot can be saved from a node that has no quorum. */
+export const snapshotSave = defineFeature({
+  name: 'backup-save',
+  load: () => import('./save.ts'),
+})
+
+/** Backs up the data of volumes to the snapshots' destinations, and restores it. Starts after the worker. */
+export const volumeBackup = defineFeature({
+  name: 'backup-volumes',
+  settings: () => import('./volume/model/settings.ts'),
+  warnings: () => [import('./volume/model/warnings.ts')],
+  load: () => import('./volume/start.ts'),
+})
+
+/** On an edge node: reads and writes its volumes for the full peers. */
+export const edgeVolumeBackup = defineFeature({
+  name: 'edge-backup-volumes',
+  load: () => import('./volume/edge/start.ts'),
+})

@@ -1,0 +1,90 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+import { scheduleObject } from './settings.ts'
+
+export const snapshotOverdue = defineWarning(
+  {
+    code: 'snapshot-overdue',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A scheduled snapshot is more than an hour overdue.',
+    remedy: 'Run skein snapshot take to see the cause.',
+  },
+  (newestMs: number | undefined) => ({
+    text: `no snapshot was taken ${newestMs === undefined ? 'yet' : `since ${new Date(newestMs).toISOString().slice(0, 10)}`}`,
+    remedy: 'run skein snapshot take to see the cause',
+  }),
+)
+
+export const snapshotCopiesMissing = defineWarning(
+  {
+    code: 'snapshot-copies-missing',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The newest snapshot has too few copies because disks are full.',
+    remedy: 'Free some space on the other nodes.',
+  },
+  (holders: readonly string[], full: readonly string[]) => ({
+    text: `the newest snapshot is stored only on ${holders.join(' and ')}`,
+    remedy: `free some space on the disk of ${full.join(' or ')}`,
+  }),
+)
+
+export const snapshotScheduleInvalid = defineWarning(
+  {
+    code: 'snapshot-schedule-invalid',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The snapshot schedule is invalid.',
+    remedy: 'Set it again with skein snapshot schedule.',
+  },
+  (reason: string) => ({
+    text: `the ConfigMap ${scheduleObject.namespace}/${scheduleObject.name} is invalid, so snapshots are taken daily and none is removed: ${reason}`,
+  }),
+)
+
+export const snapshotFailed = defineWarning(
+  {
+    code: 'snapshot-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot take a snapshot.',
+    remedy: 'Correct the stated cause, and run skein snapshot take.',
+  },
+  (reason: string) => ({ text: `this node cannot take a snapshot: ${reason}` }),
+)
+
+export const snapshotFetchFailed = defineWarning(
+  {
+    code: 'snapshot-fetch-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot copy a snapshot from another node.',
+    remedy: 'Check the link and the disks of both nodes. The copy is retried automatically.',
+  },
+  (reason: string) => ({ text: `this node cannot fetch a snapshot: ${reason}` }),
+)
+
+export const snapshotCheckFailed = defineWarning(
+  {
+    code: 'snapshot-check-failed',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'A trial restore of a snapshot has failed.',
+    remedy: 'Take a new snapshot, and run skein snapshot check.',
+  },
+  (reason: string) => ({ text: `a trial restore has failed on this node: ${reason}` }),
+)
+
+export const snapshotUploadFailed = defineWarning(
+  {
+    code: 'snapshot-upload-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'Snapshots cannot be copied to a destination.',
+    remedy: "Check the destination's address, credentials and free space.",
+  },
+  (address: string, reason: string) => ({
+    subject: address,
+    text: `this node's snapshots cannot be copied to ${address}: ${reason}`,
+  }),
+)

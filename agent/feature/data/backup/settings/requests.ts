@@ -1,0 +1,129 @@
+/** Serves the commands that show and change the cluster's destinations. */
+import { createHash } from 'node:crypto'
+import type { Client } from '../../../../../api/client/client.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import { secrets } from '../../../../../api/schema/generated/resources.ts'
+import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { backupSecrets, settingsNamespace as namespace } from '../../../../framework/settings.ts'
+import { locationOf } from '../destination/address.ts'
+import { withDestination } from '../destination/open.ts'
+import { scheduleByDefault } from '../scheduled/settings.ts'
+import type { BackupSettings } from './cluster-settings.ts'
+import type { addDestinationCall, ShownSettings } from './rpc.ts'
+import {
+  backupObject,
+  backupSchema,
+  credentialsSchema,
+  destinationLine,
+  earlierObjects,
+  parseDestination,
+} from './schema.ts'
+import { changeConfigMap } from './stored.ts'
+
+export interface Sources {
+  client: Client
+  settings: BackupSettings
+  nodeName: string
+  members(): string[]
+}
+
+function refuse(message: string): never {
+  throw new AdminRefusal(message)
+}
+
+/** The Secret that `addDestination` creates. */
+const secretFor = (address: string): string =>
+  backupSecrets.prefix + createHash('sha256').update(address).digest('hex').slice(0, 8)
+
+const addressOf = (line: string): string => line.trim().split(/\s/, 1)[0]!
+
+export function showSettings({ settings }: Sources): ShownSettings {
+  const data: Record<string, string> = { ...scheduleByDefault }
+  for (const earlier of Object.values(earlierObjects)) {
+    for (const [own, key] of Object.entries(earlier.keys)) {
+      const value = settings.dataOf(earlier)?.[own]
+      if (value !== undefined) data[key] = value
+    }
+  }
+  const listed = settings.listed.map(({ address }) => address.text)
+  return {
+    data: { ...data, ...settings.dataOf(backupObject) },
+    destinations: [...settings.all].map(([name, nodes]) => ({ name, nodes, isListed: listed.includes(name) })),
+    isPractice: settings.isPractice,
+  }
+}
+
+/** Adds a destination, or replaces its credentials and nodes. It is tried first, if this node is to use it. */
+export async function addDestination(
+  { client, settings, nodeName, members }: Sources,
+  { address: given, credentials, nodes }: RequestOf<typeof addDestinationCall>,
+): Promise<void> {
+  // Under two names, a destination would get each backup twice, and so keep only half the history.
+  const spellings = [...settings.listed.map(({ address }) => address.text), ...settings.all.keys()]
+  const where = spellings.find((text) => locationOf(text) === locationOf(given)) ?? given
+  if (/\s/.test(where)) refuse('the address must not contain spaces: write %20')
+  const known = settings.listed.find(({ address }) => address.text === where)
+  // A Secret that somebody else has created may be shared, or come from Git.
+  const secret = secretFor(where)
+  const names = nodes ?? known?.nodes
+  const destination = parseDestination(`${where} secret=${secret}${names ? ` nodes=${names}` : ''}`, refuse)!
+  const stranger = nodes?.find((name) => !members().includes(name))
+  if (stranger !== undefined) refuse(`${stranger} is not a full peer of the cluster: skein node list shows them`)
+  const { values, problems } = credentialsSchema.inspect(credentials)
+  if (problems[0]) refuse(`the credentials are incomplete or invalid: ${problems[0].message}`)
+  const edited = (text = '') => {
+    const others = text.split('\n').filter((line) => line !== '' && addressOf(line) !== where)
+    const destinations = `${[...others, destinationLine(destination)].join('\n')}\n`
+    const [problem] = backupSchema.inspect({ destinations }).problems
+    return problem ? refuse(`destinations: ${problem.message}`) : destinations
+  }
+  edited(settings.dataOf(backupObject)?.destinations)
+  if (destination.nodes?.includes(nodeName) ?? true) {
+    await withDestination({ ...destination.address, credentials: () => values }, undefined, (it) => it.list()).catch(
+      ({ message }: Error) => refuse(`nothing was changed, because ${where} cannot be read: ${message}`),
+    )
+  }
+  const data = Object.fromEntries(
+    Object.entries(credentials).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+  )
+  const object = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace, name: secret },
+    type: backupSecrets.type,
+    data,
+  }
+  await client.resource(secrets, namespace).patch(secret, object, { type: 'apply', force: true, fieldManager: 'skein' })
+  await changeConfigMap(client, backupObject, (stored) => ({
+    ...stored,
+    data: { ...stored.data, destinations: edited(stored.data?.destinations) },
+  }))
+}
+
+/** The backups in the destination stay. */
+export async function removeDestination({ client, settings }: Sources, where: string): Promise<{ isLast: boolean }> {
+  const all = settings.all
+  let rest = ''
+  await changeConfigMap(client, backupObject, (stored) => {
+    const lines = stored.data?.destinations?.split('\n') ?? []
+    if (where === '' || !lines.some((line) => addressOf(line) === where)) {
+      const nodes = all.get(where)
+      refuse(
+        nodes
+          ? `this destination is set with --snapshots on ${nodes.join(' and ')}: change that flag there`
+          : 'the cluster has no such destination: skein backup settings shows them',
+      )
+    }
+    rest = lines.filter((line) => addressOf(line) !== where).join('\n')
+    return { ...stored, data: { ...stored.data, destinations: rest } }
+  })
+  if (!rest.includes(`secret=${secretFor(where)}`)) {
+    await client
+      .resource(secrets, namespace)
+      .delete(secretFor(where))
+      .catch((error) => {
+        if (!isReason(error, 'NotFound')) throw error
+      })
+  }
+  return { isLast: [...all.keys()].every((name) => name === where) }
+}

@@ -1,0 +1,156 @@
+/** The cluster's backup settings: one ConfigMap, and a Secret for each destination. Pure. */
+import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
+import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
+import {
+  backupConfigMap,
+  backupSecrets,
+  lines,
+  type Reject,
+  type SettingKey,
+  SettingsSchema,
+  settingsNamespace,
+} from '../../../../framework/settings.ts'
+import {
+  configMapSettings,
+  managedConfigMap,
+  secretSettings,
+  warningAbout,
+} from '../../../../framework/settings-checks.ts'
+import { type Address, locationOf, parseAddress } from '../destination/address.ts'
+import { credentialChoices, credentialNames } from '../destination/credentials.ts'
+import { scheduleObject, scheduleSchema } from '../scheduled/settings.ts'
+import { settingsObject as volumesObject, settingsSchema as volumesSchema } from '../volume/model/settings.ts'
+
+export const backupObject = { namespace: settingsNamespace, name: backupConfigMap }
+/** What Skein remembers about backups. */
+export const stateObject = { namespace: settingsNamespace, name: 'skein-backup-state' }
+
+export const maxDestinations = 8
+
+/** One line of the key `destinations`. */
+export interface ClusterDestination {
+  address: Address
+  /** The name of the Secret with its credentials. */
+  secret: string
+  /** The only nodes that connect to it. Absent: any full peer. */
+  nodes?: string[]
+}
+
+const isName = (text: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text)
+
+export function parseDestination(line: string, reject: Reject): ClusterDestination | undefined {
+  const [where = '', ...words] = line.split(/\s+/)
+  let address: Address
+  try {
+    address = parseAddress(where)
+  } catch (error) {
+    return reject((error as Error).message)
+  }
+  // Whoever edits the object would otherwise write and delete files as root on the servers.
+  if (address.kind === 'folder') return reject('a directory belongs to one server: set it there with --snapshots')
+  const options = new Map<string, string>()
+  for (const word of words) {
+    const [, name = '', value = ''] = /^(secret|nodes)=(.+)$/.exec(word) ?? []
+    if (name === '' || options.has(name)) return reject('expected ADDRESS secret=NAME, and optionally nodes=NAME,NAME')
+    options.set(name, value)
+  }
+  const [secret = '', nodes] = [options.get('secret'), options.get('nodes')?.split(',')]
+  if (!isName(secret) || !secret.startsWith(backupSecrets.prefix))
+    return reject(`expected secret=${backupSecrets.prefix}NAME, which is the Secret with the credentials`)
+  if (nodes?.every(isName) === false) return reject('nodes: expected node names, separated by commas')
+  return { address, secret, nodes }
+}
+
+export const destinationLine = ({ address, secret, nodes }: ClusterDestination): string =>
+  `${address.text} secret=${secret}${nodes ? ` nodes=${nodes.join(',')}` : ''}`
+
+const destinations: SettingKey<ClusterDestination[]> = {
+  parse(text, reject) {
+    const all = lines(parseDestination).parse(text, reject) ?? []
+    const distinct = [...new Map(all.map((one) => [locationOf(one.address.text), one])).values()]
+    if (distinct.length < all.length) reject('a destination is listed twice')
+    if (distinct.length > maxDestinations) reject(`expected at most ${maxDestinations} destinations`)
+    return distinct.slice(0, maxDestinations)
+  },
+}
+
+export const backupSchema = new SettingsSchema({
+  keys: {
+    destinations,
+    // Without defaults: a key that is absent leaves the value of the earlier ConfigMap in force.
+    every: { parse: scheduleSchema.spec.keys.every.parse },
+    keep: { parse: scheduleSchema.spec.keys.keep.parse },
+    volumes: volumesSchema.spec.keys.enabled,
+    volumeRate: volumesSchema.spec.keys.rate,
+  },
+  unknownKeyEffect: 'While the key is there and keep is not set, this release keeps 1000 backups',
+})
+
+function credential(name: string): SettingKey<string> {
+  const choices = credentialChoices[name]
+  return {
+    keepsWhiteSpace: true,
+    parse(text, reject) {
+      // It would make the nodes read any of their files.
+      if (name === 'SFTP_KEY_FILE') return reject('a Secret cannot name a file: put the private key into SFTP_KEY')
+      const value = /^SFTP_(PASSWORD|KEY_PASSPHRASE)$/.test(name) ? text.replace(/\n$/, '') : text.trim()
+      return choices?.includes(value) === false ? reject(`expected ${choices.join(' or ')}`) : value
+    },
+  }
+}
+
+export const credentialsSchema = new SettingsSchema({
+  isSecret: true,
+  keys: Object.fromEntries([...credentialNames, 'SFTP_KEY'].map((name) => [name, credential(name)])),
+  checkCombination(data, reject) {
+    const hasAny = (...names: string[]) => names.some((name) => data[name])
+    const needs = (...names: string[]) => hasAny(...names) || reject(names[0]!, `expected ${names.join(' or ')}`)
+    const isSftp = Object.keys(data).some((name) => name.startsWith('SFTP_'))
+    if (isSftp) needs('SFTP_HOST_KEY')
+    if (isSftp) needs('SFTP_PASSWORD', 'SFTP_KEY')
+    if (isSftp && !hasAny('AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY')) return
+    needs('AWS_ACCESS_KEY_ID')
+    needs('AWS_SECRET_ACCESS_KEY')
+    needs('AWS_ENDPOINT_URL', 'AWS_REGION')
+  },
+})
+
+/** The ConfigMaps of earlier releases, with the key of `skein-backup` for each of their keys. */
+export const earlierObjects = {
+  schedule: { ...scheduleObject, keys: { every: 'every', keep: 'keep' } },
+  volumes: { ...volumesObject, keys: { enabled: 'volumes', rate: 'volumeRate' } },
+}
+
+export type EarlierObject = { namespace: string; name: string; keys: Record<string, string> }
+
+/** The values that the data of `skein-backup` sets in an earlier ConfigMap. */
+export function valuesFor({ keys }: EarlierObject, data: ConfigMap['data'] = {}): Record<string, string> {
+  const { problems, unknownKeys } = backupSchema.inspect(data)
+  const valid = Object.fromEntries(Object.entries(data).filter(([name]) => !problems.some(({ key }) => key === name)))
+  // A misspelled or invalid `keep` must not let the default remove backups.
+  if (unknownKeys.length > 0 || 'keep' in data) valid.keep ??= '1000'
+  return Object.fromEntries(Object.entries(keys).flatMap(([own, key]) => (key in valid ? [[own, valid[key]!]] : [])))
+}
+
+function overriddenKeys(earlier: EarlierObject): ObjectCheck {
+  return {
+    resources: [{ group: '', resource: 'configmaps' }],
+    matches: ({ metadata }) => metadata.name === earlier.name && metadata.namespace === earlier.namespace,
+    inspect(object, _exists, stored) {
+      const ref = { group: '', version: 'v1', resource: 'configmaps', kind: 'ConfigMap', namespaced: true }
+      const settings = stored?.get(ref, backupObject.namespace, backupObject.name)?.object as ConfigMap | undefined
+      const { data = {} } = object as ConfigMap
+      return Object.entries(valuesFor(earlier, settings?.data))
+        .filter(([key, value]) => key in data && data[key] !== value)
+        .map(([key]) => warningAbout(`data[${key}]`, `has no effect: change it in the ConfigMap ${backupObject.name}`))
+    },
+  }
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  configMapSettings(backupObject.name, backupSchema),
+  secretSettings(backupSecrets, credentialsSchema, 'error'),
+  configMapSettings(scheduleObject.name, scheduleSchema),
+  ...Object.values(earlierObjects).map(overriddenKeys),
+  managedConfigMap(stateObject.name, `the settings are in ${backupObject.name}`),
+]

@@ -1,0 +1,200 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { RbacAuthorizer } from '../../../../../api/auth/rbac.ts'
+import { rbacSource } from '../../../../../api/auth/rbac-source.ts'
+import type { Client } from '../../../../../api/client/client.ts'
+import { type LocalApi, startLocalApi } from '../../../../../api/local/local-api.ts'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import { createObject, updateObject } from '../../../../../api/resource/write/write.ts'
+import { configmaps, namespaces, nodes, secrets } from '../../../../../api/schema/generated/resources.ts'
+import { systemClock as clock } from '../../../../../mesh/clock/clock.ts'
+import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
+import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
+import { messageOf } from '../../../../../test/lab/failure.ts'
+import { linesOf } from '../../../../../test/lab/warning-lines.ts'
+import { parseAddress } from '../destination/address.ts'
+import { withDestination } from '../destination/open.ts'
+import { announcedStores, announceStores } from '../volume/store/announcement.ts'
+import { BackupSettings } from './cluster-settings.ts'
+import { destinationGuard } from './guard.ts'
+import { addDestination, removeDestination, showSettings } from './requests.ts'
+import { backupSchema, credentialsSchema, earlierObjects, settingsChecks } from './schema.ts'
+import { confirmedSchedule, storeSettings } from './stored.ts'
+
+const { schedule, volumes } = earlierObjects
+const s3 = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hush', AWS_REGION: 'eu-west-1' }
+const bucket = 's3://backups/shop secret=skein-backup-s3'
+let localApi: LocalApi
+let client: Client
+let members: string[]
+let settings: BackupSettings
+
+const open = (practiceKey?: string) =>
+  new BackupSettings({
+    client,
+    nodeName: 's1',
+    flagged: [],
+    members: () => members,
+    practiceKey,
+    hasMember: (key) => members.includes(key),
+    log,
+  })
+
+beforeEach(async () => {
+  localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p', checks: settingsChecks() })
+  localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
+  client = localApi.client('system:skein:test')
+  await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
+  members = ['s1', 's2']
+  for (const name of members) await client.resource(nodes).create({ metadata: { name } })
+  settings = open()
+  await settings.synced()
+})
+afterEach(async () => {
+  settings.stop()
+  await localApi.stop()
+})
+
+/** Does what a node does after each change. */
+async function settle(): Promise<void> {
+  for (let round = 0; round < 2; round++) {
+    await Bun.sleep(5)
+    if (settings.isBehind) await settings.write()
+  }
+  expect(settings.isBehind).toBe(false)
+}
+
+/** Writes an object as a user does, and returns the warnings. */
+async function write(name: string, data: Record<string, string>, { group = 'system:masters', isSecret = false } = {}) {
+  const { registry } = localApi
+  const warnings: string[] = []
+  const [ref, namespace] = [isSecret ? secrets : configmaps, 'kube-system']
+  const context = { user: { name: 'ann', groups: [group] }, warn: (line: string) => void warnings.push(line) }
+  const target = { definition: registry.definitionOf(ref), namespace, name, context }
+  const encoded = Object.fromEntries(Object.entries(data).map(([key, value]) => [key, btoa(value)]))
+  const content = isSecret ? { type: 'skein.local/backup-destination', data: encoded } : { data }
+  const fresh = { apiVersion: 'v1', kind: ref.kind, metadata: { name, namespace } }
+  const compute = (stored: object = fresh) => structuredClone({ ...stored, ...content }) as unknown as ApiObject
+  if (registry.view().get(ref, namespace, name))
+    await updateObject(registry, target, { subresource: '', compute, verb: 'update' })
+  else await createObject(registry, target, () => compute())
+  return warnings
+}
+
+test.each([
+  ['/etc secret=skein-backup-a', 'a directory belongs to one server'],
+  ['s3://backups', 'expected secret=skein-backup-NAME'],
+  ['s3://backups secret=k3s-serving', 'expected secret=skein-backup-NAME'],
+  [`${bucket} node=s1`, 'expected ADDRESS secret=NAME'],
+  [`${bucket} nodes=s1,`, 'expected node names'],
+  [`${bucket}\n${bucket}`, 'listed twice'],
+  ['sftp://ann:hush@nas secret=skein-backup-a', 'passwords and settings do not belong in the address'],
+])('the destinations %j are refused', (destinations, message) => {
+  expect(backupSchema.inspect({ destinations }).problems).toMatchObject([{ message: expect.stringContaining(message) }])
+})
+
+test('a Secret must be complete, and cannot name a file of the host', () => {
+  const problemsOf = (data: Record<string, string>) => credentialsSchema.inspect(data).problems.map(({ key }) => key)
+  expect(problemsOf(s3)).toEqual([])
+  expect(problemsOf({ AWS_ACCESS_KEY_ID: 'id' })).toEqual(['AWS_SECRET_ACCESS_KEY', 'AWS_ENDPOINT_URL'])
+  expect(problemsOf({ SFTP_HOST_KEY: 'a', SFTP_KEY_FILE: '/root/.ssh/id' })).toEqual(['SFTP_PASSWORD', 'SFTP_KEY_FILE'])
+})
+
+test('only a user who may read all Secrets changes where backups go', async () => {
+  const operator = { group: 'operators' }
+  const refusal = 'needs the permission to get the Secrets of all namespaces'
+  expect(await messageOf(write('skein-backup', { destinations: bucket }, operator))).toContain(refusal)
+  await write('skein-backup', { destinations: bucket })
+  await write('skein-backup-s3', s3, { isSecret: true })
+  await write('skein-backup', { destinations: bucket, every: '6h' }, operator)
+  expect(await messageOf(write('skein-backup', {}, operator))).toContain(refusal)
+  const redirected = { ...s3, AWS_ENDPOINT_URL: 'https://elsewhere.test' }
+  expect(await messageOf(write('skein-backup-s3', redirected, { ...operator, isSecret: true }))).toContain(refusal)
+})
+
+test('destinations and credentials apply without a restart, and a practice cluster only reads', async () => {
+  await write('skein-backup', { destinations: `${bucket}\nsftp://ann@nas/b secret=skein-backup-nas nodes=s2` })
+  await settle()
+  const [own, ...others] = settings.own
+  expect([own!.text, others]).toEqual(['s3://backups/shop', []])
+  expect(own!.credentials).toThrow('there is no Secret kube-system/skein-backup-s3')
+  await write('skein-backup-s3', { ...s3, AWS_SECRET_ACCESS_KEY: 'new\n' }, { isSecret: true })
+  await settle()
+  expect(own!.credentials!()).toEqual({ ...s3, AWS_SECRET_ACCESS_KEY: 'new' })
+
+  const restored = open('s2')
+  await restored.synced()
+  await restored.write()
+  restored.stop()
+  await settle()
+  const removal = withDestination(settings.own[0]!, undefined, (destination) => destination.remove('a'))
+  expect(await messageOf(removal)).toContain('this is a practice cluster')
+  expect(linesOf(settings.warnings)).toContainEqual(expect.stringContaining('restored with --practice'))
+  members.pop()
+  expect(settings.own[0]!.isReadOnly).toBeUndefined()
+})
+
+test('the ConfigMaps that earlier releases read follow the object, and get their own values back', async () => {
+  const earlier = () => [schedule, volumes].map((object) => settings.dataOf(object) ?? {})
+  await storeSettings(client, schedule, { every: '6h' }, { every: '6h', keep: '9' })
+  await write('skein-backup', { keep: '30', volumes: 'true' })
+  expect(await confirmedSchedule(client)).toEqual({ every: '6h', keep: '30' })
+  await settle()
+  expect(earlier()).toEqual([{ every: '6h', keep: '30' }, { enabled: 'true' }])
+  expect(await write(schedule.name, { every: '2h', keep: '1' })).toEqual([
+    expect.stringContaining('data[keep]: has no'),
+  ])
+  await storeSettings(client, volumes, { rate: '2M' }, {})
+  await settle()
+  expect(showSettings({ client, settings, nodeName: 's1', members: () => members }).data).toEqual({
+    every: '2h',
+    keep: '30',
+    volumes: 'true',
+    volumeRate: '2M',
+  })
+  await write('skein-backup', { kepe: '30' })
+  await settle()
+  expect(earlier()).toEqual([{ every: '2h', keep: '1000' }, {}])
+  expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('kepe: unknown key')])
+  await client.resource(configmaps, 'kube-system').delete('skein-backup')
+  await settle()
+  expect(earlier()).toEqual([{ every: '2h', keep: '9' }, {}])
+})
+
+test('the loss of the last destination is announced, and reported until there is another', async () => {
+  await announceStores(client, 's2', [parseAddress('/srv/usb')])
+  await settle()
+  expect(settings.removalWarnings('s1')).toEqual([])
+  expect(settings.removalWarnings('s2')).toEqual([expect.stringMatching(/s2:\/srv\/usb.*no backup leaves the cluster/)])
+  expect(settings.warnings).toEqual([])
+  members.pop()
+  await settle()
+  expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('lost its last destination (s2:/srv/usb)')])
+  await write('skein-backup', { destinations: bucket })
+  await settle()
+  expect(settings.warnings).toEqual([])
+})
+
+test('the commands add and remove a destination, also for a node that is down', async () => {
+  const sources = { client, settings, nodeName: 's1', members: () => members }
+  const request = { address: 's3://backups/shop', credentials: s3, nodes: ['s2'] }
+  const announced = async () => announcedStores(await client.resource(nodes).get('s2'))
+  expect(await messageOf(addDestination(sources, { ...request, nodes: ['s9'] }))).toContain('s9 is not a full peer')
+  await addDestination(sources, request)
+  await addDestination(sources, request)
+  await settle()
+  await addDestination(sources, { ...request, address: 's3://backups/shop/' })
+  const destinations = [bucket, bucket.replace('shop', 'shop/')].join('\n')
+  expect(backupSchema.inspect({ destinations }).problems).toHaveLength(1)
+  await announceStores(client, 's2', [
+    parseAddress('/usb'),
+    { ...parseAddress(request.address), credentials: () => s3 },
+  ])
+  await settle()
+  expect(settings.listed).toHaveLength(1)
+  expect(await announced()).toEqual(['s2:/usb', request.address])
+  expect(await messageOf(removeDestination(sources, 's2:/usb'))).toContain('set with --snapshots on s2')
+  expect(await removeDestination(sources, request.address)).toEqual({ isLast: false })
+  await settle()
+  expect(await announced()).toEqual(['s2:/usb'])
+  expect((await client.resource(secrets, 'kube-system').list()).items).toEqual([])
+})

@@ -1,0 +1,103 @@
+/** What PVs and PVCs say about backups, and what follows from it. Pure. */
+import { holdersOf, type ReplicatedVolume, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
+
+/** On a PVC. */
+export const backupAnnotation = 'skein.local/backup'
+/** These are on the PV, where tenants cannot write. */
+export const lastBackupAnnotation = 'skein.local/last-backup'
+/** GENERATION/UID. */
+export const lastBackupIdAnnotation = 'skein.local/last-backup-id'
+export const consistencyAnnotation = 'skein.local/last-backup-consistency'
+export const holderAnnotation = 'skein.local/backup-holder'
+
+export interface BackupRecord {
+  generation: number
+  uid: string
+}
+
+/** A bound volume whose data is on the cluster's own disks: local-path, copied or mirrored. */
+export interface LocalVolume {
+  object: PersistentVolume
+  name: string
+  namespace: string
+  claimName: string
+  /** NAMESPACE/NAME. */
+  claim: string
+  repository: string
+  /** Of a replicated volume, its primary. */
+  node: string
+  /** Empty for a replicated volume. */
+  path: string
+  /** `holders` includes the primary. */
+  replicated?: { holders: string[]; isPopulated: boolean }
+  /** The backup from which a replicated volume was filled. */
+  source?: { repository: string; id?: string }
+  createdMs: number
+  lastBackupMs?: number
+  /** Release 0.3.0 does not update it. */
+  lastBackup?: BackupRecord
+  isInconsistent: boolean
+  /** The key of the node that last backed it up or restored it. */
+  holder?: string
+  isExcluded: boolean
+}
+
+/** Leaves out generic ephemeral volumes, whose data ends with their pod. */
+export function localVolumes(
+  volumes: readonly PersistentVolume[],
+  claimOf: (key: string) => PersistentVolumeClaim | undefined,
+  replicatedOf?: (name: string) => ReplicatedVolume | undefined,
+): LocalVolume[] {
+  return volumes.flatMap((object) => {
+    const { name = '', annotations = {}, creationTimestamp } = object.metadata ?? {}
+    const { claimRef: { namespace = '', name: claimName = '', uid } = {}, local, csi, nodeAffinity } = object.spec ?? {}
+    const claim = `${namespace}/${claimName}`
+    const owner = claimOf(claim)?.metadata
+    const replicated = csi?.driver === volumeDriver ? replicatedOf?.(name) : undefined
+    const [state, source] = [replicated?.status, replicated?.spec?.source]
+    const node = state?.primary ?? nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+    const isFolder = local && annotations['pv.kubernetes.io/provisioned-by'] === 'skein/local-path'
+    if (!(isFolder || state) || !node) return []
+    if (owner === undefined || owner.uid !== uid) return []
+    if (owner.ownerReferences?.some(({ kind, name: pod }) => kind === 'Pod' && claimName.startsWith(`${pod}-`)))
+      return []
+    return {
+      object,
+      name,
+      namespace,
+      claimName,
+      claim,
+      node,
+      repository: `${claim}/${name}`,
+      path: local?.path ?? '',
+      replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true },
+      source: source?.kind === 'backup' ? { repository: source.volume, id: source.backup } : undefined,
+      createdMs: Date.parse(creationTimestamp ?? ''),
+      lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
+      lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
+      isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
+      holder: annotations[holderAnnotation],
+      isExcluded: owner.annotations?.[backupAnnotation] === 'false',
+    }
+  })
+}
+
+function recordOf(annotation = ''): BackupRecord | undefined {
+  const [, generation, uid] = /^(\d{1,9})\/([0-9a-f]+)$/.exec(annotation) ?? []
+  return uid ? { generation: Number(generation), uid } : undefined
+}
+
+/** Whether the cluster's newest snapshot is newer than the last backup. A time in the future must not stop backups. */
+export function isDue({ lastBackupMs = 0, createdMs }: LocalVolume, snapshotMs: number, nowMs: number): boolean {
+  const past = (ms: number) => (ms > nowMs + 60_000 ? 0 : ms)
+  return past(lastBackupMs) < snapshotMs && past(createdMs) <= snapshotMs
+}
+
+/**
+ * Whether the volume belonged to an earlier node of this name. Only then is a missing folder restored automatically.
+ * Otherwise its disk may just not be mounted, and a restore would silently take the application back in time.
+ */
+export function isInherited({ holder, createdMs }: LocalVolume, self: { key: string; joinedMs: number }): boolean {
+  return holder === undefined ? createdMs + 1000 < self.joinedMs : holder !== self.key
+}

@@ -1,0 +1,31 @@
+/** Notices a folder that has gone back behind its own backups, which its next backups would displace. */
+import { syncDirectory } from '../../../../../../mesh/identity/private-file.ts'
+import { readLabel, writeLabel } from '../../../../../worker/volume/local-path/folder-owner.ts'
+import type { CaptureJob } from '../capture/capture.ts'
+
+/** `GENERATION [REQUEST]`: the highest generation begun from this folder, or 0, and the request that was refused since. */
+const label = 'backup'
+
+/** Labels the folder before a backup. Throws if a stored backup is newer than the folder, until a person repeats the request. */
+export async function advanceFolder({ path, namespace, claimName, order }: CaptureJob): Promise<void> {
+  if (!order) return
+  const { stored, next, request } = order
+  const [text, refused] = readLabel(path, label).split(' ')
+  const generation = Number(text) || 0
+  const isRepeated = request && refused && request !== refused
+  if (generation > 0 && generation < stored && !isRepeated) {
+    if (request) writeLabel(path, label, `${generation} ${request}`)
+    const claim = `${namespace}/${claimName}`
+    const keep = `run skein volumes backup ${claim} ${request || refused ? 'again' : 'twice'}`
+    throw new Error(
+      `the volume is older than its last backup, as after a start from an old disk: get the newer data with skein volumes restore ${claim} --replace, or ${keep} to keep the present data`,
+    )
+  }
+  writeLabel(path, label, String(Math.max(generation, next)))
+  await syncDirectory(path)
+}
+
+/** A restored folder has the label of its backup, which a person may have chosen although it is not the last. */
+export function resetFolder(path: string): void {
+  writeLabel(path, label, '0')
+}

@@ -1,0 +1,100 @@
+import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
+import type { BackupContext } from './context.ts'
+import { agentOf } from './model/placement.ts'
+import { isEdge, nodeFacts } from './node-facts.ts'
+import type { LazyEngine } from './rounds.ts'
+
+/** Only this node's replica is read at that interval: whether the edge node is back, or its site's hours have begun. */
+const recheckMs = 60_000
+/** Further nodes wait. */
+const parallelNodes = 8
+
+export const edgeVolumes = (context: BackupContext): LocalVolume[] =>
+  context.volumes().filter(({ isExcluded, node }) => !isExcluded && isEdge(context, node))
+
+/** The automatic backups and restores of edge nodes. Every full peer runs this round, and `agentOf` says which one acts. */
+export class EdgeRound {
+  /** By PV, the key of the edge node that was seen with the volume's folder. */
+  readonly #holders = new Map<string, string>()
+  readonly #busy = new Set<string>()
+  readonly #turn = new Semaphore(parallelNodes)
+
+  constructor(
+    private readonly context: BackupContext,
+    private readonly engine: LazyEngine,
+  ) {}
+
+  run(): number | undefined {
+    const { context } = this
+    for (const name of this.#holders.keys())
+      if (!context.volumes().some((volume) => volume.name === name)) this.#holders.delete(name)
+    for (const volume of edgeVolumes(context))
+      if (!this.#mayBeLost(volume)) this.engine.loaded?.restores.jobs.failures.delete(volume.name)
+    if (this.#pending().length === 0) return undefined
+    for (const [node, volumes] of Map.groupBy(this.#pending(), ({ node }) => node)) {
+      if (!this.#busy.has(node)) void this.#workFor(node, volumes)
+    }
+    return recheckMs
+  }
+
+  /** The round does not wait for this, because one node's backup can take days. */
+  async #workFor(node: string, volumes: LocalVolume[]): Promise<void> {
+    this.#busy.add(node)
+    try {
+      for (const { name } of volumes) await this.#turn.run(() => this.#work(name))
+    } catch (error) {
+      this.context.log.info('volume backups were not checked; trying again', { node, error: (error as Error).message })
+    } finally {
+      this.#busy.delete(node)
+    }
+  }
+
+  #pending(): LocalVolume[] {
+    return edgeVolumes(this.context).filter((volume) => this.#mayBeLost(volume) || this.#isDue(volume))
+  }
+
+  #mayBeLost(volume: LocalVolume): boolean {
+    const edge = this.context.nodes().find(({ name }) => name === volume.node)!
+    return Boolean(volume.lastBackupMs) && isInherited(volume, edge) && this.#holders.get(volume.name) !== edge.key
+  }
+
+  #isDue(volume: LocalVolume): boolean {
+    const { settings, clock } = this.context
+    return Boolean(settings().enabled) && (isDue(volume, this.#snapshotMs, clock.nowMs()) || this.#hasFailed(volume))
+  }
+
+  #hasFailed({ name }: LocalVolume): boolean {
+    return this.engine.loaded?.backups.jobs.failures.has(name) ?? false
+  }
+
+  get #snapshotMs(): number {
+    return Date.parse(this.context.snapshots.status()?.newest?.taken ?? '') || 0
+  }
+
+  async #work(name: string): Promise<void> {
+    const { nodeName, isInHours, signal, log } = this.context
+    const nodes = await nodeFacts(this.context)
+    const volume = this.#pending().find((other) => other.name === name)
+    const edge = nodes.find((node) => node.name === volume?.node)
+    if (!volume || !edge?.isReady || signal.aborted) return
+    // A node that has warned of a failure also repeats the backup, so that its warning ends.
+    if (agentOf(nodes, edge)?.name !== nodeName && !this.#hasFailed(volume)) return
+    const { backups, restores, disks } = await this.engine.open()
+    const { claim, node } = volume
+    if (this.#mayBeLost(volume)) {
+      if (restores.jobs.untilRetryMs(name) > 0 || backups.jobs.untilRetryMs(name) > 0) return
+      const hasFolder = await disks
+        .of(node)
+        .has(volume)
+        .catch(({ message }: Error) => void backups.jobs.note(name, [{ claim, problem: message }]))
+      if (hasFolder === undefined) return
+      const outcomes = hasFolder ? [] : await restores.inPlace(volume, { node, signal, isAutomatic: true })
+      const error = restores.jobs.note(name, outcomes)
+      if (error) return log.warn('a lost volume was not restored; trying again', { claim, error })
+      this.#holders.set(name, edge.key)
+    }
+    if (this.#isDue(volume) && isInHours(edge.site) && backups.jobs.untilRetryMs(name) === 0)
+      await backups.backUp(volume, this.#snapshotMs)
+  }
+}

@@ -1,0 +1,110 @@
+import { expect, test } from 'bun:test'
+import { seededRandom } from '../../../../../../test/random/random.ts'
+import type { BackupRecord } from '../../shared/volume.ts'
+import { newestFirst, nextLineage } from './ancestry.ts'
+import type { LocatedBackup } from './backup.ts'
+import { type Choice, chooseBackup, surplusBackups } from './choice.ts'
+
+const dayMs = 24 * 3600_000
+const nowMs = 9 * dayMs
+/** A backup of release 0.3.0, unless it gets a lineage. */
+const on = (day: number, more: Partial<LocatedBackup> = {}): LocatedBackup => ({
+  id: `${day}`,
+  time: new Date(day * dayMs).toISOString(),
+  consistency: 'consistent',
+  sizeBytes: 0,
+  spec: {},
+  repository: 'shop/data/pv',
+  destination: 'usb',
+  ...more,
+})
+const all = (...backups: LocatedBackup[]) => ({ backups, unreadable: [], problems: [] })
+const after = (known: LocatedBackup[], day: number, more: Partial<LocatedBackup> = {}) =>
+  on(day, { lineage: nextLineage(all(...known), undefined, `u${day}`, day * dayMs), ...more })
+const choose = (backups: LocatedBackup[], choice: Partial<Choice> = {}) =>
+  chooseBackup(all(...backups), { nowMs, ...choice }).id
+const surplus = (...backups: LocatedBackup[]) => surplusBackups(backups, 1, nowMs).map(({ id }) => id)
+const inconsistent = { consistency: 'inconsistent' } as const
+
+test('retention keeps the last good backup, and does not count those whose only order is a future date', () => {
+  expect(surplus(on(1))).toEqual([])
+  expect(surplus(on(2), on(1), on(3), on(99))).toEqual(['1', '2'])
+  expect(surplus(on(1), on(2, inconsistent), on(3, inconsistent))).toEqual(['2'])
+  expect(surplus(on(1), on(2, { damage: 'certain' }), on(3, inconsistent))).toEqual(['2'])
+})
+
+test('a restore does not guess', () => {
+  const backups = [on(1), on(2, inconsistent), on(3)]
+  expect([{}, { asOfMs: dayMs }, { id: '2' }].map((choice) => choose(backups, choice))).toEqual(['3', '1', '2'])
+  expect(() => choose(backups, { asOfMs: 2 * dayMs })).toThrow('inconsistent')
+  expect(() => choose(backups, { asOfMs: 0 })).toThrow('that old')
+  expect(() => choose(backups, { lastBackupMs: 4 * dayMs })).toThrow('none of the destinations')
+  expect(() => choose(backups, { lastBackup: { generation: 1, uid: 'u0' } })).toThrow('none of the destinations')
+  expect(() => choose([...backups, on(99)])).toThrow('dated in the future')
+  expect(() => chooseBackup({ ...all(...backups), problems: ['unreachable'] }, { nowMs })).toThrow('unreachable')
+})
+
+test.each([99, -99])('a backup with the clock at day %d has its true place, and expires', (day) => {
+  const backups = [on(1)]
+  for (const next of [day, 2]) backups.push(after(backups, next))
+  expect([choose(backups), surplus(...backups)]).toEqual(['2', ['1', `${day}`]])
+})
+
+test('backups of release 0.3.0 are placed between the others, also in a mixed cluster', () => {
+  const backups = [on(1), on(99)]
+  backups.push(after(backups, 2), on(3))
+  expect(choose(backups)).toBe('3')
+  backups.push(after(backups, 4))
+  expect(newestFirst(backups).map(({ id }) => id)).toEqual(['4', '3', '2', '99', '1'])
+})
+
+test('two lines of backups need a person, until a backup has seen both', () => {
+  const first = after([], 1)
+  const backups = [first, after([first], 2, { destination: 'away' }), after([first], 3)]
+  expect(() => choose(backups)).toThrow('descends from the other')
+  expect(choose([...backups, after(backups, 4)])).toBe('4')
+})
+
+test('of one round, a destination without damage is preferred', () => {
+  const damaged = after([], 2, { damage: 'possible' })
+  expect(choose([damaged, on(1, { lineage: damaged.lineage, destination: 'other' })])).toBe('1')
+})
+
+test('with wrong clocks, outages, retention and restored clusters, a restore takes the last backup or asks', () => {
+  let answered = 0
+  for (let seed = 0; seed < 150; seed++) {
+    const random = seededRandom(seed)
+    const below = (limit: number) => Math.floor(random() * limit)
+    const [keep, records] = [1 + below(4), [undefined] as (BackupRecord | undefined)[]]
+    let stored: LocatedBackup[] = []
+    for (let round = 0; round < 12; round++) {
+      if (below(6) === 0) records.length = 1 + below(records.length)
+      const reached = [['a', 'b'], ['a', 'b'], ['a'], ['b']][below(4)]!
+      const visible = all(...stored.filter(({ destination }) => reached.includes(destination)))
+      const lineage = nextLineage(visible, records.at(-1), `u${round}`, nowMs)
+      records.push(lineage)
+      for (const destination of reached) {
+        stored.push(on(below(200), { id: `${round}${destination}`, lineage, destination }))
+        const held = stored.filter((one) => one.destination === destination)
+        const [oldest] = surplusBackups(held, keep, nowMs)
+        stored = stored.filter((one) => one !== oldest)
+      }
+      const lastBackup = below(4) === 0 ? records[below(records.length)] : lineage
+      let id: string
+      try {
+        id = choose(stored, { lastBackup })
+      } catch {
+        continue
+      }
+      expect([seed, Number.parseInt(id, 10)]).toEqual([seed, round])
+      answered++
+    }
+  }
+  expect(answered).toBeGreaterThan(1400)
+})
+
+test('a backup with the clock in the past still follows all backups of release 0.3.0', () => {
+  const backups = [on(5), on(6)]
+  backups.push(after(backups, 1))
+  expect(newestFirst(backups).map(({ id }) => id)).toEqual(['1', '6', '5'])
+})

@@ -1,0 +1,58 @@
+/** The warnings that follow from the cluster's objects, so that they also cover nodes that are down or older. Pure. */
+import type { Warning } from '../../../../../framework/warning.ts'
+import type { LocalVolume } from '../../shared/volume.ts'
+import { volumeBackupInconsistent, volumeBackupOverdue, volumeNodeLost, volumesWithoutBackup } from './warnings.ts'
+
+export interface Coverage {
+  volumes: readonly LocalVolume[]
+  members: readonly string[]
+  /** Such a node may return with its volumes, so they are not lost. */
+  isAwaited?(node: string): boolean
+  enabled?: boolean
+  /** When the settings were created. */
+  sinceMs: number
+  /** The interval of scheduled snapshots. Undefined until it is known. */
+  everyMs?: number | 'never'
+  nowMs: number
+}
+
+const hourMs = 3600_000
+const maxNamed = 5
+
+export function coverageWarnings({
+  volumes,
+  members,
+  isAwaited,
+  enabled,
+  sinceMs,
+  everyMs,
+  nowMs,
+}: Coverage): Warning[] {
+  const warn = (raise: (list: string) => Warning, applies: (volume: LocalVolume) => boolean) => {
+    const names = volumes
+      .filter((volume) => !volume.isExcluded && applies(volume))
+      .map(({ claim, node }) => `${claim} on ${node}`)
+      .sort()
+    const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : ''
+    return names.length === 0 ? [] : [raise(names.slice(0, maxNamed).join(', ') + more)]
+  }
+  const isForgotten = ({ lastBackupMs, createdMs }: LocalVolume) => !lastBackupMs && nowMs - createdMs > 24 * hourMs
+  const isOverdue = (volume: LocalVolume) => {
+    if (everyMs === undefined) return isForgotten(volume)
+    // Without snapshots there are no scheduled backups, so manual ones are expected daily.
+    const expectedMs = everyMs === 'never' ? 24 * hourMs : everyMs
+    const ageMs = nowMs - Math.max(volume.lastBackupMs ?? volume.createdMs, sinceMs)
+    return ageMs > expectedMs + Math.max(hourMs, expectedMs / 2)
+  }
+  const hasCopy = ({ node, replicated }: LocalVolume) =>
+    replicated?.holders.some((holder) => holder !== node && members.includes(holder))
+  return [
+    ...(enabled === undefined ? warn(volumesWithoutBackup, (volume) => isForgotten(volume) && !hasCopy(volume)) : []),
+    ...(enabled ? warn(volumeBackupOverdue, isOverdue) : []),
+    ...(enabled ? warn(volumeBackupInconsistent, ({ isInconsistent }) => isInconsistent) : []),
+    ...warn(
+      volumeNodeLost,
+      ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node) && !isAwaited?.(node),
+    ),
+  ]
+}

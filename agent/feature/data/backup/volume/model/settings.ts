@@ -1,0 +1,56 @@
+import type { ObjectCheck } from '../../../../../../api/object/object-check.ts'
+import { persistentvolumeclaims, pods } from '../../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
+import { SettingsSchema, settingsNamespace } from '../../../../../framework/settings.ts'
+import { configMapSettings, type MetadataRule, metadataSettings } from '../../../../../framework/settings-checks.ts'
+import { backupAnnotation } from '../../shared/volume.ts'
+import { podAnnotations, podPolicy } from './pod-policy.ts'
+
+/** Separate from the snapshots' schedule, because earlier releases treat an unknown key there as an invalid schedule. */
+export const settingsObject = { namespace: settingsNamespace, name: 'skein-volume-backups' }
+
+export interface VolumeSettings {
+  /** Undefined until an administrator has decided. */
+  enabled?: boolean
+  /** Bytes per second. */
+  rate?: number
+}
+
+export const settingsSchema = new SettingsSchema({
+  keys: {
+    enabled: {
+      parse: (text, reject) => (['true', 'false'].includes(text) ? text === 'true' : reject('expected true or false')),
+    },
+    rate: {
+      parse(text, reject) {
+        if (text === 'none') return undefined
+        const rate = parseQuantity(text) ? quantityValue(text) : 0
+        return rate >= 20_000 ? rate : reject('expected none, or at least 20k bytes per second, such as 500k or 2M')
+      },
+    },
+  },
+})
+
+const podRule =
+  (name: string): MetadataRule =>
+  (value, pod) => {
+    try {
+      podPolicy({ ...(pod as Pod), metadata: { annotations: { [name]: value } } })
+      return []
+    } catch (error) {
+      return [(error as Error).message]
+    }
+  }
+
+export const settingsChecks = (): ObjectCheck[] => [
+  configMapSettings(settingsObject.name, settingsSchema),
+  metadataSettings([persistentvolumeclaims], 'annotations', {
+    [backupAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),
+  }),
+  metadataSettings(
+    [pods],
+    'annotations',
+    Object.fromEntries(Object.values(podAnnotations).map((name) => [name, podRule(name)])),
+  ),
+]

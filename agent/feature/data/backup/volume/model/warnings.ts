@@ -1,0 +1,96 @@
+import { defineWarning } from '../../../../../framework/warning.ts'
+
+export const volumesWithoutBackup = defineWarning(
+  {
+    code: 'volumes-without-backup',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Some volumes are more than a day old and have neither a copy nor a backup.',
+    remedy:
+      'Run skein snapshot schedule with --volumes or --no-volumes, or annotate the PVCs with skein.local/backup=false.',
+  },
+  (list: string) => ({
+    text: `these volumes have neither a copy nor a backup, and would be lost with their server (${list})`,
+    remedy: 'run skein snapshot schedule --volumes, or --no-volumes if you back them up yourself',
+  }),
+)
+
+export const volumeBackupOverdue = defineWarning(
+  {
+    code: 'volume-backup-overdue',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Some volumes have missed their scheduled backup.',
+    remedy: 'Run skein volumes backup to see the cause. Nodes of earlier releases need an upgrade.',
+  },
+  (list: string) => ({
+    text: `these volumes have no recent backup (${list})`,
+    remedy: 'run skein volumes backup to see the cause',
+  }),
+)
+
+export const volumeBackupInconsistent = defineWarning(
+  {
+    code: 'volume-backup-inconsistent',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Files may have changed while the last backup of some volumes read them.',
+    remedy: 'Allow a longer freeze with the pod annotation skein.local/backup-freeze.',
+  },
+  (list: string) => ({
+    text: `the last backup of these volumes is inconsistent (${list})`,
+    remedy: 'allow a longer freeze with the pod annotation skein.local/backup-freeze',
+  }),
+)
+
+export const volumeNodeLost = defineWarning(
+  {
+    code: 'volume-node-lost',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'Some volumes belong to nodes that are not members of the cluster.',
+    remedy: 'Join a server under the same name, or run skein volumes restore --lost.',
+  },
+  (list: string) => ({
+    text: `the nodes of these volumes are not members of the cluster (${list})`,
+    remedy: 'join servers under those names, or run skein volumes restore --lost --node NODE',
+  }),
+)
+
+export const volumeBackupFailed = defineWarning(
+  {
+    code: 'volume-backup-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The backup of a volume, its retention or its weekly check has failed.',
+    remedy: 'Correct the stated cause, and run skein volumes backup.',
+  },
+  (claim: string, reason: string) => ({ subject: claim, text: `the backup of the PVC ${claim} has failed: ${reason}` }),
+)
+
+export const volumeBackupDamaged = defineWarning(
+  {
+    code: 'volume-backup-damaged',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'Files of a volume backup are damaged or missing in the destination.',
+    remedy:
+      "Run skein volumes backup, which repairs it, and check the destination's disk. For a deleted PVC, save the intact files with skein volumes restore --partial, and run skein volumes forget.",
+  },
+  (claim: string, destination: string, reason: string) => ({
+    subject: claim,
+    text: `the backups of the PVC ${claim} in ${destination} are damaged: ${reason}`,
+    remedy: `run skein volumes backup ${claim}, which repairs them, or skein volumes forget if the PVC was deleted`,
+  }),
+)
+
+export const volumeRestoreFailed = defineWarning(
+  {
+    code: 'volume-restore-failed',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'A lost volume cannot be restored automatically, so its pods do not start.',
+    remedy: 'Correct the stated cause. The restore is retried automatically, or at once by skein volumes restore.',
+  },
+  (claim: string, reason: string) => ({ subject: claim, text: `the PVC ${claim} cannot be restored: ${reason}` }),
+)

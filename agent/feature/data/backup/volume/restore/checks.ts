@@ -1,0 +1,66 @@
+/** The checks before a backup goes into a PVC. */
+import type { Client } from '../../../../../../api/client/client.ts'
+import { provisionsFolders } from '../../../../../../api/object/local-path.ts'
+import { volumeDriver } from '../../../../../../api/object/volume-kind.ts'
+import { namespaces, pods, storageclasses } from '../../../../../../api/schema/generated/resources.ts'
+import type { StorageClass } from '../../../../../../api/schema/generated/types/storage-v1.ts'
+import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
+import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
+import type { LocalVolume } from '../../shared/volume.ts'
+import { inUse } from '../disk/disk.ts'
+import { type Backup, type LocatedBackup, splitKeyId } from '../model/backup.ts'
+import type { RestoreRequest } from '../model/rpc.ts'
+
+export async function classNamed(client: Client, name: string | undefined): Promise<StorageClass | undefined> {
+  return name ? client.resource(storageclasses).get(name).catch(ignoreNotFound) : undefined
+}
+
+/** Whether the new PVC is copied or mirrored. Throws if the class or size that was asked for cannot work. */
+export async function needsImage(
+  client: Client,
+  { spec, sizeBytes }: Backup,
+  { storageClass, size }: RestoreRequest,
+): Promise<boolean> {
+  if (size !== undefined && !(parseQuantity(size) && quantityValue(size) > 0))
+    throw new Error('--size: expected a quantity such as 10Gi')
+  const name = storageClass ?? spec.storageClassName
+  const found = await classNamed(client, name)
+  if (found?.provisioner !== volumeDriver) {
+    if (storageClass === undefined || provisionsFolders(found?.provisioner)) return false
+    throw new Error('--class: expected local-path, copied, mirrored, or another StorageClass of their provisioners')
+  }
+  // The size of a backup counts holes, so a size that was given, or that held the data before, is tried.
+  if (size !== undefined || name === spec.storageClassName || sizeBytes <= quantityValue(spec.storage ?? '0'))
+    return true
+  throw new Error(
+    `the backup has ${Math.ceil(sizeBytes / 2 ** 20)}Mi, and its PVC only ${spec.storage}: give a larger --size`,
+  )
+}
+
+/** Backups are found by name, and a namespace of the same name may belong to another tenant. */
+export async function assertSameTenant(
+  { client, volumes }: { client: Client; volumes(): LocalVolume[] },
+  backup: LocatedBackup,
+): Promise<void> {
+  const { repository, origin, time } = backup
+  if (volumes().some((volume) => volume.repository === splitKeyId(repository).volume)) return
+  const name = repository.split('/')[0]!
+  const { uid, creationTimestamp = '' } =
+    (await client.resource(namespaces).get(name).catch(ignoreNotFound))?.metadata ?? {}
+  if (uid === undefined)
+    throw new Error(`the namespace ${name} does not exist: bring it back with skein undo, or create it`)
+  if (origin?.namespaceUid ? origin.namespaceUid === uid : Date.parse(creationTimestamp) <= Date.parse(time)) return
+  throw new Error(
+    `the namespace ${name} was created again and may belong to someone else: to give it the data, add --allow-recreated-namespace`,
+  )
+}
+
+/** A pod that has finished still blocks the deletion of a PVC, which the replacement of a replicated volume needs. */
+export async function assertUnused(client: Client, { namespace, claimName, replicated }: LocalVolume): Promise<void> {
+  const user = (await client.resource(pods, namespace).list()).items.find(
+    ({ spec, status }) =>
+      (replicated || !['Succeeded', 'Failed'].includes(status?.phase ?? '')) &&
+      spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claimName),
+  )
+  if (user) throw new Error(inUse(user.metadata?.name))
+}

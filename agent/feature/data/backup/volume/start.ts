@@ -1,0 +1,201 @@
+import type { Informer } from '../../../../../api/client/informer.ts'
+import { createInformer } from '../../../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { configmaps, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import type { Clock } from '../../../../../mesh/clock/clock.ts'
+import type { Membership } from '../../../../../mesh/identity/membership.ts'
+import { type AdminHandler, handle } from '../../../../framework/admin-rpc.ts'
+import type { Started } from '../../../../framework/feature.ts'
+import type { Peer, Peers } from '../../../../framework/peer-rpc.ts'
+import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
+import type { SettingsData } from '../../../../framework/settings.ts'
+import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import { type LocalVolume, localVolumes } from '../shared/volume.ts'
+import { CheckRound } from './check-round.ts'
+import type { BackupContext } from './context.ts'
+import { type DiskContext, type DiskNeeds, diskContext, wasInterrupted } from './disk/context.ts'
+import { Sessions } from './edge/sessions.ts'
+import { EdgeRound } from './edge-round.ts'
+import { lazy } from './job/lazy.ts'
+import { progressCall } from './job/peer-rpc.ts'
+import {
+  backUpCall,
+  forgetCall,
+  listBackupsCall,
+  passwordFilesCall,
+  restoreCall,
+  restoreWithOptionsCall,
+  unlockCall,
+  verifyCall,
+  volumeScheduleCall,
+} from './model/rpc.ts'
+import { settingsObject, settingsSchema } from './model/settings.ts'
+import { volumeBackupFailed } from './model/warnings.ts'
+import { metricsOf, progressOf, warningsOf } from './observation.ts'
+import { backUpStream, restoreJob } from './peer-rpc.ts'
+import { backupRound, type LazyEngine, restoreRound } from './rounds.ts'
+import { announceStores } from './store/announcement.ts'
+import { serveStores } from './store/peer-rpc.ts'
+
+interface Needs extends DiskNeeds, Pick<BackupContext, 'liveKeyring' | 'snapshots' | 'replicatedData'> {
+  mesh: Omit<Peers, 'members'> & { consensus: { clock: Clock } }
+  cluster: { membership: Record<'members' | 'nodes' | 'awaited', readonly Peer[]> & Pick<Membership, 'onChange'> }
+  attribution: TrafficAttribution
+  localApi: LocalApi
+}
+
+/** Watches the volumes and the settings. Without work it has no timer and sends nothing. */
+export async function start(node: Needs): Promise<Started> {
+  const log = node.log.child('volume-backups')
+  const client = node.localApi.client('system:skein:volume-backups')
+  const { namespace, name } = settingsObject
+  const stored = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
+  const claims = createInformer(client, persistentvolumeclaims, { log })
+  const volumes = createInformer(client, persistentvolumes, { log })
+  const informers = [stored, claims, volumes]
+  await Promise.all(informers.map((informer) => informer.synced()))
+  const stopping = new AbortController()
+  let replicated: Informer<ReplicatedVolume> | undefined
+  let cached: LocalVolume[] | undefined
+  const context: BackupContext = {
+    ...diskContext(node, node.mesh.consensus.clock, stopping.signal),
+    ...partsOf(node),
+    clock: node.mesh.consensus.clock,
+    client,
+    settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
+    volumes: () =>
+      (cached ??= localVolumes(
+        volumes.list(),
+        (key) => claims.get(key),
+        (name) => replicated?.get(name),
+      )),
+  }
+  const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
+  const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
+  const works: (() => Promise<Requeue>)[] = [
+    async () => {
+      if (wasInterrupted(context)) await engine.open()
+      await announceStores(client, context.nodeName, node.snapshots.destinations)
+    },
+    () => backupRound(context, engine),
+    () => restoreRound(context, engine),
+    async () => edges.run(),
+    () => checks.run(),
+  ]
+  const failed = ({ message }: Error) => log.info('volume backups were not checked; trying again', { error: message })
+  const reconcilers = works.map(
+    (reconcile) => new Reconciler({ reconcile, failed, retry: { firstMs: 2000, maxMs: 300_000 } }),
+  )
+  const wake = () => {
+    cached = undefined
+    for (const reconciler of reconcilers) reconciler.wake()
+  }
+  for (const informer of informers) informer.addHandler({ added: wake, updated: wake, deleted: wake })
+  void node.replicatedData.started.then(() => {
+    if (stopping.signal.aborted) return
+    replicated = createInformer(client, replicatedVolumes, { log })
+    replicated.addHandler({ added: wake, updated: wake, deleted: wake })
+  })
+  node.replicatedData.serveBackups(async (...request) => (await engine.open()).restores.fill(...request))
+  node.snapshots.onStatus = wake
+  stopping.signal.addEventListener('abort', node.attribution.bulk.onHoursChange(wake))
+  const unwatchMembers = onJoinOrRemoval(node.cluster.membership, () => {
+    // A failed restore may have waited for that node.
+    engine.loaded?.restores.jobs.retryNow()
+    wake()
+  })
+  stopping.signal.addEventListener('abort', unwatchMembers)
+  wake()
+  servePeers(context, engine)
+  return {
+    // The reconcilers are not runnables, because a running transfer must be aborted before the node waits for it.
+    async stop() {
+      stopping.abort(new Error('the agent was stopped'))
+      for (const part of [...reconcilers, ...informers, replicated]) void part?.stop()
+      await Promise.all([engine.loaded?.backups.jobs.stopped(), engine.loaded?.restores.jobs.stopped()])
+    },
+    warnings: () => [
+      ...warningsOf(context, engine.loaded, Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0),
+      ...[...checks.failures].map(([claim, reason]) => volumeBackupFailed(claim, reason)),
+    ],
+    metrics: () => metricsOf(context, engine.loaded),
+    admin: adminHandlers(context, engine, () => stored.list()[0]?.data),
+  }
+}
+
+function onJoinOrRemoval(membership: Needs['cluster']['membership'], changed: () => void): () => void {
+  const keys = () => [membership.nodes, membership.awaited].map((all) => all.map(({ key }) => key)).join(' ')
+  let known = keys()
+  return membership.onChange(() => {
+    if (known === keys()) return
+    known = keys()
+    changed()
+  })
+}
+
+function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' | 'settings' | 'volumes'> {
+  const { mesh, cluster, attribution, liveKeyring, snapshots, replicatedData } = node
+  const tunnels = attribution.tunnels(mesh.tunnels, 'backups')
+  return {
+    liveKeyring,
+    snapshots,
+    replicatedData,
+    peers: { links: mesh.links, tunnels, members: () => cluster.membership.members },
+    nodes: () => cluster.membership.nodes,
+    isAwaited: (node) => cluster.membership.awaited.some(({ name }) => name === node),
+    sessions: new Sessions(tunnels),
+    runTransfer: attribution.transfers('backups'),
+    isInHours: (site) => attribution.bulk.policy?.isInHours(site) ?? true,
+  }
+}
+
+const requests = () => import('./requests.ts')
+const restoreRequests = () => import('./restore-request.ts')
+
+function servePeers(context: BackupContext, engine: LazyEngine): void {
+  const { tunnels } = context.peers
+  serveStores(tunnels, async (name) => {
+    const store = (await engine.open()).stores.own.find((own) => own.name === name)
+    if (!store) throw new Error(`${context.nodeName} does not have this destination`)
+    return store
+  })
+  progressCall.serve(tunnels, async () => progressOf(engine.loaded))
+  backUpStream.serve(tunnels, async function* (claim) {
+    const [{ backups }, { volumeOf }] = await Promise.all([engine.open(), requests()])
+    const volume = volumeOf(context, claim)
+    for await (const update of backups.jobs.follow(volume.node, backups.backUp(volume))) yield [update]
+  })
+  restoreJob.serve(tunnels, async function* (request, gone) {
+    yield* (await restoreRequests()).restoreHere(await engine.open(), request, gone)
+  })
+}
+
+function adminHandlers(
+  context: BackupContext,
+  { open }: LazyEngine,
+  stored: () => SettingsData | undefined,
+): AdminHandler[] {
+  return [
+    handle(volumeScheduleCall, async (changes) =>
+      Object.keys(changes).length === 0
+        ? { ...context.settings(), problems: [] }
+        : (await requests()).changeSettings(await open(), stored(), changes),
+    ),
+    handle(listBackupsCall, async ({ claim }) => (await requests()).list(await open(), claim)),
+    handle(forgetCall, async ({ claim, keep }) => (await requests()).forget(await open(), claim, keep)),
+    handle(backUpCall, async function* ({ claim }, signal) {
+      yield* (await requests()).backUp(await open(), claim, signal)
+    }),
+    ...[restoreCall, restoreWithOptionsCall].map((call) =>
+      handle(call, async function* (request, signal) {
+        yield* (await restoreRequests()).restore(await open(), request, signal)
+      }),
+    ),
+    handle(verifyCall, async function* ({ claim }) {
+      yield* (await requests()).verify(await open(), claim)
+    }),
+    handle(passwordFilesCall, async ({ fingerprint }) => (await requests()).passwordFiles(await open(), fingerprint)),
+    handle(unlockCall, async ({ passwords }) => (await open()).passwords.add(passwords)),
+  ]
+}

@@ -1,0 +1,8 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Warns about disks that show signs of failure. */
+export const diskHealth = defineFeature({
+  name: 'disk-health',
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,29 @@
+import type { CommandEntry, CommandModule } from '../../../../framework/command.ts'
+import type { onNode } from './history-command.ts'
+import { KubectlHistory } from './kubectl-history.ts'
+
+/** kubectl's own flags, which are passed back to it. */
+const kubectlFlags = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as', 'as-group']
+
+/** A history command as `kubectl skein` runs it: it queries the API as kubectl's user instead of the node on this machine. */
+export function throughKubectl(entry: CommandEntry): CommandEntry {
+  return {
+    ...entry,
+    load: async () => ({ command: pluginCommand((await entry.load()).command as ReturnType<typeof onNode>) }),
+  }
+}
+
+function pluginCommand({ of }: ReturnType<typeof onNode>): CommandModule {
+  const words: string[] = []
+  return {
+    description: of.description,
+    examples: Object.fromEntries(Object.entries(of.examples).map(([line, effect]) => [`kubectl ${line}`, effect])),
+    declare(command) {
+      of.declare(command)
+      for (const flag of kubectlFlags)
+        command.option(`--${flag} <value>`, 'passed to kubectl', (value) => words.push(`--${flag}=${value}`))
+    },
+    run: (flags, args, context) =>
+      of.run(flags, args, context, new KubectlHistory(words, (text) => context.log.warn(text))),
+  }
+}

@@ -1,0 +1,36 @@
+import type { Registry } from '../../../../../api/resource/registry.ts'
+import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
+import type { Decrypt, TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
+import type { ClusterVolumes, Undelete } from '../../volumes/index.ts'
+import type { Permissions } from './permissions.ts'
+
+export interface HistorySources {
+  store: ReplicatedStore
+  /** For the values of `store`, in which Secrets may be encrypted. */
+  decrypt?: Decrypt
+  registry: Registry
+  /** Lets undo and restore take volumes out of the trash. */
+  clusterVolumes?: Pick<ClusterVolumes, 'list' | 'undelete'>
+  /** The same for `copied` and `mirrored` volumes. */
+  undeleteReplicated?: Undelete
+}
+
+/** The data and permissions for one query, whether it comes from root's commands or from the API. */
+export interface QueryContext extends HistorySources {
+  past: TransactionHistory
+  rights: Permissions
+}
+
+export function queryContextOf(
+  { store, decrypt, registry, clusterVolumes, undeleteReplicated }: HistorySources,
+  rights: Permissions,
+): QueryContext {
+  return { store, decrypt, registry, clusterVolumes, undeleteReplicated, past: store.past.decryptedBy(decrypt), rights }
+}
+
+/** The batch size for reads: 50 MB with the largest objects. */
+export const readAtOnce = 32
+
+export function* slicesOf<T>(items: readonly T[], size = readAtOnce): Generator<T[]> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
+}

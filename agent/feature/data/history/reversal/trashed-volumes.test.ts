@@ -1,0 +1,106 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
+import {
+  persistentvolumeclaims as claims,
+  namespaces,
+  persistentvolumes,
+  statefulsets,
+} from '../../../../../api/schema/generated/resources.ts'
+import { messageOf } from '../../../../../test/lab/failure.ts'
+import { claim, claimSpec, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
+
+let t: VolumeCluster
+let id: string
+let to: { revision: number }
+beforeEach(async () => {
+  t = await VolumeCluster.start()
+  await t.create(claims, claim('a'))
+  id = await t.volumeOf('a')
+  to = { revision: t.cluster.store.revision }
+})
+afterEach(() => t.stop())
+
+const state = async () => [(await t.of(claims).get('a')).status?.phase, t.data(), t.trash.list().length]
+const expectBack = async () => expect(await state()).toEqual(['Bound', [id], 0])
+const expectWaiting = async () => expect(await state()).toEqual(['Pending', [], 1])
+
+test('a tenant gets the data of a deleted PVC back, also a second time', async () => {
+  const tenant = { authorize: ({ resource }) => ({ allowed: resource !== 'persistentvolumes' }) } as Authorizer
+  const { notes } = await t.reverse({ revision: await t.delete(claims, 'a') }, tenant)
+  expect(notes.join()).toContain('gets its data back from the trash')
+  await expectBack()
+  await t.delete(claims, 'a')
+  await t.reverse({ to, namespace }, tenant)
+  await expectBack()
+})
+
+test('a deleted namespace comes back with its data', async () => {
+  await t.reverse({ revision: await t.delete(namespaces, namespace) })
+  await expectBack()
+})
+
+test.each(['on', 'off'])('a new namespace of the same name gets nothing unless it is named (node %s)', async (node) => {
+  if (node === 'off') await t.stopProvisioner()
+  await t.delete(namespaces, namespace)
+  await t.create(namespaces, { metadata: { name: namespace } })
+  if (node === 'off') t.startProvisioner()
+  await t.settle()
+  expect((await t.reverse({ to, namespace })).unfinished?.[0]?.message).toContain('earlier namespace')
+  expect(await messageOf(t.undelete({ id }))).toContain('may belong to someone else')
+  await expectWaiting()
+  await t.undelete({ id, pvc: 'shop/a' })
+  await t.settle()
+  await expectBack()
+})
+
+test('a new PVC that names the volume gets nothing, even if its own deletion is undone', async () => {
+  await t.delete(claims, 'a')
+  await t.create(claims, { ...claim('a'), spec: { ...claimSpec(), volumeName: id } })
+  await expectWaiting()
+  await t.reverse({ revision: await t.delete(claims, 'a') })
+  await expectWaiting()
+})
+
+test('a PVC waits for a node that is off, instead of getting an empty volume', async () => {
+  const revision = await t.delete(claims, 'a')
+  await t.stopProvisioner()
+  expect((await t.reverse({ revision })).unfinished?.[0]?.message).toContain('does not respond (node-0)')
+  t.startProvisioner()
+  await t.undelete({ id })
+  await t.settle()
+  await expectBack()
+})
+
+test('undo says where the data of a replaced PVC is, and that a purged volume is gone', async () => {
+  const revision = await t.delete(claims, 'a')
+  await t.create(claims, claim('a'))
+  expect((await t.reverse({ revision })).obstacles[0]?.message).toContain(`in the trash, as volume ${id}`)
+  expect(await messageOf(t.undelete({ id }))).toContain('another PVC shop/a exists')
+  await t.delete(claims, 'a')
+  await t.trash.purge(id)
+  expect((await t.reverse({ revision })).notes.join()).toContain('is restored without its data')
+})
+
+test('an undo works after the node crashed between moving the folder and deleting the PV', async () => {
+  const { trash } = t
+  await t.stopProvisioner()
+  const revision = await t.delete(claims, 'a')
+  await trash.add({ volume: id, volumeUid: (await t.of(persistentvolumes).get(id)).metadata.uid })
+  await t.reverse({ revision })
+  t.startProvisioner()
+  await t.settle()
+  await expectBack()
+})
+
+test('after a scale-down, a restore brings the data back, and an undo says where it is', async () => {
+  await t.create(
+    statefulsets,
+    statefulSet({ replicas: 1, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } }),
+  )
+  const [volume, revision] = [await t.volumeOf('data-db-0'), t.cluster.store.revision]
+  const scaleDown = () => t.patch(statefulsets, 'db', { spec: { replicas: 0 } })
+  await scaleDown()
+  await t.reverse({ to: { revision }, namespace })
+  expect(t.data()).toEqual([id, volume].sort())
+  expect((await t.reverse({ revision: await scaleDown() })).notes.join()).toContain(`in the trash, as volume ${volume}`)
+})

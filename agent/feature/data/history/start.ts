@@ -1,0 +1,33 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { type ClusterVolumes, undeleteWith } from '../volumes/index.ts'
+import { historyAdmin, reversalAdmin } from './admin.ts'
+import { serveHistory } from './api/group.ts'
+import type { HistorySources } from './model/query-context.ts'
+import { keptHistory } from './retention-status.ts'
+
+interface Needs {
+  cluster: OpenCluster
+  localApi: LocalApi
+  clusterVolumes: ClusterVolumes
+}
+
+function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes }: Needs): HistorySources {
+  const undeleteReplicated = undeleteWith(localApi.client('system:skein:volumes'))
+  return { store, decrypt: apiStore.decrypt, registry: localApi.registry, clusterVolumes, undeleteReplicated }
+}
+
+/** Serves the change history to root on this machine and through the API. */
+export async function start(node: Needs): Promise<Started> {
+  const sources = sourcesOf(node)
+  const { store, decrypt, registry } = sources
+  serveHistory(sources)
+  const kept = keptHistory(() => store.kept())
+  return { admin: historyAdmin({ store, decrypt, registry }), status: async () => ({ history: await kept() }) }
+}
+
+/** Serves undo and restore to root. It starts after `api`, so that its writes pass the same admission as others. */
+export async function startReversal(node: Needs): Promise<Started> {
+  return { admin: reversalAdmin(sourcesOf(node)) }
+}

@@ -1,0 +1,15 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Shows the storage format, and switches an upgraded cluster to the compact format. */
+export const storageFormat = defineFeature({
+  name: 'storage-format',
+  commands: [
+    {
+      name: 'storage-format',
+      summary: 'show or switch the format of the cluster state on disk',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,81 @@
+import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { tableText } from '../../../../framework/command/table-text.ts'
+import { CommandError, type Subcommand } from '../../../../framework/command.ts'
+import { listVolumesCall } from '../../../../worker/rpc.ts'
+import { claimText, unansweredLines, type VolumeListing } from '../listing.ts'
+import { summarizeTrashedFolder } from '../overview/summarize.ts'
+import { listClusterVolumesCall, overviewCall } from '../rpc.ts'
+import { pvcText, type VolumeOverview } from '../shared/summary.ts'
+import { bytesText, copyText, remainingText, usageText } from '../shared/text.ts'
+import { paragraphs, timeText, titledTable } from './text.ts'
+
+export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
+  name: 'list',
+  summary: 'list the volumes with their usage, copies and last backup, their folders, and the trash',
+  examples: { 'skein volumes list': 'Check the copies, and find deleted and orphaned volumes.' },
+  declare(command) {
+    command.option('--node <name>', 'ask only this node (default: all full peers)')
+  },
+  async run(flags, _args, context) {
+    const { node } = flags
+    const { folders } = await askNode(flags, listVolumesCall)
+    // The running node may be of an older release than this command.
+    const without =
+      (what: string) =>
+      (error: unknown): undefined => {
+        if (!(error instanceof CommandError)) throw error
+        context.log.warn(`${what} cannot be listed`, { error: error.message })
+      }
+    const requests = [askNode(flags, listClusterVolumesCall, { node }), askNode(flags, overviewCall, { node })] as const
+    await Promise.allSettled(requests)
+    const listing = await (node === undefined
+      ? requests[0].catch(without('the other nodes and the trash'))
+      : requests[0])
+    const overview = listing && (await requests[1].catch(without('usage and copies')))
+    const rows = folders.map((folder) => [folder.path, folder.state, claimText(folder)])
+    const none = overview?.summaries.length ? '' : 'this node has no volume folders'
+    const own = rows.length === 0 ? none : tableText(['FOLDER', 'STATE', 'PVC'], rows)
+    const text = paragraphs([
+      node === undefined || node === listing?.self ? own : '',
+      ...(listing ? clusterSections(listing, overview) : []),
+    ])
+    context.print(
+      context.output === 'json'
+        ? JSON.stringify({ folders, ...listing, ...overview })
+        : text || `node ${node} has no volume folders`,
+    )
+    return 0
+  },
+}
+
+export function clusterSections(listing: VolumeListing & { self: string }, overview?: VolumeOverview): string[] {
+  const { summaries = [], orphanImages = [], deleted = listing.trash.map(summarizeTrashedFolder) } = overview ?? {}
+  const others = listing.volumes
+    .filter(({ node }) => node !== listing.self)
+    .map((one) => [one.name, one.node, one.state, claimText(one)])
+  const volumes = summaries.map((one) => [
+    one.pvc ? pvcText(one) : one.name,
+    one.storageClass || one.mode,
+    one.movingTo ? `${one.state} (to ${one.movingTo})` : one.state,
+    usageText(one),
+    one.primary ?? '-',
+    one.copies.map(copyText).join(', ') || '-',
+    timeText(one.lastBackup),
+  ])
+  const trash = deleted.map((one) => [
+    one.name,
+    one.nodes.join(','),
+    pvcText(one),
+    timeText(one.deletedAt),
+    remainingText(one.remainingMs),
+  ])
+  const orphans = orphanImages.map(({ name, node, sizeBytes }) => [name, node, bytesText(sizeBytes)])
+  const problems = summaries.flatMap((one) => one.problems).map((line) => `! ${line}`)
+  return [
+    titledTable('On other nodes:', ['VOLUME', 'NODE', 'STATE', 'PVC'], others),
+    titledTable('Volumes:', ['PVC', 'CLASS', 'STATE', 'USED', 'PRIMARY', 'COPIES', 'LAST BACKUP'], volumes),
+    titledTable('In the trash:', ['VOLUME', 'NODE', 'PVC', 'DELETED', 'EXPIRES IN'], trash),
+    titledTable('Orphaned images:', ['VOLUME', 'NODE', 'SIZE'], orphans),
+    [...problems, ...unansweredLines(listing)].join('\n'),
+  ]
+}

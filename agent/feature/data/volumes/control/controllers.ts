@@ -1,0 +1,41 @@
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import type { ControlContext, Runnable } from '../../../../control/controller-runtime/context.ts'
+import { Controller, type ControllerDefinition, reads } from '../../../../control/controller-runtime/controller.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { expand } from './expansion.ts'
+import { reconcileFailover } from './failover.ts'
+import { reconcilePlacement } from './placement.ts'
+import { provisioner } from './provisioner.ts'
+import { reclaim } from './reclaim.ts'
+import type { VolumeServices } from './services.ts'
+import { VolumeView } from './volume-view.ts'
+
+type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Promise<number | undefined>
+
+/** They are separate, so that a failover never waits behind a request to a slow node about something else. */
+export function createControllers(context: ControlContext, services: VolumeServices): Runnable {
+  const view = new VolumeView(context, services.holderReports)
+  const perVolume = (name: string, concurrency: number, step: Step): ControllerDefinition => ({
+    name,
+    concurrency,
+    watches: [...view.watches(), reads(namespaces)],
+    async reconcile(key, writer) {
+      const volume = view.volumes.get(key)
+      return volume && step(view, volume, writer)
+    },
+  })
+  const controllers = [
+    provisioner(view, services),
+    // One at a time, because two mirrors must not get the same slot.
+    perVolume('volume-placement', 1, reconcilePlacement),
+    perVolume('volume-failover', 16, reconcileFailover),
+    perVolume('volume-expansion', 1, expand),
+    perVolume('volume-reclaim', 4, reclaim),
+  ].map((definition) => new Controller(context, definition))
+  return {
+    name: 'volumes',
+    start: async () => void (await Promise.all(controllers.map((controller) => controller.start()))),
+    stop: async () => void (await Promise.all(controllers.map((controller) => controller.stop()))),
+  }
+}

@@ -1,0 +1,109 @@
+/** Promotes a copy when the primary is dead, and deletes the pods that any promotion has left behind. */
+
+import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  nodes as nodesRef,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
+import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
+import { isOnNode } from '../../../../control/object/volume-match.ts'
+import { failOver, failoverDueInMs } from '../decision/failover.ts'
+import { isCurrentPeer } from '../decision/handover.ts'
+import { namedNodes } from '../decision/inventory.ts'
+import { describeLoss } from '../decision/promote.ts'
+import { askNodes } from './node-view.ts'
+import { claimKeysOf, type VolumeView, writeState } from './volume-view.ts'
+
+/** Whether the pod is on a former primary. Other pods on a wrong node are waiting for a handover. */
+export function isLeftBehind({ spec, status }: Pod, { primary, promotion }: VolumeState): boolean {
+  if (!spec?.nodeName || spec.nodeName === primary) return false
+  return status?.phase === 'Running' || (spec.nodeName === promotion?.from && !promotion.podsDeleted)
+}
+
+export async function reconcileFailover(
+  view: VolumeView,
+  volume: ReplicatedVolume,
+  writer: Writer,
+): Promise<number | undefined> {
+  const { status } = volume
+  if (!status.populated || status.trashedAt || !view.persistentVolumeOf(volume)) return undefined
+  const nodes = view.nodes()
+  for (const pod of view.podsOf(volume).filter((one) => isLeftBehind(one, status))) {
+    // A StatefulSet waits until its pod is gone, which an absent node cannot confirm.
+    if (nodes.get(pod.spec!.nodeName!)?.health !== 'ready') await writer.delete(pods, pod, { gracePeriodSeconds: 0 })
+    else if (!isDeleting(pod)) await writer.delete(pods, pod)
+  }
+  if (status.promotion && !status.promotion.podsDeleted) {
+    await writeState(writer, volume, { ...status, promotion: { ...status.promotion, podsDeleted: true } })
+    return undefined
+  }
+  return nodes.get(status.primary)?.health === 'ready' ? undefined : failOverSet(view, volume, writer)
+}
+
+async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: Writer): Promise<number | undefined> {
+  const from = volume.status.primary
+  const all = view.setOf(volume).filter((one) => one.status.populated && view.persistentVolumeOf(one))
+  const set = all.filter(({ status }) => status.primary === from)
+  const users = set.flatMap((member) => view.podsOf(member))
+  const nodes = view.nodes()
+  const primary = nodes.get(from)
+  // The first volume acts for its set. Without a pod there is no reason yet to give up the primary's last writes.
+  if (nameOf(set[0]!) !== nameOf(volume) || (users.length === 0 && primary?.health !== 'out-of-service'))
+    return undefined
+  const block = (why: string): void => {
+    const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see skein volumes promote`
+    for (const member of set) view.event(writer, member, 'Warning', 'FailoverBlocked', message)
+  }
+  const dueInMs = primary && failoverDueInMs(set, primary)
+  if (primary?.health === 'away') block('no neighbour confirms that it is off')
+  else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
+  if (!primary || dueInMs !== 0) return dueInMs
+
+  const candidates = namedNodes(volume.status).filter(
+    (name) =>
+      nodes.get(name)?.health === 'ready' &&
+      set.every(({ spec, status }) => spec.mode === 'copied' || isCurrentPeer(status, name)) &&
+      (primary.health === 'out-of-service' || users.every((pod) => mayRunOn(view, pod, name))),
+  )
+  if (candidates.length === 0) return void block('no ready node both has a usable copy and may run the pod')
+  const members = await Promise.all(
+    set.map(async (one) => ({ ...one, reports: await askNodes(view.holders, candidates, one) })),
+  )
+  const begun = all.find(({ status }) => status.promotion?.from === from)?.status.primary
+  // The nodes are read again, because the primary may have returned meanwhile.
+  const result = failOver(members, view.nodes(), view.context.clock.nowMs(), begun)
+  if (!result) return undefined
+  if ('refusal' in result) {
+    block(result.refusal)
+    // The requests may cross sites, so they become rarer as the outage goes on.
+    return Math.max(2000, primary.forMs / 4)
+  }
+  for (const [index, { state, loss }] of result.promoted.entries()) {
+    await writeState(writer, set[index]!, state)
+    view.event(
+      writer,
+      set[index]!,
+      'Warning',
+      'FailedOver',
+      `${result.to} took over from ${from}: ${describeLoss(loss)}`,
+    )
+  }
+  return undefined
+}
+
+/** A pod that is tied to the dead node, by a selector or a local volume, gains nothing from a failover. */
+function mayRunOn({ context: { informers } }: VolumeView, pod: Pod, name: string): boolean {
+  const node = informers.of(nodesRef).get(name)
+  if (!node || !matchesNodeAffinity(pod, node)) return false
+  return claimKeysOf(pod).every((key) => {
+    const bound = informers
+      .of(persistentvolumes)
+      .get(informers.of(persistentvolumeclaims).get(key)?.spec?.volumeName ?? '')
+    return !bound || isOnNode(bound, node)
+  })
+}

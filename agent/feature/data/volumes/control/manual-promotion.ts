@@ -1,0 +1,87 @@
+/** `skein volumes promote`, for a volume and all that share a pod with it. Callable on any node. */
+
+import type { Client } from '../../../../../api/client/client.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import { type ReplicatedVolume, replicatedVolumes, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { nodes, persistentvolumeclaims, pods } from '../../../../../api/schema/generated/resources.ts'
+import { nameOf, uidOf } from '../../../../control/object/meta.ts'
+import { isFinished } from '../../../../control/object/pod.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { promoteSet } from '../decision/failover.ts'
+import { namedNodes } from '../decision/inventory.ts'
+import type { HolderReports } from '../holder/report.ts'
+import type { Loss } from '../shared/promotion.ts'
+import { askNodes, nodesOf } from './node-view.ts'
+import { setOf } from './volume-set.ts'
+
+export interface PromotionPlan {
+  from: string
+  to: string
+  volumes: { volume: ReplicatedVolume; state: VolumeState; loss: Loss }[]
+}
+
+/** Writes nothing. Throws AdminRefusal if the volume cannot be promoted. */
+export async function planPromotion(
+  client: Client,
+  holders: HolderReports,
+  name: string,
+  options: { to?: string; isForced?: boolean } = {},
+): Promise<PromotionPlan> {
+  const { items: all } = await client.resource(replicatedVolumes).list()
+  const volume = all.find((one) => nameOf(one) === name)
+  if (!volume) throw new AdminRefusal(`there is no volume ${name}: see skein volumes list`)
+  const from = volume.status.primary
+  if (options.to === from) throw new AdminRefusal(`${from} is the primary already`)
+  const facts = nodesOf((await client.resource(nodes).list()).items, Date.now())
+  const asked = namedNodes(volume.status).filter((node) => node !== from && (options.to ?? node) === node)
+  const reports = await askNodes(holders, asked, volume)
+  const linked = await linkedVolumes(
+    client,
+    volume,
+    all,
+    reports.flatMap(({ set = [] }) => set),
+  )
+  const set = linked.filter(({ status }) => status.primary === from)
+  const members = await Promise.all(
+    set.map(async (one) => ({ ...one, reports: one === volume ? reports : await askNodes(holders, asked, one) })),
+  )
+  const to = options.to ?? linked.find(({ status }) => status.promotion?.from === from)?.status.primary
+  const result = promoteSet(members, facts, { ...options, to })
+  if ('refusal' in result) throw new AdminRefusal(`${name} cannot be promoted: ${result.refusal}`)
+  return { from, to: result.to, volumes: result.promoted.map((one, index) => ({ ...one, volume: set[index]! })) }
+}
+
+/** The controller then deletes the pods on the former primary. */
+export async function applyPromotion(client: Client, { volumes }: PromotionPlan): Promise<void> {
+  for (const { volume, state } of volumes) {
+    try {
+      await client.resource(replicatedVolumes).update({ ...volume, status: state })
+    } catch (error) {
+      if (!isReason(error, 'Conflict')) throw error
+      throw new AdminRefusal(
+        `${nameOf(volume)} changed meanwhile and was not promoted: run the command again for that volume`,
+      )
+    }
+  }
+}
+
+/** @param copiedTogether Links the volumes of a pod that has been deleted. */
+async function linkedVolumes(
+  client: Client,
+  volume: ReplicatedVolume,
+  all: ReplicatedVolume[],
+  copiedTogether: string[],
+): Promise<ReplicatedVolume[]> {
+  const { namespace } = volume.spec.claim
+  const claimUids = new Set((await client.resource(persistentvolumeclaims, namespace).list()).items.map(uidOf))
+  if (!claimUids.has(volume.spec.claim.uid)) return [volume]
+  const bound = all.filter(({ spec, status }) => status.populated && claimUids.has(spec.claim.uid))
+  const groups = (await client.resource(pods, namespace).list()).items
+    .filter((pod) => !isFinished(pod))
+    .map(claimNamesOf)
+  return setOf(volume, ({ spec }) => {
+    const names = groups.filter((group) => group.includes(spec.claim.name)).flat()
+    return bound.filter((other) => names.includes(other.spec.claim.name) || copiedTogether.includes(nameOf(other)))
+  })
+}

@@ -1,0 +1,45 @@
+/** Turns Nodes and the holders' answers into the input of the decisions. */
+
+import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { networkOf, volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
+import type { NodeFacts, Nodes } from '../decision/node-facts.ts'
+import type { HolderReport, HolderReports } from '../holder/report.ts'
+
+export function factsOf(node: Node, nowMs: number): NodeFacts {
+  const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')
+  const deadAtMs = verdictOf(node) === 'dead' ? verdictTimeMs(node) : undefined
+  return {
+    name: nameOf(node),
+    site: siteOf(node),
+    network: networkOf(node),
+    health: ready?.status === 'True' ? 'ready' : absenceOf(node),
+    forMs: Math.max(0, nowMs - Date.parse(ready?.lastTransitionTime ?? '')) || 0,
+    deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
+    isCordoned: node.spec?.unschedulable === true,
+    ...volumeSupportOf(node),
+  }
+}
+
+function absenceOf(node: Node): NodeFacts['health'] {
+  if (node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return 'out-of-service'
+  return verdictOf(node) === 'dead' ? 'dead' : 'away'
+}
+
+export function nodesOf(all: readonly Node[], nowMs: number): Nodes {
+  return new Map(all.map((node) => [nameOf(node), factsOf(node, nowMs)]))
+}
+
+/** The reports of those nodes that answer. */
+export async function askNodes(
+  holders: HolderReports,
+  nodes: readonly string[],
+  volume: ReplicatedVolume,
+  verifies = false,
+): Promise<HolderReport[]> {
+  const answers = await Promise.allSettled(nodes.map(async (node) => holders.ask(node, nameOf(volume), verifies)))
+  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+}

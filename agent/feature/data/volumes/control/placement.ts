@@ -1,0 +1,97 @@
+/** Keeps a volume's copies placed, and moves its primary to where its pods need it. */
+import { holdersOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { isEquivalent } from '../../../../control/object/equal.ts'
+import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
+import { type Demand, nextMove } from '../decision/move.ts'
+import { place, replaceAfterMs } from '../decision/placement.ts'
+import { isLeftBehind } from './failover.ts'
+import { type VolumeView, writeState } from './volume-view.ts'
+
+const mirrorSlots = 1000
+/** Room that is reserved for other new volumes becomes free without an event for this one. */
+const roomCheckMs = 30_000
+
+export async function reconcilePlacement(
+  view: VolumeView,
+  volume: ReplicatedVolume,
+  writer: Writer,
+): Promise<number | undefined> {
+  const { spec, status } = volume
+  const { requested, ...unrequested } = status
+  if (
+    requested &&
+    !view.podsOf(volume).some((pod) => uidOf(pod) === requested.podUid && !pod.spec?.nodeName && !isDeleting(pod))
+  ) {
+    await writeState(writer, volume, unrequested)
+    return undefined
+  }
+  const nodes = view.nodes(nameOf(volume))
+  const demand = demandOf(view, volume)
+  const moved = nextMove(status, spec, nodes, demand)
+  if (moved) {
+    await writeState(writer, volume, moved)
+    view.event(writer, volume, 'Normal', ...describeMove(status, moved))
+    return undefined
+  }
+  const placed = place(status, spec, nodes, {
+    together: holdersToFollow(view, volume),
+    freeSlot: spec.mode === 'mirrored' && !status.mirror ? freeSlot(view) : undefined,
+    peer: demand.isUsed ? undefined : demand.wanted,
+  })
+  const others = holdersOf(placed).slice(1)
+  if (!isEquivalent(placed, status)) {
+    await writeState(writer, volume, placed)
+    view.event(
+      writer,
+      volume,
+      'Normal',
+      'CopiesPlaced',
+      `The volume is replicated to ${others.join(', ') || 'no other node'}`,
+    )
+    return undefined
+  }
+  const away = others.flatMap((name) => nodes.get(name) ?? []).filter(({ health }) => health !== 'ready')
+  const waits = away.map(({ forMs }) => replaceAfterMs - forMs).filter((ms) => ms > 0)
+  if (view.volumes.list().some((other) => other.status.provisioning && !other.status.trashedAt)) waits.push(roomCheckMs)
+  return waits.length > 0 ? Math.min(...waits) : undefined
+}
+
+function demandOf(view: VolumeView, volume: ReplicatedVolume): Demand {
+  if (!view.persistentVolumeOf(volume)) return { isUsed: false, isIdle: false }
+  const { status } = volume
+  const pods = view.podsOf(volume)
+  const bound = pods
+    .filter((pod) => !isDeleting(pod) && !isLeftBehind(pod, status))
+    .flatMap(({ spec }) => spec?.nodeName || [])
+  // A pod can bypass the scheduler with spec.nodeName.
+  return {
+    isUsed: bound.includes(status.primary),
+    wanted: bound.sort()[0] ?? status.requested?.node,
+    isIdle: pods.length === 0,
+  }
+}
+
+/** The volumes of a pod follow the one that is hardest to place: a mirrored one, and then the largest. */
+function holdersToFollow(view: VolumeView, volume: ReplicatedVolume): string[] | undefined {
+  const [first] = view
+    .setOf(volume)
+    .filter(({ status }) => status.primary === volume.status.primary && holdersOf(status).length > 1)
+    .sort(
+      (a, b) =>
+        Number(b.spec.mode === 'mirrored') - Number(a.spec.mode === 'mirrored') || b.spec.sizeBytes - a.spec.sizeBytes,
+    )
+  return first && nameOf(first) !== nameOf(volume) ? holdersOf(first.status) : undefined
+}
+
+function freeSlot(view: VolumeView): number | undefined {
+  const taken = new Set(view.volumes.list().map(({ status }) => status.mirror?.slot))
+  for (let slot = 0; slot < mirrorSlots; slot++) if (!taken.has(slot)) return slot
+  return undefined
+}
+
+function describeMove(before: VolumeState, after: VolumeState): [reason: string, message: string] {
+  if (after.handover) return ['HandoverStarted', `Moving the volume from ${before.primary} to ${after.handover.to}`]
+  if (after.primary === before.primary) return ['HandoverCancelled', `The volume stays on ${before.primary}`]
+  return ['HandedOver', `Moved the volume from ${before.primary} to ${after.primary} with all its data`]
+}

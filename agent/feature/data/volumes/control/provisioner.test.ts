@@ -1,0 +1,78 @@
+import { afterEach, expect, test } from 'bun:test'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import {
+  customresourcedefinitions,
+  events,
+  persistentvolumeclaims,
+  persistentvolumes,
+} from '../../../../../api/schema/generated/resources.ts'
+import { prepareForVolumes } from './prepare.ts'
+import { gibibyte, VolumeScene } from './test/scene.ts'
+
+let scene: VolumeScene
+afterEach(() => scene.stop())
+
+test('the first PVC waits for the upgrade, then gets a volume that can grow', async () => {
+  scene = await VolumeScene.start()
+  scene.upgrade = 'upgrade node-2'
+  await scene.run('copied')
+  expect(await scene.events()).toContain('need this release on every node: upgrade node-2')
+  expect((await scene.of(customresourcedefinitions).list()).items).toEqual([])
+  await scene.pass(120)
+  const { items } = await scene.of(events).list()
+  expect(items.find(({ reason }) => reason === 'ProvisioningFailed')?.count).toBe(2)
+  scene.upgrade = undefined
+  await scene.pass(45)
+  expect(await scene.podNode()).toBe('node-0')
+  expect((await scene.volume()).status).toEqual({
+    epoch: 1,
+    primary: 'node-0',
+    copies: ['node-1'],
+    populated: true,
+    capacityBytes: gibibyte,
+  })
+
+  await scene.setRoom('node-1', 1)
+  await scene.patch(persistentvolumeclaims, 'data', { spec: { resources: { requests: { storage: '3Gi' } } } })
+  await scene.pass(3)
+  expect(await scene.events()).toContain('needs 2560Mi more on node-1')
+  await scene.setRoom('node-1', 10)
+  await scene.pass(3)
+  const { status, spec } = await scene.of(persistentvolumeclaims).get('data')
+  expect(status?.capacity).toEqual({ storage: '3Gi' })
+  expect(status?.conditions?.map(({ type }) => type)).not.toContain('Resizing')
+  expect((await scene.of(persistentvolumes).get(spec!.volumeName!)).spec?.capacity).toEqual({ storage: '3Gi' })
+
+  const idle = await scene.volume()
+  await scene.cluster.changeLeader()
+  await scene.pass(30)
+  expect(await scene.volume()).toEqual(idle)
+})
+
+test('a pod goes where all its new volumes fit, and begins again if that node dies first', async () => {
+  scene = await VolumeScene.start()
+  await scene.setRoom('node-0', 2)
+  scene.isStalled = true
+  await scene.run('copied', ['data', 'log'])
+  expect((await scene.volume()).status.primary).toBe('node-1')
+  scene.cluster.workers.dead.add('node-1')
+  scene.isStalled = false
+  await scene.pass(90)
+  expect(await scene.podNode()).toBe('node-2')
+})
+
+test('PVCs that cannot be served stay Pending and say why', async () => {
+  scene = await VolumeScene.start()
+  await scene.addClass('now', {}, { volumeBindingMode: 'Immediate' })
+  await prepareForVolumes(scene.cluster.client, 'now')
+  await scene.addClass('typo', { evry: '1m' })
+  await scene.addClaim('fine', 'now')
+  await scene.addClaim('block', 'now', { volumeMode: 'Block' })
+  await scene.addClaim('huge', 'now', { resources: { requests: { storage: '1Ti' } } })
+  await scene.addClaim('clone', 'now', { dataSource: { kind: 'PersistentVolumeClaim', name: 'absent' } })
+  await scene.addClaim('typo', 'typo')
+  await scene.pass(10)
+  expect((await scene.of(replicatedVolumes).list()).items.map(({ spec }) => spec.claim.name)).toEqual(['fine'])
+  for (const text of ['block volumes', 'free: see skein check', 'absent', 'parameters[evry]: unknown'])
+    expect(await scene.events()).toContain(text)
+})

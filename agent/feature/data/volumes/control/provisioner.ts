@@ -1,0 +1,143 @@
+/** Creates a PVC's Volume, and its PersistentVolume once the first content is on disk. */
+import { imageBytesFor, type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import {
+  nodes,
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+} from '../../../../../api/schema/generated/resources.ts'
+import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
+import { type ControllerDefinition, reads, watch } from '../../../../control/controller-runtime/controller.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { isDeleting, keyOf, nameOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
+import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
+import {
+  classOf,
+  isInAllowedTopology,
+  provisionerAnnotation,
+  selectedNodeAnnotation,
+  waitsForConsumer,
+} from '../../../../control/object/volume-match.ts'
+import { canHold, choosePrimary } from '../decision/placement.ts'
+import { withPrimary } from '../decision/primary-change.ts'
+import { resolveDataSource } from '../snapshot/data-source.ts'
+import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
+import { readClass } from './parameters.ts'
+import type { VolumeServices } from './services.ts'
+import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
+
+const retryMs = 5000
+
+interface Request {
+  view: VolumeView
+  writer: Writer
+  claim: PersistentVolumeClaim
+  storageClass: StorageClass
+}
+
+export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): ControllerDefinition {
+  const { informers } = view.context
+  const claims = informers.of(persistentvolumeclaims)
+  const isOpen = (claim: PersistentVolumeClaim): boolean => !claim.spec?.volumeName && !isDeleting(claim)
+  const openKeys = (): string[] => claims.list().filter(isOpen).map(keyOf)
+  return {
+    name: 'volume-provisioner',
+    // Two volumes must not be given the same room.
+    concurrency: 1,
+    watches: [
+      watch(persistentvolumeclaims, (claim) => (isOpen(claim) ? [keyOf(claim)] : [])),
+      watch(replicatedVolumes, (volume) => [claimKeyOf(volume)]),
+      watch(storageclasses, openKeys),
+      watchNodes(openKeys),
+      reads(persistentvolumes),
+    ],
+    async reconcile(key, writer) {
+      const claim = claims.get(key)
+      const storageClass = claim && informers.of(storageclasses).get(classOf(claim))
+      if (!claim || !isOpen(claim) || !storageClass || !modeOfClass(storageClass)) return undefined
+      const request = { view, writer, claim, storageClass }
+      const refusal = refusalOf(claim, storageClass)
+      if (refusal) return fail(request, refusal)
+      // The binder sets this when no existing PersistentVolume fits.
+      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return undefined
+      const name = `pvc-${uidOf(claim)}`
+      const volume = view.volumes.get(name)
+      if (volume) return finish(request, volume)
+      // The installer reports the nodes to upgrade.
+      return (await raiseLevel()) ? retryMs : create(request, name)
+    },
+  }
+}
+
+function refusalOf({ spec }: PersistentVolumeClaim, storageClass: StorageClass): string | undefined {
+  const name = nameOf(storageClass)
+  const [problem] = readClass(storageClass).problems
+  if (problem) return `The StorageClass ${name} is invalid: ${problem.field}: ${problem.message}`
+  if (spec?.volumeMode === 'Block') return `The class ${name} does not support block volumes: use volumeMode Filesystem`
+  if (spec?.selector)
+    return 'A PVC with a selector binds only to an existing PersistentVolume: remove spec.selector for a new one'
+  if (spec?.volumeAttributesClassName)
+    return `The class ${name} has no attributes: remove spec.volumeAttributesClassName`
+  return undefined
+}
+
+function fail({ writer, claim }: Request, message: string): undefined {
+  writer.event(claim, 'Warning', 'ProvisioningFailed', message)
+  return undefined
+}
+
+async function create(request: Request, name: string): Promise<number | undefined> {
+  const { view, writer, claim, storageClass } = request
+  const resolved = await resolveDataSource(view.context.client, claim)
+  if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
+  const volume = volumeFor(claim, storageClass, name, '', resolved.source)
+  const primary = await primaryFor(request, volume)
+  if (!primary) return retryMs
+  await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, primary, provisioning: true } })
+  writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
+  if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
+    writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')
+  return undefined
+}
+
+async function finish(request: Request, volume: ReplicatedVolume): Promise<number | undefined> {
+  const { view, writer, claim, storageClass } = request
+  const { status } = volume
+  if (!status.provisioning || status.trashedAt || view.persistentVolumeOf(volume)) return undefined
+  if (status.populated) {
+    await writer.create(persistentvolumes, persistentVolumeFor(claim, volume, storageClass.reclaimPolicy))
+    writer.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${nameOf(volume)}`)
+    return undefined
+  }
+  if (view.nodes().get(status.primary)?.health === 'ready') return undefined
+  // There is no data yet, so another node can begin again.
+  const primary = await primaryFor(request, volume)
+  if (primary) await writeState(writer, volume, withPrimary(status, primary, status.epoch + 1))
+  return undefined
+}
+
+/** If the scheduler's choice cannot hold the volume, the scheduler is asked for another node. */
+async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<string | undefined> {
+  const { view, writer, claim, storageClass } = request
+  const { spec } = volume
+  const facts = view.nodes(nameOf(volume))
+  const { [selectedNodeAnnotation]: selected, ...annotations } = claim.metadata?.annotations ?? {}
+  const needs = `The volume needs a ready node that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec.sizeBytes))} free`
+  if (selected) {
+    const node = facts.get(selected)
+    if (node && canHold(node, spec)) return selected
+    await writer.update(persistentvolumeclaims, withMetadata(claim, { annotations }))
+    return fail(request, `${needs}, unlike ${selected}`)
+  }
+  if (waitsForConsumer(storageClass)) return undefined
+  const allowed = view.context.informers
+    .of(nodes)
+    .list()
+    .filter((node) => isInAllowedTopology(storageClass, node))
+  const candidates = allowed.flatMap((node) => facts.get(nameOf(node)) ?? [])
+  // A clone stays in the site of its source if it can.
+  const source = spec.source && 'volume' in spec.source ? view.volumes.get(spec.source.volume) : undefined
+  const near = source ? candidates.filter(({ site }) => site === facts.get(source.status.primary)?.site) : []
+  return choosePrimary(spec, near) ?? choosePrimary(spec, candidates) ?? fail(request, `${needs}: see skein check`)
+}

@@ -1,0 +1,39 @@
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
+import { upgradeSteps } from '../../../../cluster/level-gate.ts'
+import type { Mesh } from '../../../../cluster/mesh.ts'
+import { nodeDataCall } from '../../../../cluster/rpc.ts'
+import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
+import { handle } from '../../../../framework/admin-rpc.ts'
+import type { Started } from '../../../../framework/feature.ts'
+import type { HolderReports } from '../holder/report.ts'
+import { volumeControllers } from './first-use.ts'
+import { verifySuccessorsCall } from './rpc.ts'
+
+interface Needs {
+  mesh: Mesh
+  localApi: LocalApi
+  holderReports: HolderReports
+}
+
+export async function start({
+  mesh,
+  localApi,
+  holderReports,
+}: Needs): Promise<Started<{ volumeControllers: ControllerFactory[] }>> {
+  async function raiseLevel(): Promise<string | undefined> {
+    const lagging = await mesh.consensus.requireLevel(replicatedVolumesLevel)
+    return lagging.length === 0 ? undefined : upgradeSteps(lagging, (key) => mesh.nameOf(key) ?? key)
+  }
+  const check =
+    (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
+    async ({ name }: { name: string }): Promise<string[]> => {
+      const volumes = localApi.registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]
+      return volumes.length === 0 ? [] : (await import('./node-removal.ts'))[step](name, volumes, holderReports)
+    }
+  return {
+    gives: { volumeControllers: volumeControllers({ holderReports, raiseLevel }) },
+    admin: [handle(nodeDataCall, check('dataOnlyOn')), handle(verifySuccessorsCall, check('unverifiedSuccessors'))],
+  }
+}

@@ -1,0 +1,112 @@
+import { afterEach, expect, test } from 'bun:test'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
+import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import { Permissions, rootUser } from '../../history/model/permissions.ts'
+import { reverse } from '../../history/reversal/reversal.ts'
+import { MemoryPast } from '../../history/test/memory-past.ts'
+import { VolumeScene } from './test/scene.ts'
+import { purgeVolume, undeleteVolume } from './trash.ts'
+import { undeleteWith } from './undelete.ts'
+
+let scene: VolumeScene
+afterEach(() => scene.stop())
+
+async function startWithVolume(reclaimPolicy = 'Delete'): Promise<string> {
+  await scene.addClass('now', {}, { volumeBindingMode: 'Immediate', reclaimPolicy })
+  await scene.addClaim('data', 'now')
+  await scene.pass(10)
+  return (await scene.volume()).metadata!.name!
+}
+
+async function deleteClaim(name = 'data'): Promise<void> {
+  await scene.of(persistentvolumeclaims).delete(name)
+  await scene.pass(3)
+}
+
+async function expectBound(claim: string, volumeName: string): Promise<void> {
+  await scene.pass(3)
+  expect(await scene.of(persistentvolumeclaims).get(claim)).toMatchObject({
+    spec: { volumeName },
+    status: { phase: 'Bound' },
+  })
+  expect((await scene.volume(claim)).status.trashedAt).toBeUndefined()
+}
+
+test('a deleted volume can be undeleted, and expires unless it has snapshots', async () => {
+  scene = await VolumeScene.start()
+  const name = await startWithVolume()
+  const { client } = scene.cluster
+  expect(String(await failureOf(purgeVolume(client, name)))).toContain('still exists')
+  await deleteClaim()
+  expect(await undeleteVolume(client, name)).toBe('shop/data')
+  await expectBound('data', name)
+  await deleteClaim()
+  // As if the clock had jumped ahead. The age is that of an earlier deletion.
+  const trashedAt = '2001-01-01T00:00:00Z'
+  const week = { trashedAt: '2000-01-01T00:00:00Z', seconds: 7 * 86_400 }
+  await scene.patch(replicatedVolumes, name, { status: { trashedAt, trashAge: week } })
+  await scene.pass(3)
+  expect((await scene.volume()).status.purged).toBeUndefined()
+  await scene.patch(replicatedVolumes, name, { status: { trashAge: { trashedAt }, snapshots: [{ name: 'user-1' }] } })
+  await scene.pass(3)
+  expect(String(await failureOf(purgeVolume(client, name)))).toContain('VolumeSnapshots')
+  await scene.patch(replicatedVolumes, name, { status: { snapshots: null } })
+  await scene.pass(3)
+  expect(await scene.volume()).toBeUndefined()
+})
+
+test('with Retain the data outlives the PVC and the PV, until it is purged', async () => {
+  scene = await VolumeScene.start()
+  const name = await startWithVolume('Retain')
+  const remove = async (claim: string) => {
+    await deleteClaim(claim)
+    await scene.of(persistentvolumes).delete(name)
+    await scene.pass(3)
+    expect((await scene.volume(claim)).status.trashedAt).toBeUndefined()
+  }
+  await remove('data')
+  await undeleteVolume(scene.cluster.client, name, 'shop/other')
+  await expectBound('other', name)
+  await remove('other')
+  await purgeVolume(scene.cluster.client, name)
+  await scene.pass(3)
+  expect(await scene.volume('other')).toBeUndefined()
+})
+
+test('undo brings back the data of a PVC and of a namespace, and never writes an earlier Volume', async () => {
+  scene = await VolumeScene.start()
+  const { store, api, client } = scene.cluster
+  const recorded = new MemoryPast(store)
+  const past = recorded as unknown as TransactionHistory
+  const inquiry = {
+    past,
+    registry: api.registry,
+    undeleteReplicated: undeleteWith(client),
+    rights: new Permissions(rootUser, store),
+    store: Object.assign(store, { past }) as unknown as ReplicatedStore,
+  }
+  const doAndUndo = async (write: () => Promise<unknown>) => {
+    const from = recorded.operations.length
+    await write()
+    const { revision } = recorded.operations.slice(from).find(({ author }) => author.user === 'alice')!
+    await scene.pass(20)
+    return reverse(inquiry, { revision }, { dryRun: false })
+  }
+  await scene.patch(namespaces, 'shop', { metadata: { labels: { recorded: 'yes' } } })
+  const name = await startWithVolume()
+  await doAndUndo(deleteClaim)
+  await expectBound('data', name)
+  await doAndUndo(() => scene.of(namespaces).delete('shop'))
+  await expectBound('data', name)
+  const edit = () =>
+    scene.patch(replicatedVolumes, name, { spec: { policy: { everySeconds: 5 } }, status: { epoch: 2 } })
+  expect(String(await failureOf(doAndUndo(edit)))).toContain('cannot be undone')
+
+  await scene.of(namespaces).delete('shop')
+  await scene.pass(20)
+  await scene.of(namespaces).create({ metadata: { name: 'shop' } })
+  expect(String(await failureOf(undeleteVolume(client, name)))).toContain('may belong to someone else')
+})

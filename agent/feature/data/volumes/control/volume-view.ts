@@ -1,0 +1,123 @@
+import type { EventType } from '../../../../../api/client/event/event-sink.ts'
+import type { Informer } from '../../../../../api/client/informer.ts'
+import {
+  holdersOf,
+  imageBytesFor,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
+import {
+  nodes,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { ControlContext } from '../../../../control/controller-runtime/context.ts'
+import { type Watch, watch } from '../../../../control/controller-runtime/controller.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { isEquivalent } from '../../../../control/object/equal.ts'
+import { keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
+import { isFinished } from '../../../../control/object/pod.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
+import type { Nodes } from '../decision/node-facts.ts'
+import type { HolderReports } from '../holder/report.ts'
+import { factsOf, nodesOf } from './node-view.ts'
+import { setOf } from './volume-set.ts'
+
+const byClaim = 'claim'
+export const claimKeyOf = ({ spec: { claim } }: ReplicatedVolume): string => keyFor(claim.namespace, claim.name)
+export const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => keyFor(namespaceOf(pod), name))
+
+export function writeState(writer: Writer, volume: ReplicatedVolume, status: VolumeState): Promise<ReplicatedVolume> {
+  return writer.update(replicatedVolumes, { ...volume, status })
+}
+
+/** The objects around a Volume, from the leader's informers. */
+export class VolumeView {
+  readonly context: ControlContext
+  readonly holders: HolderReports
+  readonly volumes: Informer<ReplicatedVolume>
+  /** For each purged Volume, the last pause between asking its holders. */
+  readonly purgeDelays = new Map<string, number>()
+  /** For each Volume in the trash, its stored age and since when this leader has seen that, by the monotonic clock. */
+  readonly trashSteps = new Map<string, { trashedAt: string; seconds: number; sinceMs: number }>()
+  readonly #pods: Informer<Pod>
+
+  constructor(context: ControlContext, holders: HolderReports) {
+    this.context = context
+    this.holders = holders
+    this.volumes = context.informers.indexed(replicatedVolumes, byClaim, (volume) => [claimKeyOf(volume)])
+    this.#pods = context.informers.indexed(pods, byClaim, claimKeysOf)
+  }
+
+  /** The watches of a controller whose keys are the names of Volumes. Heartbeats of nodes queue nothing. */
+  watches(): Watch[] {
+    const all = (): string[] => this.volumes.list().map(nameOf)
+    const ofClaim = (key: string): string[] => this.volumes.byIndex(byClaim, key).map(nameOf)
+    const ofPod = (pod: Pod): string[] => claimKeysOf(pod).flatMap(ofClaim)
+    return [
+      watch(replicatedVolumes, (volume) => [nameOf(volume), ...this.podsOf(volume).flatMap(ofPod)]),
+      watch(persistentvolumes, (volume) => (volumeHandleOf(volume) ? [nameOf(volume)] : [])),
+      watch(persistentvolumeclaims, (claim) => ofClaim(keyOf(claim))),
+      watch(pods, ofPod),
+      watchNodes(all),
+    ]
+  }
+
+  /** The room excludes the images of other volumes that are just being created, which the nodes may not have reported yet. */
+  nodes(forVolume?: string): Nodes {
+    const all = nodesOf(this.context.informers.of(nodes).list(), this.context.clock.nowMs())
+    if (forVolume === undefined) return all
+    for (const { metadata, spec, status } of this.volumes.list()) {
+      if (!status.provisioning || status.trashedAt || metadata?.name === forVolume) continue
+      for (const node of holdersOf(status).flatMap((name) => all.get(name) ?? []))
+        node.freeBytes -= imageBytesFor(spec.sizeBytes)
+    }
+    return all
+  }
+
+  claimOf(volume: ReplicatedVolume): PersistentVolumeClaim | undefined {
+    const claim = this.context.informers.of(persistentvolumeclaims).get(claimKeyOf(volume))
+    return claim && uidOf(claim) === volume.spec.claim.uid ? claim : undefined
+  }
+
+  /** Undefined during a conversion too, while the PersistentVolume of this name is still a folder. */
+  persistentVolumeOf(volume: ReplicatedVolume): PersistentVolume | undefined {
+    const found = this.context.informers.of(persistentvolumes).get(nameOf(volume))
+    return volumeHandleOf(found) === nameOf(volume) ? found : undefined
+  }
+
+  /** Pending and terminating pods are included. */
+  podsOf(volume: ReplicatedVolume): Pod[] {
+    return this.claimOf(volume) ? this.#pods.byIndex(byClaim, claimKeyOf(volume)).filter((pod) => !isFinished(pod)) : []
+  }
+
+  /** The volume and all that share a pod with it. */
+  setOf(volume: ReplicatedVolume): ReplicatedVolume[] {
+    return setOf(volume, (member) =>
+      this.podsOf(member)
+        .flatMap(claimKeysOf)
+        .flatMap((key) => this.volumes.byIndex(byClaim, key))
+        .filter((other) => this.claimOf(other)),
+    )
+  }
+
+  /** Records the event on the PVC, where the volume's user looks, or else on the Volume. */
+  event(writer: Writer, volume: ReplicatedVolume, type: EventType, reason: string, message: string): void {
+    writer.event(this.claimOf(volume) ?? volume, type, reason, message)
+  }
+}
+
+export function watchNodes(keys: () => string[]): Watch {
+  const updated = (previous: Node, node: Node): string[] =>
+    isEquivalent(factsOf(previous, 0), factsOf(node, 0)) ? [] : keys()
+  return { ref: nodes, added: keys, deleted: keys, updated }
+}

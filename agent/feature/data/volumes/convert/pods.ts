@@ -1,0 +1,57 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import type { VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+import { pods } from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { controllerOf, isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import type { HeldVolume } from '../holder/plugin.ts'
+
+type Claim = Omit<VolumeSpec['claim'], 'uid'>
+
+async function podsUsing(client: Client, { namespace, name }: Claim, resourceVersion?: '0'): Promise<Pod[]> {
+  const { items } = await client.resource(pods, namespace).list({ resourceVersion })
+  return items.filter(
+    ({ spec, status }) =>
+      spec?.nodeName &&
+      !['Succeeded', 'Failed'].includes(status?.phase ?? '') &&
+      spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name),
+  )
+}
+
+/** The pods that use a PVC. Throws if one of them would not come back after its deletion. */
+export async function replaceablePods(client: Client, claim: Claim): Promise<Pod[]> {
+  const users = await podsUsing(client, claim)
+  const bare = users.find((pod) => !controllerOf(pod) && !isDeleting(pod))
+  if (!bare) return users
+  throw new AdminRefusal(
+    `the pod ${nameOf(bare)} uses the PVC, and no controller would create it again: delete it first, and create it after the conversion`,
+  )
+}
+
+/** Deletes the pods gracefully, and waits until nothing can write. The fence must be up, to hold back their successors. */
+export async function stopPods(client: Client, held: HeldVolume, signal: AbortSignal): Promise<void> {
+  const { claim } = held.volume.spec
+  const users = await replaceablePods(client, claim)
+  for (const pod of users) {
+    await client
+      .resource(pods, claim.namespace)
+      .delete(nameOf(pod), { preconditions: { uid: uidOf(pod) } })
+      .catch((error) => {
+        if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+      })
+  }
+  const uids = new Set(users.map(uidOf))
+  const graceSeconds = Math.max(0, ...users.map(({ spec }) => spec?.terminationGracePeriodSeconds ?? 30))
+  const deadlineMs = performance.now() + (graceSeconds + 120) * 1000
+  for (;;) {
+    const left =
+      (await podsUsing(client, claim, '0')).find((pod) => uids.has(uidOf(pod))) ??
+      // A pod that was deleted by force is only known to the worker.
+      held.users().find(({ running }) => running.length > 0)?.pod
+    if (!left) return
+    if (performance.now() > deadlineMs) throw new Error(`the pod ${nameOf(left)} has not stopped`)
+    await Bun.sleep(200)
+    signal.throwIfAborted()
+  }
+}

@@ -1,0 +1,140 @@
+/** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
+
+import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { Place } from '../shared/place.ts'
+import type { Loss } from '../shared/promotion.ts'
+import { choose } from './choice.ts'
+import type { HolderReport } from './holder-report.ts'
+import { inventoryOf } from './inventory.ts'
+import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
+import { promote } from './promote.ts'
+
+/** Counted from the verdict `dead`. Failover of a `copied` volume loses data, so a short outage is waited out. */
+export const copiedFailoverDelayMs = 45_000
+
+/** A copy that became ready less than this before the primary was missed may have had no contact with it. */
+const contactMs = 60_000
+
+export interface Member extends Pick<ReplicatedVolume, 'spec' | 'status'> {
+  /** Of the holders that answered. */
+  reports: readonly HolderReport[]
+}
+
+/** `promoted` is in the order of the members. */
+export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: Loss }[] } | { refusal: string }
+
+/** Milliseconds until automatic failover is due. Undefined if waiting alone will not make it due. */
+export function failoverDueInMs(set: readonly Pick<Member, 'spec'>[], primary: NodeFacts): number | undefined {
+  if (primary.health === 'out-of-service') return 0
+  if (primary.health !== 'dead' || set.some(({ spec }) => spec.policy.failover !== 'auto')) return undefined
+  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, copiedFailoverDelayMs - deadForMs(primary))
+}
+
+const deadForMs = ({ deadForMs, forMs }: NodeFacts): number => Math.min(deadForMs ?? forMs, forMs)
+
+/**
+ * Automatic failover of volumes that have the same primary. Undefined while it is not due.
+ *
+ * @param to Where other volumes of the pod have gone already.
+ */
+export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to?: string): SetPromotion | undefined {
+  const primary = nodes.get(set[0]?.status.primary ?? '')
+  if (!primary || failoverDueInMs(set, primary) !== 0) return undefined
+  const objection: Objection = (member, node) => {
+    if (node.health !== 'ready') return `${node.name} is not ready`
+    if (primary.health === 'out-of-service') return undefined
+    const inventory = inventoryFor(member)
+    const place = inventory.find((one) => one.node === node.name && isHolder(one))
+    if (place && !place.isCurrent) place.lossSeconds = lossSecondsOf(place, member, node, primary, nowMs)
+    const { maxLossSeconds } = member.spec.policy
+    if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: maxLossSeconds }))
+      return undefined
+    if (place?.state === 'damaged') return `the copy on ${node.name} is damaged`
+    const period = place?.lossSeconds === undefined ? 'an unknown period' : `${Math.ceil(place.lossSeconds)} s`
+    return `the copy on ${node.name} may lack ${period} of writes, and maxLoss is ${maxLossSeconds} s`
+  }
+  return promoteSet(set, nodes, { to, objection })
+}
+
+/** A copy's own bound holds only if it was in contact with the primary until that died. */
+function lossSecondsOf(
+  { takenAtMs, lossSeconds, version }: Place,
+  { reports, status }: Member,
+  node: NodeFacts,
+  primary: NodeFacts,
+  nowMs: number,
+): number | undefined {
+  const isUnchecked = reports.some((report) => report.node === node.name && report.isUnchecked)
+  const hadContact = !isUnchecked && node.forMs >= primary.forMs + contactMs
+  if (hadContact && lossSeconds !== undefined) return lossSeconds
+  // A former primary's own last version can be recent, and still lack all that its successor wrote.
+  if (version?.epoch !== status.epoch || version.isDiverged) return undefined
+  // A restored cluster does not know whether another node went on writing after the verdict.
+  const ageSeconds = (nowMs - (isUnchecked ? 0 : deadForMs(primary)) - (takenAtMs ?? 0)) / 1000
+  // A version from after the primary's death was dated by a wrong clock.
+  return ageSeconds < 0 ? undefined : Math.max(lossSeconds ?? 0, ageSeconds)
+}
+
+const isHolder = ({ kind }: Place): boolean => kind === 'copy' || kind === 'mirror'
+
+/** The primary counts as absent even if it responds, because it is not asked to hand its data over. */
+function inventoryFor({ status: state, reports }: Member): Place[] {
+  const others = reports.filter(({ node }) => node !== state.primary)
+  return inventoryOf({
+    volume: reports[0]?.volume ?? '',
+    state,
+    reports: others,
+    isAwaited: (node) => node === state.primary,
+  })
+}
+
+type Objection = (member: Member, node: NodeFacts) => string | undefined
+
+export interface SetOptions {
+  /** By default the node with the newest data, and among equals a neighbour of the primary. */
+  to?: string | undefined
+  isForced?: boolean | undefined
+  objection?: Objection
+}
+
+export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOptions = {}): SetPromotion {
+  const from = set[0]?.status.primary ?? ''
+  const primary = nodes.get(from)
+  // Its copy may be the newest, and it is about to correct the Volume.
+  const ahead = set.flatMap(({ status, reports }) => reports.filter(({ epoch }) => epoch > status.epoch))[0]
+  if (ahead) return { refusal: `${ahead.node} has a later epoch than the cluster; try again shortly` }
+  const answered = set.flatMap(({ reports }) => reports.map(({ node }) => node)).filter((node) => node !== from)
+  const refusals: string[] = []
+  const possible = (options.to ? [options.to] : [...new Set(answered)].sort()).flatMap((name) => {
+    const node = nodes.get(name)
+    const result = node ? promoteAllTo(node, set, options) : { refusal: `there is no node ${name}` }
+    if ('refusal' in result) refusals.push(result.refusal)
+    return node && 'to' in result ? [{ node, result }] : []
+  })
+  const rankOf = ({ node, result }: (typeof possible)[number]) =>
+    4 * Number(result.promoted.some(({ loss }) => loss.kind !== 'nothing')) +
+    2 * Number(!(primary && areNeighbours(primary, node))) +
+    Number(node.isCordoned)
+  const inventory = set[0] ? inventoryFor(set[0]).filter(isHolder) : []
+  const places = possible
+    .sort((one, other) => rankOf(one) - rankOf(other))
+    .flatMap(({ node }) => inventory.filter((place) => place.node === node.name))
+  const choice = choose(places, { accepts: () => true, allowedLossSeconds: 'any' })
+  const best = possible.find(({ node }) => 'use' in choice && choice.use.node === node.name) ?? possible[0]
+  return best?.result ?? { refusal: refusals.join('; ') || 'no node with a copy answers' }
+}
+
+function promoteAllTo(node: NodeFacts, set: readonly Member[], { isForced, objection }: SetOptions): SetPromotion {
+  const promoted = []
+  for (const member of set) {
+    const about = set.length > 1 ? `PVC ${member.spec.claim.name}: ` : ''
+    const report = member.reports.find((each) => each.node === node.name)
+    if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }
+    const result = promote(member.status, member.spec.mode, report, isForced)
+    if ('refusal' in result) return { refusal: about + result.refusal }
+    const refusal = objection?.(member, node)
+    if (refusal) return { refusal: about + refusal }
+    promoted.push(result)
+  }
+  return { to: node.name, promoted }
+}

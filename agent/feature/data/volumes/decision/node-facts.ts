@@ -1,0 +1,35 @@
+import type { VolumeMode } from '../../../../../api/object/volume-kind.ts'
+
+/** What the decisions about volumes need to know of a Node. */
+export interface NodeFacts {
+  name: string
+  site?: string | undefined
+  /** The local network, if it is known. A site may have several. */
+  network?: string | undefined
+  /** `away` includes a cut-off node, which may well be running. `out-of-service` is an administrator's word that it is off. */
+  health: 'ready' | 'away' | 'dead' | 'out-of-service'
+  /** For how long the node has been ready, or not ready. */
+  forMs: number
+  /** Since the verdict `dead`, if its time is known. A node that was cut off may have run until then. */
+  deadForMs?: number | undefined
+  isCordoned: boolean
+  modes: readonly VolumeMode[]
+  freeBytes: number
+}
+
+export type Nodes = ReadonlyMap<string, NodeFacts>
+
+export function areNeighbours(one: NodeFacts, other: NodeFacts): boolean {
+  return one.site === other.site
+}
+
+export function shareNetwork(one: NodeFacts, other: NodeFacts): boolean {
+  return areNeighbours(one, other) && (!one.network || !other.network || one.network === other.network)
+}
+
+/** The first item by these ranks, where lower is better and earlier ranks count more. */
+export function bestBy<T>(items: readonly T[], ranksOf: (item: T) => (number | boolean)[]): T | undefined {
+  const ranked = items.map((item) => ({ item, ranks: ranksOf(item).map(Number) }))
+  ranked.sort((one, other) => one.ranks.map((rank, at) => rank - (other.ranks[at] ?? 0)).find(Boolean) ?? 0)
+  return ranked[0]?.item
+}

@@ -1,0 +1,101 @@
+/** Which nodes hold a volume's mirror and copies. */
+import { holdersOf, imageBytesFor, type VolumeSpec, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { areNeighbours, bestBy, type NodeFacts, type Nodes, shareNetwork } from './node-facts.ts'
+import { withRetiring } from './primary-change.ts'
+
+export const replaceAfterMs = 3_600_000
+
+type Needs = Pick<VolumeSpec, 'mode' | 'sizeBytes'>
+
+export interface PlacementOptions {
+  /** The holders of another volume of the same pod. They are preferred, because the volumes fail over together. */
+  together?: readonly string[] | undefined
+  /** The slot for a new mirror. Without it, none is added. */
+  freeSlot?: number | undefined
+  /** The node to which a `mirrored` volume shall be handed over. */
+  peer?: string | undefined
+}
+
+/** Whether a new image can be placed on the node. */
+export function canHold(node: NodeFacts, { mode, sizeBytes }: Needs): boolean {
+  return node.health === 'ready' && node.modes.includes(mode) && node.freeBytes >= imageBytesFor(sizeBytes)
+}
+
+/** The primary of a volume for which no pod waits: the node with most room, among those with a neighbour if possible. */
+export function choosePrimary(needs: Needs, nodes: readonly NodeFacts[]): string | undefined {
+  const able = nodes.filter((node) => canHold(node, needs) && !node.isCordoned)
+  const isAlone = (node: NodeFacts): boolean => !able.some((other) => other !== node && shareNetwork(node, other))
+  return bestBy(able, (node) => [isAlone(node), -node.freeBytes])?.name
+}
+
+/**
+ * Adds missing holders, and replaces those that have been away for an hour if another node has room. Nothing changes while the
+ * primary is away, because only the primary can fill a new copy.
+ */
+export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, options: PlacementOptions = {}): VolumeState {
+  const primary = nodes.get(state.primary)
+  if (primary?.health !== 'ready' || state.handover || state.trashedAt || state.purged) return state
+  // A new primary that finds its data unfit gives the volume back to its peer.
+  if (state.mirror && state.promotion && !state.promotion.accepted) return state
+  const held = holdersOf(state)
+  const usable = [...nodes.values()].filter((node) => {
+    if (node === primary) return false
+    if (held.includes(node.name)) return node.health === 'ready' || node.forMs < replaceAfterMs
+    if (state.retiring?.includes(node.name)) return node.health === 'ready' && !node.isCordoned
+    return !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
+  })
+  const choice = { spec, primary, usable, nodes, ...options }
+  const mirrored = spec.mode === 'mirrored' ? withMirror(state, choice) : state
+  const former = [...(state.retiring ?? []), ...held].filter((name) => nodes.has(name))
+  return withRetiring({ ...mirrored, copies: chooseCopies(mirrored, choice) }, former)
+}
+
+interface Choice extends PlacementOptions {
+  spec: VolumeSpec
+  primary: NodeFacts
+  usable: NodeFacts[]
+  nodes: Nodes
+}
+
+function withMirror(state: VolumeState, { primary, usable, together, freeSlot, peer: wanted }: Choice): VolumeState {
+  const { mirror } = state
+  const able = usable.filter(
+    (node) => shareNetwork(primary, node) && (node.name === mirror?.peer || node.modes.includes('mirrored')),
+  )
+  const peer = bestBy(able, ({ name, freeBytes }) => [
+    name !== wanted,
+    !together?.includes(name),
+    name !== mirror?.peer,
+    state.copies.includes(name),
+    -freeBytes,
+  ])?.name
+  const slot = mirror?.slot ?? freeSlot
+  if (peer === undefined || peer === mirror?.peer || slot === undefined) return state
+  return { ...state, mirror: { peer, state: 'outdated', fencings: mirror ? mirror.fencings + 1 : 0, slot } }
+}
+
+/** The first copy of a `copied` volume never goes to another site, because lines may be metered. Further copies prefer one. */
+function chooseCopies(state: VolumeState, { spec, primary, usable, nodes, together }: Choice): string[] {
+  const chosen: NodeFacts[] = []
+  const peer = state.mirror?.peer
+  for (let index = 0; index < spec.policy.copies; index++) {
+    const isLocal = index === 0 && spec.mode === 'copied'
+    const open = usable.filter(
+      (node) => node.name !== peer && !chosen.includes(node) && (!isLocal || areNeighbours(primary, node)),
+    )
+    const best = bestBy(open, (node) => [
+      [primary, ...chosen].some((other) => areNeighbours(other, node)),
+      areNeighbours(primary, node),
+      !together?.includes(node.name),
+      !state.copies.includes(node.name),
+      node.health !== 'ready',
+      node.isCordoned,
+      -node.freeBytes,
+    ])
+    if (best) chosen.push(best)
+  }
+  // A copy that is away or in the wrong site is better than none.
+  const existing = state.copies.filter((name) => name !== peer && nodes.has(name))
+  const kept = [...new Set([...chosen.map(({ name }) => name), ...existing])].slice(0, spec.policy.copies)
+  return [...new Set([...existing.filter((name) => kept.includes(name)), ...kept])]
+}

@@ -1,0 +1,28 @@
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import type { Keyring } from '../../../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
+import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import type { NetworkAccess } from '../../../../network/network-access.ts'
+import type { Payload } from '../../../../payload/payload.ts'
+import type { ReplicatedUsers } from '../../../../worker/replicated-users.ts'
+import type { VolumeUsers } from '../../../../worker/volume-users.ts'
+import type { HolderRoutes } from './routes.ts'
+
+/** What the holder and its plug-ins use of earlier features. */
+export interface HolderNeeds {
+  directory: DataDirectory
+  assignment: NodeAssignment
+  keyring: Keyring
+  mesh: Mesh
+  attribution: TrafficAttribution
+  localApi: LocalApi
+  networkAccess: NetworkAccess
+  volumeUsers: VolumeUsers
+  replicatedUsers: ReplicatedUsers
+  holderReports: HolderRoutes
+  payload: Payload | undefined
+  log: Logger
+}

@@ -1,0 +1,101 @@
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
+import { setAsideImage } from '../image/set-aside.ts'
+import { isDiverged } from '../image/store.ts'
+import { mountRefusal, roleOf } from './decisions.ts'
+import type { HolderParts } from './held-state.ts'
+import type { HolderReport } from './report.ts'
+import { VolumeHolder } from './volume-holder.ts'
+
+/** All volumes of this node: a reconciler for each that has a Volume, and the orphans. */
+export class NodeHolders {
+  readonly holders = new Map<string, VolumeHolder>()
+  readonly #stopping = new Map<string, Promise<void>>()
+
+  constructor(
+    private readonly parts: HolderParts,
+    private readonly volumeOf: (name: string) => ReplicatedVolume | undefined,
+  ) {}
+
+  /** Call it when a Volume was added, changed or deleted. A deleted Volume's image and mounts stay. */
+  changed(name: string): void {
+    if (this.#stopping.has(name)) return
+    const { parts } = this
+    const [volume, holder] = [this.volumeOf(name), this.holders.get(name)]
+    if (holder && volume?.status) holder.observe(volume)
+    else if (holder) {
+      this.holders.delete(name)
+      const stopped = () => {
+        this.#stopping.delete(name)
+        this.changed(name)
+      }
+      this.#stopping.set(name, holder.stop().then(stopped, stopped))
+    } else if (volume?.status && (parts.images.get(name) || roleOf(volume.status, parts.nodeName) !== 'orphan')) {
+      const created = new VolumeHolder(parts, volume)
+      this.holders.set(name, created)
+      created.wake()
+    }
+  }
+
+  mountPath(name: string): string {
+    const [holder, state] = [this.holders.get(name), this.volumeOf(name)?.status]
+    if (holder) return holder.mountPath()
+    const reason = state ? mountRefusal(state, this.parts.nodeName, undefined) : 'its Volume object does not exist'
+    throw new SetupError(`volume ${name} cannot be mounted: ${reason}`)
+  }
+
+  cachedReports(): HolderReport[] {
+    return [...[...this.holders.values()].flatMap(({ reports }) => reports.cached()), ...this.#orphans()]
+  }
+
+  async reports(only?: string, verifies = false): Promise<HolderReport[]> {
+    const isWanted = (name: string) => only === undefined || name === only
+    const held = [...this.holders.values()].filter(({ name }) => isWanted(name))
+    if (verifies) for (const hooks of held.flatMap((holder) => holder.hooks ?? [])) hooks.verify?.()
+    const reports = await Promise.all(held.map((holder) => holder.reports.fresh()))
+    return [...reports.flat(), ...this.#orphans().filter(({ volume }) => isWanted(volume))]
+  }
+
+  /** Deletes an orphan, or one diverged version. */
+  async purge(name: string, diverged?: string): Promise<void> {
+    const { images, users } = this.parts
+    const kept = diverged === undefined ? undefined : setAsideImage(images, name, diverged)
+    if (kept) return images.remove(kept.record.volume).then(() => this.holders.get(name)?.wake())
+    const [holder, image] = [this.holders.get(name), images.get(name)]
+    if (!image && !images.unreadable.has(name)) throw new Error(`it has no image of ${name}`)
+    if (diverged !== undefined) {
+      const versions = image?.isMounted ? (await image.snapshots()).filter(isDiverged) : []
+      if (!versions.some((version) => version.name === diverged))
+        throw new Error(`${name} has no diverged version ${diverged}`)
+      await image?.deleteSnapshot(diverged)
+    } else if (holder) {
+      await holder.exclusively(async () => {
+        if (image && holder.role !== 'orphan') throw new Error(`its image of ${name} is in use; delete the PVC first`)
+        await holder.giveUp('remove')
+      })
+    } else {
+      if (users.isUsed(name)) throw new Error(`a pod still uses ${name}; delete the pod first`)
+      await image?.unmount()
+      for (const plugin of this.parts.plugins) if (image) await plugin.releaseOrphan?.(image)
+      await images.remove(name)
+    }
+    holder?.wake()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.allSettled([...this.#stopping.values(), ...[...this.holders.values()].map((holder) => holder.stop())])
+  }
+
+  #orphans(): HolderReport[] {
+    const { images, nodeName: node } = this.parts
+    return [
+      ...images.list().map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
+        volume,
+        pvc: `${claim.namespace}/${claim.name}`,
+        epoch,
+        capacityBytes: sizeBytes,
+      })),
+      ...[...images.unreadable].map(([volume, error]) => ({ volume, epoch: 0, capacityBytes: 0, error })),
+    ].flatMap((found) => (this.holders.has(found.volume) ? [] : { ...found, node, role: 'orphan' as const }))
+  }
+}

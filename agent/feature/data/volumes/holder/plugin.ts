@@ -1,0 +1,130 @@
+/**
+ * The holder runs one reconciler for each volume of which this node has an image, or shall have one. It owns the image's life
+ * cycle and its role. Plug-ins move the data: copies, mirrors, first content and snapshots.
+ */
+
+import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { Peers } from '../../../../framework/peer-rpc.ts'
+import type { Requeue } from '../../../../framework/reconciler.ts'
+import type { VolumeUser } from '../../../../worker/volume-users.ts'
+import type { Image, ImageStore } from '../image/image.ts'
+import type { PlaceVersion } from '../shared/place.ts'
+import type { HolderNeeds } from './needs.ts'
+import type { HolderReport, HolderReports } from './report.ts'
+
+/** What a Volume asks of this node. */
+export type Role = 'primary' | 'mirror' | 'copy' | 'retiring' | 'orphan'
+
+export interface HeldVolume {
+  readonly name: string
+  /** The newest version that this node has seen. */
+  readonly volume: ReplicatedVolume
+  readonly role: Role
+  /** Do not keep it: a full resend replaces it. */
+  readonly image: Image
+  /** This node is the primary of the Volume's epoch, also on disk, and `data` is mounted. */
+  readonly isPrimary: boolean
+  /** Set while a handover has stopped all writes. The value differs each time that writes are stopped. */
+  readonly seal: string | undefined
+  readonly log: Logger
+  /**
+   * Reads the Volume and updates it with its resourceVersion, again after a conflict. `change` returns undefined to write
+   * nothing. Resolves to the stored Volume, and rejects without quorum.
+   */
+  update(change: (state: VolumeState, volume: ReplicatedVolume) => VolumeState | undefined): Promise<ReplicatedVolume>
+  users(): VolumeUser[]
+  /** Kills the processes of the pods that use the volume, and removes their mounts of it. */
+  killUsers(): Promise<void>
+  /** Runs `work` while the reconciler does not run. Keep it short, and never call it from a hook, which would deadlock. */
+  exclusively<T>(work: () => Promise<T>): Promise<T>
+  /** Records an event on the PVC. */
+  event(type: 'Normal' | 'Warning', reason: string, message: string): void
+  /** Only from a hook or `exclusively`, and after the pods are gone. */
+  unmount(): Promise<void>
+  /** Stops all hooks, and deletes the image or keeps it as an orphan. Only from a hook or `exclusively`. */
+  giveUp(how: 'remove' | 'setAside'): Promise<void>
+  wake(): void
+}
+
+/** A block device between the loop device and btrfs, on the primary and the mirror of a `mirrored` volume. All are idempotent. */
+export interface BlockLayer {
+  /** Called first in every run, also after the loop device has grown. */
+  up(loopDevice: string): Promise<void>
+  /** Called in every run on the primary. Returns the writable device, grown if the peer allows it, or throws why not. */
+  promote(): Promise<string>
+  /** Called before a deposed primary's pods are killed. Must make frozen I/O fail. */
+  abort(): Promise<void>
+  /** Called in every run on the mirror and on a sealed primary, after unmounting. */
+  demote(): Promise<void>
+  /** Called before the image is closed or deleted. */
+  down(): Promise<void>
+}
+
+/**
+ * One plug-in's part in one volume. The reconciler calls the hooks one at a time, so transfers belong in the background. What a
+ * hook throws becomes the report's `error`, and the run is repeated.
+ */
+export interface VolumeHooks {
+  layer?: BlockLayer
+  /**
+   * Creates `data` from `spec.source` with `image.createData`. May take hours, and starts anew after a failure. The signal is
+   * aborted when the Volume is purged or gets another primary, or the agent stops.
+   */
+  populate?(signal: AbortSignal): Promise<void>
+  /** A copy becomes the primary: stop receiving, and name the newest whole snapshot, from which `data` is created. */
+  promoteFrom?(): Promise<string | undefined>
+  /**
+   * A former primary still has `data`, and its pods are gone. Keep what no other node has, and call `image.deleteData()`.
+   * `record.primaryEpoch` and `record.sealedAt` say how it was written. Not called while the image is below a mirror.
+   */
+  demoted?(): Promise<void>
+  /** Called last in every run: after each change of the Volume or of its users, `wake`, or the returned delay. */
+  reconcile?(): Requeue | Promise<Requeue>
+  /** Asked while `seal` is set. Once a plug-in says that `to` has everything on disk, the holder sets `handover.flushed`. */
+  isFlushed?(to: string): boolean | Promise<boolean>
+  report?(): Partial<HolderReport> | Promise<Partial<HolderReport>>
+  /** The version from which `data` descends, or from which it would be created. The image is mounted. */
+  version?(): Promise<PlaceVersion>
+  /** Starts to verify the image in the background. Until that has ended, the report has `isVerifying`. */
+  verify?(): void
+  /** A retiring node keeps its image while a plug-in returns false. */
+  mayRetire?(): boolean
+  /** Called before the image is unmounted. Ends the programs that have files open in it. */
+  release?(): Promise<void>
+  /** See `Holders.force`. Called outside the reconciler. */
+  force?(): Promise<{ epoch: number }>
+  /** The machine is shutting down, and its pods have stopped. Called outside the reconciler. */
+  shutDown?(): Promise<void>
+  /** Ends background work, before the image is deleted or the agent stops. Mounts and devices stay. */
+  stop?(): Promise<void>
+}
+
+export interface HolderContext {
+  nodeName: string
+  peers: Peers
+  images: ImageStore
+  reports: HolderReports
+  log: Logger
+  /** What earlier features provide. */
+  node: HolderNeeds
+  /** Only volumes that have both a Volume and an image on this node. */
+  held(volume: string): HeldVolume | undefined
+  allHeld(): HeldVolume[]
+  siteOf(node: string): string | undefined
+  /** Any Volume of the cluster, from the local cache. */
+  volume(name: string): ReplicatedVolume | undefined
+}
+
+export interface HolderPlugin {
+  /** Called once for each volume, whatever its mode and role, as soon as its image is allocated. */
+  hold(held: HeldVolume): VolumeHooks
+  /** Called before an unmounted image that has no Volume is deleted. */
+  releaseOrphan?(image: Image): Promise<void>
+  /** Called when the agent stops, while the holders still run. */
+  beforeStop?(): Promise<void>
+  stop?(): Promise<void>
+}
+
+/** Called once on each node, when the cluster has its first Volume. The place to serve peer calls. */
+export type StartPlugin = (context: HolderContext) => HolderPlugin | Promise<HolderPlugin>

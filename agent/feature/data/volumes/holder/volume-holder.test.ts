@@ -1,0 +1,132 @@
+import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import { publishedFreeBytes } from './decisions.ts'
+import { dropTrashedImage } from './disk-pressure.ts'
+import { HolderScene } from './test/holder-scene.ts'
+
+setDefaultTimeout(60_000)
+let scene: HolderScene
+beforeEach(async () => {
+  scene = await HolderScene.open()
+})
+afterEach(() => scene.close())
+
+const mountPath = () => scene.node.mountPath('v')
+const image = () => scene.images.get('v')!
+const newest = { epoch: 1, sequence: 1, takenAtMs: 0 }
+
+function runWith(...change: Parameters<HolderScene['store']>) {
+  scene.store(...change)
+  return scene.run()
+}
+
+test('a primary without an image, or without a whole snapshot, never gets an empty volume', async () => {
+  expect(await runWith({})).toMatchObject({ missing: true })
+  expect(scene.images.list()).toEqual([])
+  await runWith({ epoch: 2, primary: 'b', copies: ['a'] })
+  expect(await runWith({ epoch: 3 })).toMatchObject({ missing: true })
+  expect(mountPath).toThrow('data is missing')
+  expect(image().hasData()).toBe(false)
+})
+
+test('a handover waits for the pods, and its seal outlasts a restart with a stale Volume', async () => {
+  await runWith({ populated: false })
+  scene.hooks.isFlushed = () => true
+  scene.hasPod = true
+  await runWith({ handover: { to: 'b' } })
+  expect(mountPath).toThrow('moving to node b')
+  expect(scene.state.handover).toEqual({ to: 'b' })
+  scene.hasPod = false
+  await scene.run()
+  expect(scene.state.handover?.flushed).toBe(true)
+  await scene.restart()
+  await runWith({})
+  expect(mountPath).toThrow('node b may have taken the volume over')
+  scene.others.b = { epoch: 1 }
+  await scene.run()
+  await scene.run()
+  expect([scene.state.epoch, mountPath()]).toEqual([2, image().dataPath])
+})
+
+test('the highest epoch on disk wins over a restored Volume, also without quorum', async () => {
+  await runWith({ epoch: 3, populated: false })
+  scene.hasQuorum = false
+  scene.store({ primary: 'b', copies: ['a'] })
+  await scene.restart()
+  await scene.run()
+  expect(mountPath()).toBe(image().dataPath)
+  scene.hasQuorum = true
+  await scene.run()
+  expect(scene.state).toMatchObject({ epoch: 3, primary: 'a', copies: ['b'] })
+  scene.others.b = { epoch: 4 }
+  await scene.restart()
+  await scene.run()
+  expect(mountPath).toThrow('later primary')
+  await runWith({ epoch: 4, primary: 'b', copies: ['a'] })
+  await runWith({ epoch: 3 })
+  expect(scene.state).toMatchObject({ epoch: 4, primary: 'b' })
+})
+
+test('a deposed primary kills its pods, and retires only when nothing would be lost', async () => {
+  await runWith({ populated: false })
+  scene.hasPod = true
+  scene.others = { b: { primaryEpoch: 2 }, c: { newest } }
+  scene.hooks.demoted = async () => {
+    await image().snapshot('diverged-1')
+    await image().deleteData()
+  }
+  expect(await runWith({ epoch: 2, primary: 'b', copies: ['c'], retiring: ['a'] })).toBeDefined()
+  expect(scene.hasPod).toBe(false)
+  scene.others.c = {}
+  await scene.node.purge('v', 'diverged-1')
+  expect(await scene.run()).toBeDefined()
+  scene.others.c = { newest }
+  expect([await scene.run(), scene.state.retiring]).toEqual([undefined, undefined])
+})
+
+test('copies grow first, and the image outlives its Volume until it is purged', async () => {
+  await runWith({ populated: false })
+  scene.others.b = {}
+  expect(await runWith({}, { sizeBytes: 2 ** 21 })).toMatchObject({ capacityBytes: 2 ** 20 })
+  scene.others.b = { capacityBytes: 2 ** 21 }
+  await scene.run()
+  await scene.run()
+  expect(scene.state.capacityBytes).toBe(2 ** 21)
+  expect(String(await failureOf(scene.node.purge('v')))).toContain('in use')
+  scene.volume = undefined
+  await scene.restart()
+  expect(await scene.run()).toMatchObject({ role: 'orphan' })
+  await scene.node.purge('v')
+  expect(scene.images.list()).toEqual([])
+})
+
+test('disk pressure purges only a volume that the cluster still has in the trash', async () => {
+  const drop = () => dropTrashedImage([...scene.node.holders.values()], [])
+  await runWith({ populated: false })
+  expect(await drop()).toBe(false)
+  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
+  scene.hasQuorum = false
+  expect(String(await failureOf(drop()))).toContain('no quorum')
+  scene.hasQuorum = true
+  expect([await drop(), scene.state.purged, scene.images.list()]).toEqual([true, true, []])
+})
+
+test('the published room ignores small changes, and never exceeds the real room', () => {
+  const published = publishedFreeBytes(10e9, undefined)
+  for (const free of [9.5e9, 10.5e9]) expect(publishedFreeBytes(free, published)).toBe(published)
+  for (const free of [8e9, 20e9]) expect(publishedFreeBytes(free, published)).toBeWithin(free * 0.8, free)
+})
+
+test('a retiring node that has become a copy again before its update returns keeps its image', async () => {
+  await runWith({ primary: 'b', copies: ['a'] })
+  const { directory } = image()
+  const { stored } = scene.node.holders.get('v')!.parts
+  stored.update = async ({ status }) => {
+    const retired = scene.store(status)
+    scene.store({ primary: 'b', copies: ['a'] })
+    return retired
+  }
+  scene.others.b = { primaryEpoch: 1 }
+  await runWith({ primary: 'b', copies: [], retiring: ['a'] })
+  expect([scene.state.copies, image()?.directory]).toEqual([['a'], directory])
+})

@@ -1,0 +1,175 @@
+import { chmod, lstat, mkdir, readdir, readFile, rename, statfs } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
+import type { Image, ImageUsage, Snapshot } from './image.ts'
+import { ImageFile } from './image-file.ts'
+import { runProgram, succeeds } from './program.ts'
+import { type Btrfs, limitSize } from './size-limit.ts'
+import {
+  checkedName,
+  listArguments,
+  mayDiffer,
+  parseCreationMs,
+  parseSubvolumes,
+  type Subvolume,
+} from './subvolumes.ts'
+
+const subvolumeInode = 256
+/** Older kernels keep the qgroup of a deleted snapshot. */
+const deletionsPerCleanUp = 50
+
+const has = async (directory: string, name: string): Promise<boolean> => (await readdir(directory)).includes(name)
+
+/** The inside of an image: its subvolumes. */
+export class BtrfsImage extends ImageFile implements Image {
+  readonly dataPath = join(this.top, 'data')
+  readonly incomingPath = join(this.top, 'incoming')
+  readonly #snapshotsPath = join(this.top, 'snapshots')
+  #known = new Map<string, Snapshot>()
+  #hasData = false
+  #deletions = 0
+  #countedBytes: (() => Promise<number | undefined>) | undefined
+
+  readonly #btrfs: Btrfs = async (...args) => {
+    const { btrfs } = await this.programs()
+    // The command would otherwise act on the host's filesystem.
+    if (!this.isMounted) throw new Error(`the image of ${this.record.volume} is not mounted`)
+    return runProgram([...btrfs, ...args])
+  }
+
+  mount(device?: string): Promise<void> {
+    return this.mountAnd(device, async () => {
+      for (const path of [this.incomingPath, this.#snapshotsPath]) await mkdir(path, { recursive: true })
+      this.#hasData = await has(this.top, 'data')
+    })
+  }
+
+  async resize(sizeBytes: number): Promise<void> {
+    await this.#btrfs('filesystem', 'resize', 'max', this.top)
+    if (this.#hasData) this.#countedBytes = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
+    await this.#sync()
+    const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
+    if (sectors * 512 < imageBytesFor(sizeBytes)) throw new Error(`the device ${this.device} has not grown yet`)
+  }
+
+  hasData(): boolean {
+    return this.#hasData
+  }
+
+  async createData(content?: string | ((directory: string) => Promise<void>)): Promise<void> {
+    if (await has(this.top, 'data')) throw new Error(`the image of ${this.record.volume} already has data`)
+    const unfinished = join(this.top, 'data.new')
+    await this.#delete(this.top, 'data.new')
+    if (typeof content === 'string') await this.#btrfs('subvolume', 'snapshot', this.#pathOf(content), this.dataPath)
+    else {
+      await this.#btrfs('subvolume', 'create', unfinished)
+      // As a local-path folder, so that a pod of any user can write.
+      await chmod(unfinished, 0o777)
+      await content?.(unfinished)
+      await this.#sync()
+      await rename(unfinished, this.dataPath)
+    }
+    this.#hasData = true
+    await this.#sync()
+  }
+
+  async deleteData(): Promise<void> {
+    // Snapshots inherit the size limit, and would pass it on to what a copy receives.
+    await this.#btrfs('quota', 'disable', this.top)
+    await this.#delete(this.top, 'data')
+    this.#hasData = false
+  }
+
+  async snapshots(): Promise<Snapshot[]> {
+    const found = new Map<string, Snapshot>()
+    // btrfs lists a snapshot that is being created before its path can be opened.
+    const complete = await readdir(this.#snapshotsPath).catch((): string[] => [])
+    for (const { path: relative, uuid, receivedUuid } of await this.#list()) {
+      if (!relative.startsWith('snapshots/')) continue
+      const [name, path] = [basename(relative), join(this.top, relative)]
+      try {
+        const createdAtMs =
+          this.#known.get(uuid)?.createdAtMs ?? parseCreationMs(await this.#btrfs('subvolume', 'show', path))
+        found.set(uuid, { name, path, uuid, receivedUuid, createdAtMs })
+      } catch (error) {
+        if (complete.includes(name) && (await has(this.#snapshotsPath, name))) throw error
+      }
+    }
+    this.#known = found
+    return [...found.values()]
+  }
+
+  snapshot(name: string): Promise<Snapshot> {
+    return this.#snapshotOf(this.dataPath, name)
+  }
+
+  async deleteSnapshot(name: string): Promise<void> {
+    await this.#delete(this.#snapshotsPath, checkedName(name))
+    if (this.#hasData && ++this.#deletions % deletionsPerCleanUp === 0) {
+      await succeeds(this.#btrfs('qgroup', 'clear-stale', this.top))
+    }
+  }
+
+  async hasChangedSince(name: string): Promise<boolean> {
+    const differs = async () => {
+      const all = await this.#list()
+      const [data, snapshot] = ['data', `snapshots/${name}`].map((wanted) => all.find(({ path }) => path === wanted))
+      return !data || !snapshot || mayDiffer(data, snapshot)
+    }
+    if (await differs()) return true
+    // Generations count only committed transactions.
+    await this.#sync()
+    return differs()
+  }
+
+  async acceptIncoming(name: string): Promise<Snapshot> {
+    const received = (await this.#list('-r')).find(({ path }) => path === `incoming/${name}`)
+    if (!received?.receivedUuid) throw new Error(`snapshot ${name} was not received completely`)
+    await this.#sync()
+    // A read-only subvolume cannot move to another directory. A read-only snapshot of it keeps the received UUID.
+    const snapshot = await this.#snapshotOf(join(this.incomingPath, name), name)
+    if (![snapshot.receivedUuid, snapshot.uuid].includes(received.receivedUuid)) {
+      throw new Error(`this node already has a different snapshot named ${name}`)
+    }
+    await this.#delete(this.incomingPath, name)
+    return snapshot
+  }
+
+  async clearIncoming(): Promise<void> {
+    for (const name of await readdir(this.incomingPath)) await this.#delete(this.incomingPath, name)
+  }
+
+  async usage(): Promise<ImageUsage> {
+    const { blocks, bfree, bavail, bsize } = await statfs(this.incomingPath)
+    const counted = await this.#countedBytes?.()
+    return { usedBytes: counted ?? (blocks - bfree) * bsize, freeBytes: bavail * bsize }
+  }
+
+  async #snapshotOf(source: string, name: string): Promise<Snapshot> {
+    const path = this.#pathOf(name)
+    if (!(await has(this.#snapshotsPath, name))) await this.#btrfs('subvolume', 'snapshot', '-r', source, path)
+    const snapshot = (await this.snapshots()).find((one) => one.name === name)
+    if (!snapshot) throw new Error(`snapshot ${name} was deleted while it was being taken`)
+    return snapshot
+  }
+
+  async #delete(directory: string, name: string): Promise<void> {
+    if (!(await has(directory, name))) return
+    const path = join(directory, name)
+    if ((await lstat(path)).ino === subvolumeInode) await this.#btrfs('subvolume', 'delete', '--commit-after', path)
+    else await new OwnDirectory(directory).remove(path)
+  }
+
+  async #list(...filters: string[]): Promise<Subvolume[]> {
+    return parseSubvolumes(await this.#btrfs(...listArguments, ...filters, this.top))
+  }
+
+  #pathOf(snapshot: string): string {
+    return join(this.#snapshotsPath, checkedName(snapshot))
+  }
+
+  async #sync(): Promise<void> {
+    await runProgram(['sync', '-f', this.incomingPath])
+  }
+}

@@ -1,0 +1,89 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import type { Image } from './image.ts'
+import { loopsBelow } from './loop.ts'
+import { runProgram, succeeds } from './program.ts'
+import { type RealImages, realImages } from './test/real-images.ts'
+
+const mib = 2 ** 20
+let images: RealImages
+beforeEach(async () => {
+  images = await realImages()
+})
+afterEach(() => images.close())
+
+const write = ({ dataPath }: Image, content: string | Buffer) => writeFileSync(join(dataPath, 'file'), content)
+const read = ({ dataPath }: Image) => readFileSync(join(dataPath, 'file'), 'utf8')
+const messageOf = async (work: Promise<unknown>) => String(await failureOf(work))
+
+test('a full volume can be snapshotted, emptied and grown, and stays allocated', async () => {
+  const image = await images.mounted('a')
+  await image.createData()
+  await image.resize(32 * mib)
+  const fill = () => runProgram(['dd', 'if=/dev/zero', `of=${image.dataPath}/file`, 'bs=1M', 'count=48'])
+  expect(await messageOf(fill())).toContain('quota exceeded')
+  await image.snapshot('full')
+  expect((await image.usage()).usedBytes).toBeWithin(32 * mib, 41 * mib)
+  rmSync(join(image.dataPath, 'file'))
+  await image.allocate(64 * mib)
+  await image.resize(64 * mib)
+  await fill()
+  await succeeds(runProgram(['fstrim', image.dataPath]))
+  expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(imageBytesFor(64 * mib))
+}, 60_000)
+
+test('detects unflushed changes, and accepts only whole snapshots', async () => {
+  const [primary, copy] = await Promise.all([images.mounted('a'), images.mounted('b')])
+  await primary.createData()
+  await primary.resize(32 * mib)
+  const stream = join(images.directory, 'stream')
+  let parent: string[] = []
+  for (const name of ['one', 'two']) {
+    write(primary, name)
+    expect(await primary.hasChangedSince('one')).toBe(true)
+    const { path, uuid } = await primary.snapshot(name)
+    await runProgram(['btrfs', 'send', '-f', stream, ...parent, path])
+    await runProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
+    expect(await copy.acceptIncoming(name)).toMatchObject({ receivedUuid: uuid })
+    expect(read(primary)).toBe(name)
+    expect(await primary.hasChangedSince(name)).toBe(false)
+    parent = ['-p', path]
+  }
+  await runProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
+  expect(await messageOf(copy.acceptIncoming('three'))).toContain('not received completely')
+  expect(await messageOf(copy.deleteSnapshot('../data'))).toContain('not a valid name')
+  await copy.createData('two')
+  await copy.resize(32 * mib)
+  expect([read(copy), await copy.hasChangedSince('two')]).toEqual(['two', false])
+  expect((await copy.snapshots())[0]!.createdAtMs).toBeGreaterThan(0)
+}, 60_000)
+
+test('a restart adopts the mount and drops an unfinished replacement; a finished one keeps unsent data', async () => {
+  const first = await images.mounted('a', { epoch: 2 })
+  await failureOf(first.createData(() => Promise.reject(new Error('interrupted'))))
+  await first.createData()
+  write(first, 'unsent')
+  await new Promise((filling) => images.store.replace('a', () => new Promise(filling)))
+  const store = await images.reopen()
+  await store.get('a')!.mount()
+  expect(readdirSync(images.directory)).toEqual(['a.1'])
+  expect(loopsBelow(first.directory)).toHaveLength(1)
+  expect(await messageOf(store.get('a')!.note({ epoch: 1 }))).toContain('refuses epoch 1')
+  expect((await store.replace('a', async () => {})).hasData()).toBe(false)
+  expect(read((await images.reopen()).get('a.1')!)).toBe('unsent')
+}, 60_000)
+
+test('reads format 1, and leaves an image of a later format alone', async () => {
+  const folder = join(images.directory, 'pvc-1.1')
+  cpSync(join(import.meta.dir, 'test/format-1'), folder, { recursive: true })
+  writeFileSync(join(folder, 'image'), '')
+  const { record } = (await images.reopen()).get('pvc-1')!
+  expect(record).toMatchObject({ epoch: 3, primaryEpoch: 3, sealedAt: '812' })
+  writeFileSync(join(folder, 'record.json'), '{"format":2}')
+  expect(await messageOf((await images.reopen()).create(record))).toContain('needs a newer release')
+  expect(await messageOf(images.mounted('b', { sizeBytes: 2 ** 50 }))).toContain('free some disk space')
+  expect(readdirSync(images.directory)).toEqual(['pvc-1.1'])
+})

@@ -1,0 +1,160 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readdir } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
+import { removeDurably, syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
+import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
+import { BtrfsImage } from './btrfs-image.ts'
+import type { Image, ImageRecord, ImageStore, NewImage } from './image.ts'
+import { imageFileIn } from './image-file.ts'
+import { allocateFile, releaseImages } from './loop.ts'
+import { readRecord, writeRecord } from './record.ts'
+import { checkedName } from './subvolumes.ts'
+
+export const isDiverged = ({ name }: { name: string }): boolean => name.startsWith('diverged')
+export const isUserSnapshot = ({ name }: { name: string }): boolean => name.startsWith('user-')
+
+/**
+ * A node's images, each in a folder `VOLUME.SERIAL` that is never renamed. If a crash leaves two finished images of one
+ * volume, the higher serial number counts and the other becomes an orphan.
+ */
+export class DiskImageStore implements ImageStore {
+  readonly unreadable = new Map<string, string>()
+  readonly #images = new Map<string, BtrfsImage>()
+  readonly #unreadableFolders = new Map<string, string>()
+  readonly #mutex = new KeyedMutex()
+  #serial = 0
+
+  private constructor(
+    private readonly own: OwnDirectory,
+    private readonly programs: () => Promise<BtrfsPrograms>,
+  ) {}
+
+  /** Deletes what a crash left unfinished. Mounts nothing. */
+  static async open(directory: string, programs: () => Promise<BtrfsPrograms>): Promise<DiskImageStore> {
+    await mkdir(dirname(directory), { recursive: true, mode: 0o750 })
+    await mkdir(directory, { recursive: true, mode: 0o700 })
+    const store = new DiskImageStore(new OwnDirectory(directory), programs)
+    const names = (await readdir(directory)).filter((name) => serialOf(name) > 0)
+    for (const name of names.sort((a, b) => serialOf(a) - serialOf(b))) await store.#load(name)
+    return store
+  }
+
+  list(): Image[] {
+    return [...this.#images.values()]
+  }
+
+  get(volume: string): Image | undefined {
+    return this.#images.get(volume)
+  }
+
+  create(wanted: NewImage): Promise<Image> {
+    const { volume } = wanted
+    return this.#mutex.run(volume, async () => {
+      if (this.unreadable.has(volume)) throw new Error(this.unreadable.get(volume))
+      if (this.#images.has(volume)) throw new Error(`this node already has an image of ${volume}`)
+      return this.#build({ ...wanted, format: 1 }, async () => {})
+    })
+  }
+
+  async remove(volume: string): Promise<void> {
+    const image = this.#images.get(volume)
+    await image?.close()
+    const folder = image?.directory ?? this.#unreadableFolders.get(volume)
+    if (folder) await this.#delete(folder)
+    for (const map of [this.#images, this.unreadable, this.#unreadableFolders]) map.delete(volume)
+  }
+
+  async setAside(volume: string): Promise<void> {
+    const image = this.#images.get(volume)
+    if (!image) return
+    await image.close()
+    await this.#keepAsOrphan(image)
+    this.#images.delete(volume)
+  }
+
+  replace(volume: string, fill: (second: Image) => Promise<void>): Promise<Image> {
+    return this.#mutex.run(volume, async () => {
+      const first = this.#images.get(volume)
+      if (!first) throw new Error(`this node has no image of ${volume}`)
+      const { format, mode, claim, sizeBytes, epoch, notes, primaryEpoch } = first.record
+      const second = await this.#build({ format, volume, mode, claim, sizeBytes, epoch, notes }, async (image) => {
+        await image.mount()
+        await fill(image)
+        const now = first.record
+        if (this.#images.get(volume) !== first || now.isLayered || (now.primaryEpoch ?? 0) > (primaryEpoch ?? 0)) {
+          throw new Error(`this node's role for ${volume} changed during the transfer`)
+        }
+        await image.note({ epoch: Math.max(now.epoch, image.record.epoch) })
+      })
+      // An image that cannot be read may hold anything.
+      if (await holdsMoreThan(first, second).catch(() => true)) await this.#keepAsOrphan(first)
+      else await this.#delete(first.directory)
+      return second
+    })
+  }
+
+  async btrfsCommand(...args: string[]): Promise<string[]> {
+    return [...(await this.programs()).btrfs, ...args]
+  }
+
+  async tuneCommand(...args: string[]): Promise<string[]> {
+    return [...(await this.programs()).tune, ...args]
+  }
+
+  async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {
+    const folder = join(this.own.path, `${checkedName(record.volume)}.${++this.#serial}`)
+    const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs)
+    try {
+      await writeRecord(folder, image.record)
+      await allocateFile(imageFileIn(folder), imageBytesFor(record.sizeBytes))
+      for (const parent of [this.own.path, dirname(this.own.path)]) await syncDirectory(parent)
+      await fill(image)
+      await image.note({ isUnfinished: undefined })
+    } catch (error) {
+      if (existsSync(folder)) await this.#delete(folder)
+      throw error
+    }
+    this.#images.set(record.volume, image)
+    return image
+  }
+
+  async #load(name: string): Promise<void> {
+    const folder = join(this.own.path, name)
+    this.#serial = serialOf(name)
+    if (!existsSync(imageFileIn(folder))) return
+    const record = await readRecord(folder).catch((error: Error) => {
+      const volume = name.slice(0, name.lastIndexOf('.'))
+      this.unreadable.set(volume, `the record in ${folder} cannot be read, so the image is not used: ${error.message}`)
+      this.#unreadableFolders.set(volume, folder)
+    })
+    if (!record) return
+    if (record.isUnfinished) return this.#delete(folder)
+    const replaced = this.#images.get(record.volume)
+    if (replaced) await this.#keepAsOrphan(replaced)
+    this.#images.set(record.volume, new BtrfsImage(folder, record, this.programs))
+  }
+
+  async #keepAsOrphan(image: BtrfsImage): Promise<void> {
+    await image.note({ volume: basename(image.directory) })
+    this.#images.set(image.record.volume, image)
+  }
+
+  /** The image file goes first: a folder without it is ignored, whereas an image without a record is reported as damaged. */
+  async #delete(folder: string): Promise<void> {
+    await releaseImages(folder)
+    await removeDurably(imageFileIn(folder))
+    await this.own.remove(folder)
+  }
+}
+
+const serialOf = (folder: string): number => Number(folder.slice(folder.lastIndexOf('.') + 1))
+
+async function holdsMoreThan(first: Image, second: Image): Promise<boolean> {
+  await first.mount()
+  const kept = new Set((await second.snapshots()).map(({ name }) => name))
+  const others = (await first.snapshots()).filter(({ name }) => !kept.has(name))
+  return first.hasData() || others.some((snapshot) => isDiverged(snapshot) || isUserSnapshot(snapshot))
+}

@@ -1,0 +1,152 @@
+/** Connects the holders to the node. Loaded once the cluster has the Volume CRD, or this node an image. */
+
+import { statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
+import { createInformer } from '../../../../../api/client/reflector.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { within } from '../../../../../mesh/clock/deadline.ts'
+import { type BtrfsPrograms, unpackBtrfs } from '../../../../payload/btrfs-programs.ts'
+import { shortage } from '../../../../worker/volume/local-path/trash-policy.ts'
+import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
+import { possibleHolders } from '../decision/possible-holders.ts'
+import { dropTrashedImage } from '../holder/disk-pressure.ts'
+import type { HolderNeeds } from '../holder/needs.ts'
+import { NodeHolders } from '../holder/node-holders.ts'
+import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
+import { DiskImageStore } from '../image/store.ts'
+import { logIdOf } from './log-id.ts'
+import { plugins as starters } from './plugins.ts'
+import { supportPublisher } from './support.ts'
+
+export interface Engine {
+  context: HolderContext
+  own: NodeHolders
+  volumes(): ReplicatedVolume[]
+  stop(): Promise<void>
+}
+
+/** A frozen mirror must not keep the agent from stopping. */
+const stopPatienceMs = 5000
+/** Together they stay below the 30 s that the systemd unit allows. */
+const beforeStopPatienceMs = 20_000
+
+export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<Engine> {
+  const { mesh, localApi, replicatedUsers: users, holderReports: reports } = node
+  const { nodeName } = node.assignment
+  const log = node.log.child('volumes')
+  const images = await DiskImageStore.open(node.directory.volumeImages, lazyPrograms(node))
+  // Not the site's client: a branch never changes a Volume.
+  const client = localApi.client('system:skein:volume-holder')
+  const informer = createInformer(client, replicatedVolumes, { log })
+  // Otherwise every image would look like an orphan at first.
+  if (hasCrd) await informer.synced()
+  const volumes = () => informer.list()
+  const volume = (name: string) => informer.get(name)
+  const nodeOf = (name: string) => localApi.registry.view().get(nodes, '', name)?.object
+  const events = new EventRecorder(client, mesh.consensus.clock, log)
+  const plugins: HolderPlugin[] = []
+  const shared = { nodeName, images, reports, log }
+  // A recovery changes only the generation. A second restore of the same snapshot changes only the node's key.
+  const timeline = `${node.keyring.operations.generation}/${mesh.links.self}`
+  const logId = `${timeline}/${await logIdOf(node.directory.operationsLog)}`
+  const isKnown = (name: string) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name))
+  const own = new NodeHolders(
+    {
+      ...shared,
+      stored: client.resource(replicatedVolumes),
+      users,
+      events,
+      plugins,
+      timeline,
+      logId,
+      isKnown,
+      possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+    },
+    volume,
+  )
+  const context: HolderContext = {
+    ...shared,
+    node,
+    peers: { links: mesh.links, tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
+    volume,
+    siteOf: (name) => siteOf(nodeOf(name)),
+    held: (name) => images.get(name) && own.holders.get(name),
+    allHeld: () => [...own.holders.values()].filter(({ record }) => record),
+  }
+  for (const start of starters) plugins.push(await start(context))
+  const support = supportPublisher(node, client, () => nodeOf(nodeName))
+  const changed = ({ metadata }: ReplicatedVolume) => {
+    own.changed(metadata!.name!)
+    support.wake()
+  }
+  informer.addHandler({ added: changed, updated: changed, deleted: changed })
+  volumes().forEach(changed)
+  support.wake()
+  const engine: Engine = {
+    context,
+    own,
+    volumes,
+    async stop() {
+      const waitFor = (work: Promise<unknown>, patienceMs: number) =>
+        within(patienceMs, work, () => new Error('a volume does not respond')).catch(({ message }: Error) =>
+          log.warn('not all work on volumes has stopped', { error: message }),
+        )
+      await waitFor(Promise.all(plugins.map((one) => one.beforeStop?.())), beforeStopPatienceMs)
+      informer.stop()
+      const stopped = Promise.all([
+        support.stop(),
+        own.stop().then(() => Promise.all(plugins.map((one) => one.stop?.()))),
+      ])
+      await waitFor(stopped, stopPatienceMs)
+      await events.stop()
+    },
+  }
+  users.provide(providerOf(engine, () => support.wake()))
+  return engine
+}
+
+function providerOf({ own, volumes, context: { node, log } }: Engine, checkRoom: () => void): VolumeProvider {
+  let isDropping = false
+  return {
+    pathOf: (name) => own.mountPath(name),
+    usersChanged: (name) => own.holders.get(name)?.wake(),
+    async usageOf(name) {
+      const [{ capacityBytes = 0, usedBytes = undefined } = {}] = await own.reports(name)
+      return usedBytes === undefined ? undefined : { capacityBytes, usedBytes }
+    },
+    async maintain(thresholds) {
+      checkRoom()
+      if (isDropping) return false
+      isDropping = true
+      try {
+        const { bytes } = shortage(await statfs(node.directory.volumeImages), thresholds)
+        return bytes > 0 && (await dropTrashedImage([...own.holders.values()], volumes()))
+      } catch (error) {
+        log.warn('a deleted volume was not purged to free disk space', { error: String(error) })
+        return false
+      } finally {
+        isDropping = false
+      }
+    },
+    async shutDown() {
+      await Promise.allSettled(
+        [...own.holders.values()].flatMap(({ hooks = [] }) => hooks.map((one) => one.shutDown?.())),
+      )
+    },
+  }
+}
+
+function lazyPrograms({ payload, directory }: HolderNeeds): () => Promise<BtrfsPrograms> {
+  let unpacked: Promise<BtrfsPrograms> | undefined
+  return async () => {
+    if (!payload) throw new Error('this node runs without the bundled programs, so it has no btrfs-progs')
+    unpacked ??= unpackBtrfs(payload, join(directory.worker, 'btrfs-progs')).catch((error) => {
+      unpacked = undefined
+      throw error
+    })
+    return unpacked
+  }
+}

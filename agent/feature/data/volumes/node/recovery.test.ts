@@ -1,0 +1,145 @@
+import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Client } from '../../../../../api/client/client.ts'
+import { dropTrashedImage } from '../holder/disk-pressure.ts'
+import { HolderScene } from '../holder/test/holder-scene.ts'
+import { imageFileIn } from '../image/image-file.ts'
+import { runProgram } from '../image/program.ts'
+import { reconcileSnapshots } from '../source/held-snapshots.ts'
+import { orphanData } from '../source/orphan.ts'
+
+setDefaultTimeout(60_000)
+let scene: HolderScene
+beforeEach(async () => {
+  scene = await HolderScene.open()
+  scene.store({ populated: false })
+  await scene.run()
+})
+afterEach(() => scene.close())
+
+const image = () => scene.images.get('v')!
+const imageNames = () => scene.images.list().map(({ record }) => record.volume)
+
+test('a restored cluster keeps later snapshots, and forgets deleted ones', async () => {
+  const client = { resource: () => ({ get: async () => scene.volume }) } as unknown as Client
+  scene.hooks.reconcile = () => reconcileSnapshots(scene.node.holders.get('v')!, 'a', client)
+  scene.store({ snapshots: [{ name: 'user-later' }] })
+  await scene.run()
+  scene.others.b = {}
+  await scene.restore({ snapshots: [{ name: 'user-deleted', node: 'a' }] })
+  await scene.run()
+  expect(await image().snapshots()).toMatchObject([{ name: 'user-later' }])
+  expect(scene.state.snapshots).toMatchObject([{ name: 'user-later', node: 'a', orphaned: true }])
+  scene.store({})
+  await scene.run()
+  expect(await image().snapshots()).toEqual([])
+})
+
+test('a restored cluster does not purge a volume that was undeleted later', async () => {
+  const trashedAt = '2020-01-01T00:00:00Z'
+  scene.hasQuorum = false
+  await scene.restore({ trashedAt })
+  expect(await dropTrashedImage([...scene.node.holders.values()], [])).toBe(false)
+  scene.hasQuorum = true
+  await scene.run()
+  expect(Object.keys(scene.state)).not.toContain('trashedAt')
+  await scene.restore({ trashedAt, purged: true })
+  expect(imageNames()).toEqual(['v.1'])
+})
+
+test('an image that cannot be mounted is replaced only on a copy whose primary has the data, and is kept', async () => {
+  const runs = async () => [await scene.run(), await scene.run(), await scene.run(), await scene.run()].at(-1)
+  await scene.node.stop()
+  await image().close()
+  await writeFile(imageFileIn(image().directory), Buffer.alloc(2 ** 17), { flag: 'r+' })
+  await scene.restart()
+  expect(await runs()).toMatchObject({ missing: true })
+  scene.store({ epoch: 2, primary: 'b', copies: ['a'] })
+  expect([(await runs())?.error, imageNames()]).toEqual([expect.stringContaining('mount'), ['v']])
+  scene.others.b = { primaryEpoch: 2 }
+  expect([(await runs())?.error, imageNames()]).toEqual([undefined, ['v', 'v.1']])
+  // A mirror's diverged version is also an image that was set aside.
+  await scene.images.get('v.1')!.note({ notes: { setAside: { volume: 'v', snapshot: 'diverged-image-1' } } })
+  await scene.node.purge('v', 'diverged-image-1')
+  expect(imageNames()).toEqual(['v'])
+})
+
+test('a mounted image that is read-only or deleted is reported', async () => {
+  await scene.run()
+  await runProgram(['mount', '-o', 'remount,ro', dirname(image().dataPath)])
+  expect((await scene.run())?.error).toContain('read-only')
+  await rm(imageFileIn(image().directory))
+  expect((await scene.run())?.error).toContain('was deleted')
+  expect(
+    await image()
+      .allocate(2 ** 21)
+      .catch(String),
+  ).toContain('was deleted')
+})
+
+test('an orphaned image is a source only for its own PVC, and only if it has data', async () => {
+  const holder = { images: scene.images, nodeName: 'a', held: (name: string) => scene.node.holders.get(name) }
+  const read = (pvc: string) => orphanData(holder, 'v', pvc).catch(String)
+  expect(await read('shop/data')).toContain('no orphaned image')
+  scene.store({ epoch: 2, primary: 'b', copies: [] })
+  await scene.run()
+  expect(await read('other/data')).toContain('belonged to the PVC shop/data')
+  expect(await read('shop/data')).toMatchObject({ source: { snapshot: (await image().snapshots())[0]!.name } })
+  await image().deleteData()
+  expect(await read('shop/data')).toContain('no complete copy')
+})
+
+test('the primary of a restored cluster serves only when every holder has responded or was given up', async () => {
+  const mountPath = () => scene.node.mountPath('v')
+  await scene.restore({ copies: ['b'], retiring: ['c'] })
+  expect(mountPath).toThrow('skein node remove b')
+  scene.others.b = {}
+  await scene.restart()
+  await scene.run()
+  expect(mountPath).toThrow('skein node remove c')
+  scene.givenUp = ['c']
+  await scene.run()
+  expect(mountPath()).toBe(image().dataPath)
+  // An ordinary restart waits for nobody.
+  scene.others = {}
+  await scene.restart()
+  await scene.run()
+  expect(mountPath()).toBe(image().dataPath)
+})
+
+test('the primary waits for a former member that became a holder after the snapshot, and compares its copy', async () => {
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 1, lineage: { x: 1 } })
+  scene.formerMembers = ['c']
+  await scene.restore({ copies: [] })
+  expect(() => scene.node.mountPath('v')).toThrow('skein node remove c')
+  scene.others.c = { role: 'orphan' }
+  expect((await scene.run())?.isWaiting).toBe(true)
+  scene.others.c = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  scene.store({ copies: [], retiring: ['c'] })
+  expect((await scene.run())?.error).toContain('promote shop/data --to c')
+})
+
+test('a holder that the restored Volume does not name adds itself', async () => {
+  scene.store({ epoch: 2, primary: 'b', copies: ['a'] })
+  await scene.run()
+  await scene.restore({ epoch: 2, primary: 'b', copies: [] })
+  expect([scene.state.retiring, imageNames()]).toEqual([['a'], ['v']])
+})
+
+test('a pod that started on an old disk continues while the copy is absent, and is killed if the copy is ahead', async () => {
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 1, lineage: { x: 1 } })
+  scene.hasPod = true
+  await scene.restore({})
+  expect([scene.hasPod, (await scene.run())?.isWaiting]).toEqual([true, true])
+  scene.others.b = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  expect([(await scene.run())?.error, scene.hasPod]).toEqual([expect.stringContaining('--to b'), false])
+})
+
+test('a copy that is older than the whole lineage does not keep the primary from starting', async () => {
+  const lineage = Object.fromEntries(Array.from({ length: 64 }, (_, index) => [`run-${index}`, 10 + index]))
+  scene.hooks.version = async () => ({ epoch: 1, sequence: 73, lineage })
+  scene.others.b = { newest: { epoch: 1, sequence: 2, writer: 'x', takenAtMs: 0 } }
+  await scene.restart()
+  expect((await scene.run())?.error).toBeUndefined()
+})

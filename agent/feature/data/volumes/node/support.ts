@@ -1,0 +1,43 @@
+import { statfs } from 'node:fs/promises'
+import type { Client } from '../../../../../api/client/client.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { type VolumeMode, type VolumeSupport, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { Reconciler } from '../../../../framework/reconciler.ts'
+import { thresholdQuantity } from '../../../../worker/model/eviction-thresholds.ts'
+import { publishedFreeBytes } from '../holder/decisions.ts'
+import type { HolderNeeds } from '../holder/needs.ts'
+import { imageObstacle } from '../image/host-support.ts'
+import { mirrorObstacle } from '../mirror/host.ts'
+
+async function supportedModes({ payload }: HolderNeeds): Promise<VolumeMode[]> {
+  if (!payload || (await imageObstacle())) return []
+  return (await mirrorObstacle()) ? ['copied'] : ['copied', 'mirrored']
+}
+
+/** Keeps this node's support annotation current when woken. Images are not offered the room whose use would evict pods. */
+export function supportPublisher(
+  node: HolderNeeds,
+  client: Client,
+  ownNode: () => KubernetesObject | undefined,
+): Reconciler {
+  let modes: VolumeMode[] | undefined
+  let freeBytes: number | undefined
+  return new Reconciler({
+    async reconcile() {
+      modes ??= await supportedModes(node)
+      const { bavail, blocks, bsize } = await statfs(node.directory.volumeImages)
+      const reserves = node.replicatedUsers.evictionThresholds
+        .filter(({ signal }) => signal.endsWith('fs.available'))
+        .map((threshold) => thresholdQuantity(threshold, blocks * bsize))
+      freeBytes = publishedFreeBytes(Math.max(0, bavail * bsize - Math.max(0, ...reserves)), freeBytes)
+      const text = JSON.stringify({ modes, freeBytes } satisfies VolumeSupport)
+      if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return
+      const patch = { metadata: { annotations: { [volumeSupportAnnotation]: text } } }
+      await client.resource(nodes).patch(node.assignment.nodeName, patch, { type: 'merge' })
+    },
+    failed: ({ message }) => node.log.debug('the room for volumes was not published; trying again', { error: message }),
+    retry: { firstMs: 1000, maxMs: 60_000 },
+    delaysWakeAfterFailure: true,
+  })
+}

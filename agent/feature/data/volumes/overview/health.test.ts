@@ -1,0 +1,72 @@
+import { expect, test } from 'bun:test'
+import { verdictAnnotation } from '../../../../../api/object/site.ts'
+import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { HolderReport } from '../holder/report.ts'
+import { copyText } from '../shared/text.ts'
+import { nodeWarnings } from './health.ts'
+import { volumeMetrics } from './metrics.ts'
+import { summarizeReplicated } from './summarize.ts'
+
+const volumeWith = (status: Partial<VolumeState>): ReplicatedVolume => ({
+  metadata: { name: 'pv' },
+  spec: {
+    mode: status.mirror ? 'mirrored' : 'copied',
+    sizeBytes: 100,
+    claim: { namespace: 'shop', name: 'data', uid: '1' },
+    policy: { everySeconds: 60, copies: 1, failover: 'manual', maxLossSeconds: 300 },
+  },
+  status: { epoch: 1, primary: 'a', copies: ['b'], populated: true, ...status },
+})
+const primary: HolderReport = { volume: 'pv', node: 'a', role: 'primary', epoch: 1, capacityBytes: 100, usedBytes: 90 }
+const mirror = { peer: 'c', state: 'current', fencings: 0, slot: 0 } as const
+/** A node's name is its verdict. */
+const nodeOf = (name: string) => ({ metadata: { annotations: { [verdictAnnotation]: name } } })
+
+test.each<[string, Partial<VolumeState>, Partial<HolderReport>]>([
+  ['', {}, { copies: [{ node: 'b', lagSeconds: 300 }] }],
+  ['', { primary: 'cut-off' }, {}],
+  ['', { copies: [], populated: false }, {}],
+  ['', { copies: [], trashedAt: '2030-01-01T00:00:00Z' }, {}],
+  ['volume-without-copy', { copies: [] }, {}],
+  ['volume-without-copy', { copies: ['dead'] }, {}],
+  ['volume-primary-dead', { primary: 'dead' }, {}],
+  ['volume-copy-stale', {}, { copies: [{ node: 'b', lagSeconds: 301 }] }],
+  ['volume-copy-stale', {}, { copies: [{ node: 'b', error: 'no room' }] }],
+  ['volume-mirror-degraded', { mirror: { ...mirror, state: 'outdated' } }, {}],
+  ['volume-mirror-frozen', { mirror }, { mirror: { state: 'frozen' } }],
+  ['volume-image-missing', {}, { missing: true, error: 'missing' }],
+  ['volume-image-failed', {}, { error: 'no room' }],
+  ['volume-diverged', {}, { diverged: [{ snapshot: 'diverged-1', keptAtMs: 0 }] }],
+  ['volume-image-orphaned', {}, { volume: 'other', role: 'orphan' }],
+  ['volume-nearly-full', {}, { usedBytes: 91 }],
+])('the warnings are "%s" for %j and %j', (codes, status, report) => {
+  const warnings = nodeWarnings([volumeWith(status)], [{ ...primary, ...report }], nodeOf)
+  expect(warnings.map(({ code }) => code).join()).toBe(codes)
+})
+
+test('an image that cannot be mounted is reported with the cause', () => {
+  const [warning] = nodeWarnings([volumeWith({})], [{ ...primary, missing: true, error: 'bad superblock' }], nodeOf)
+  expect(warning?.text).toContain('bad superblock')
+})
+
+test('a copy is called current only if both nodes confirm it, and a transfer shows its progress', () => {
+  const textOf = (...reports: HolderReport[]) =>
+    copyText(summarizeReplicated(volumeWith({}), undefined, reports, nodeOf).copies[0]!)
+  const empty: HolderReport = { ...primary, node: 'b', role: 'copy' }
+  const copy = { ...empty, newest: { epoch: 1, sequence: 1, takenAtMs: 0 }, lagSeconds: 60 }
+  const idle = { ...primary, copies: [{ node: 'b', lagSeconds: 0 }] }
+  expect([textOf(idle, copy), textOf(idle), textOf(copy)]).toEqual(['b (current)', 'b (unknown)', 'b (60s behind)'])
+  expect(textOf({ ...primary, transfers: [{ to: 'b', sentBytes: 1, totalBytes: 4 }] }, empty)).toBe(
+    'b (incomplete, 25% sent)',
+  )
+})
+
+test('the primary exports the lag of complete copies', () => {
+  const samples = volumeMetrics(
+    [volumeWith({})],
+    [{ ...primary, copies: [{ node: 'b', lagSeconds: 7 }, { node: 'c' }] }],
+  )
+  expect(samples.filter(({ name }) => name === 'skein_volume_copy_lag_seconds')).toMatchObject([
+    { value: 7, labels: { namespace: 'shop', persistentvolumeclaim: 'data', holder: 'b' } },
+  ])
+})

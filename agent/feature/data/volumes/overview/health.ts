@@ -1,0 +1,76 @@
+/** The problems of replicated volumes. Each follows from stored objects or from one node's report, so no node polls another. Pure. */
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { verdictOf } from '../../../../../api/object/site.ts'
+import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import type { HolderReport } from '../holder/report.ts'
+import { periodText } from '../shared/text.ts'
+import * as warn from './warnings.ts'
+
+export type NodeLookup = (name: string) => KubernetesObject | undefined
+
+/** Tenants decide how many volumes there are. `skein volumes list` shows the state of all. */
+const maxPerCode = 20
+
+export const pvcOf = ({ spec: { claim } }: ReplicatedVolume): string => `${claim.namespace}/${claim.name}`
+export const staleAfterSeconds = ({ spec }: ReplicatedVolume): number => Math.max(300, 3 * spec.policy.everySeconds)
+
+export function volumeWarnings(
+  volume: ReplicatedVolume,
+  reports: readonly HolderReport[],
+  nodeOf: NodeLookup,
+): Warning[] {
+  if (volume.status.trashedAt) return []
+  const ofHolders = reports.filter(({ role }) => role !== 'orphan').flatMap((report) => holderWarnings(volume, report))
+  return [...objectWarnings(volume, nodeOf), ...ofHolders]
+}
+
+export function nodeWarnings(
+  volumes: readonly ReplicatedVolume[],
+  own: readonly HolderReport[],
+  nodeOf: NodeLookup,
+): Warning[] {
+  const byVolume = Map.groupBy(own, ({ volume }) => volume)
+  const all = [
+    ...volumes.flatMap((volume) => volumeWarnings(volume, byVolume.get(volume.metadata!.name!) ?? [], nodeOf)),
+    ...own
+      .filter(({ role }) => role === 'orphan')
+      .map(({ volume, node, pvc }) => warn.volumeImageOrphaned(volume, node, pvc)),
+  ].sort((a, b) => a.subject.localeCompare(b.subject))
+  return [...Map.groupBy(all, ({ code }) => code).values()].flatMap((same) => same.slice(0, maxPerCode))
+}
+
+function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup): Generator<Warning> {
+  const { spec, status } = volume
+  if (!status.populated) return
+  const pvc = pvcOf(volume)
+  const isDead = (name: string) => !nodeOf(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
+  if (isDead(status.primary)) yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1)
+  // The copy of an idle volume never falls behind, so a dead holder has to count here.
+  const { length } = status.copies.filter((name) => !isDead(name))
+  if (length < spec.policy.copies) yield warn.volumeWithoutCopy(pvc, length, spec.policy.copies)
+  if (spec.mode === 'mirrored' && status.mirror?.state !== 'current')
+    yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
+}
+
+function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning[] {
+  const pvc = pvcOf(volume)
+  const { node, error, mirror, usedBytes = 0, capacityBytes } = report
+  const isPrimary = node === volume.status.primary
+  const found: Warning[] = []
+  if (report.missing && isPrimary) found.push(warn.volumeImageMissing(pvc, node, error))
+  else if (report.isWaiting && isPrimary) found.push(warn.volumeAwaitsHolder(pvc, node, error))
+  else if (error) found.push(warn.volumeImageFailed(pvc, node, error))
+  if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
+  if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))
+  if (report.diverged?.length) found.push(warn.volumeDiverged(pvc, node))
+  if (!isPrimary) return found
+  if (capacityBytes > 0 && usedBytes > 0.9 * capacityBytes) found.push(warn.volumeNearlyFull(pvc))
+  for (const copy of report.copies ?? []) {
+    const { lagSeconds } = copy
+    if (lagSeconds === undefined ? !copy.error : lagSeconds <= staleAfterSeconds(volume)) continue
+    const state = lagSeconds === undefined ? 'incomplete' : `${periodText(lagSeconds)} behind`
+    found.push(warn.volumeCopyStale(pvc, copy.node, state, copy.error))
+  }
+  return found
+}

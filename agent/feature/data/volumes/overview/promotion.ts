@@ -1,0 +1,123 @@
+/** The node's side of `skein volumes promote`. */
+
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { within } from '../../../../../mesh/clock/deadline.ts'
+import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
+import { confirmPrimary } from '../decision/promote.ts'
+import type { promoteVolumeCall } from '../rpc.ts'
+import type { PromotionPlan } from '../shared/promotion.ts'
+import { planFolderPromotion } from './folder-promotion.ts'
+import { pvcOf } from './health.ts'
+import type { Sources } from './sources.ts'
+import { describe, nameOf } from './survey.ts'
+
+type Request = RequestOf<typeof promoteVolumeCall>
+
+const needsQuorum = 'a promotion needs quorum: bring the voters back, or see skein recover --help'
+const quorumTimeoutMs = 10_000
+const primaryTimeoutMs = 3000
+
+export async function promote(sources: Sources, request: Request): Promise<PromotionPlan> {
+  const { client, holders } = sources
+  const volume = findVolume(sources, request.volume)
+  if (!volume) return promoteFolder(sources, request)
+  const name = nameOf(volume)
+  const { primary: current, mirror } = volume.status
+  const [primary] = (await orNothing(primaryTimeoutMs, holders.ask(current, name))) ?? []
+  if (primary?.isWaiting && request.to === current) return keepWaitingPrimary(sources, volume, request)
+  const keepsPrimary = mirror && request.force && request.to === current && current === sources.nodeName
+  if (keepsPrimary || !(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
+    return promoteAlone(sources, volume, request)
+  const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
+  const { from, to } = plan
+  const isPrimaryRunning = from !== current || (primary !== undefined && !primary.missing && !primary.isWaiting)
+  const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
+  const digest = digestOf(to, isPrimaryRunning, terms)
+  if (isConfirmed(request, digest)) await applyPromotion(client, plan)
+  const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
+  return { from, to, isPrimaryRunning, volumes, digest }
+}
+
+async function keepWaitingPrimary(
+  { client }: Sources,
+  cached: ReplicatedVolume,
+  request: Request,
+): Promise<PromotionPlan> {
+  const [name, { primary, epoch }] = [nameOf(cached), cached.status]
+  if (!request.force)
+    throw new AdminRefusal(`another node may have newer data than ${primary}: to give that up, add --force`)
+  const volume = await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))
+  if (!volume) throw new AdminRefusal(needsQuorum)
+  const digest = digestOf('keep', name, epoch, volume.status.epoch)
+  const loss = { kind: 'other-holders' } as const
+  const sides = { from: primary, to: primary }
+  if (isConfirmed(request, digest))
+    await applyPromotion(client, { ...sides, volumes: [{ volume, state: confirmPrimary(volume.status), loss }] })
+  return { ...sides, isPrimaryRunning: false, volumes: [{ name, pvc: pvcOf(volume), loss }], digest }
+}
+
+async function promoteFolder(sources: Sources, request: Request): Promise<PromotionPlan> {
+  const { apply, ...plan } = await planFolderPromotion(sources, await describe(sources, request.volume), request.to)
+  if (plan.isPrimaryRunning && !request.force)
+    throw new AdminRefusal(
+      `${plan.from} has a folder of this volume too: to use the other one, stop the pods and add --force`,
+    )
+  const digest = digestOf(plan)
+  if (isConfirmed(request, digest)) await apply()
+  return { ...plan, digest }
+}
+
+/** Without quorum, or to keep a primary that refuses to write, the node decides alone and notes that on its disk. */
+async function promoteAlone(
+  { nodeName, holders }: Sources,
+  volume: ReplicatedVolume,
+  request: Request,
+): Promise<PromotionPlan> {
+  const { primary, mirror, epoch } = volume.status
+  const name = nameOf(volume)
+  if (!mirror) throw new AdminRefusal(needsQuorum)
+  if (!request.force || (request.to ?? nodeName) !== nodeName || ![primary, mirror.peer].includes(nodeName))
+    throw new AdminRefusal(
+      `there is no quorum: if one of ${primary} and ${mirror.peer} is off, run this command with --force on the other`,
+    )
+  const digest = digestOf('alone', name, epoch)
+  if (isConfirmed(request, digest))
+    await holders.force(name).catch((error: Error) => {
+      throw new AdminRefusal(error.message)
+    })
+  // This node's view may be stale, so a mirror cannot know that it is current.
+  const loss = { kind: nodeName === primary ? 'nothing' : 'since-fencing' } as const
+  return {
+    from: primary,
+    to: nodeName,
+    isPrimaryRunning: false,
+    isAlone: true,
+    volumes: [{ name, pvc: pvcOf(volume), loss }],
+    digest,
+  }
+}
+
+function findVolume({ holders }: Sources, name: string): ReplicatedVolume | undefined {
+  const found = holders
+    .volumes()
+    .filter((one) => nameOf(one) === name || (pvcOf(one) === name && !one.status.trashedAt))
+  if (found.length > 1)
+    throw new AdminRefusal(`${name} matches several volumes: specify one of ${found.map(nameOf).join(', ')}`)
+  return found[0]
+}
+
+function isConfirmed(request: Request, digest: string): boolean {
+  if (request.digest === undefined) return false
+  if (request.digest === digest) return true
+  throw new AdminRefusal(
+    'the volume or its primary has changed meanwhile, so nothing was promoted: run the command again',
+  )
+}
+
+const digestOf = (...facts: unknown[]): string => Bun.hash(JSON.stringify(facts)).toString(16)
+
+/** Undefined if the request fails or is late. */
+function orNothing<T>(timeoutMs: number, request: Promise<T>): Promise<T | undefined> {
+  return within(timeoutMs, request, () => new Error('no response')).catch(() => undefined)
+}

@@ -1,0 +1,63 @@
+/** Responds to VolumeReports, with the volumes whose PVCs the user may list. */
+import { notAllowed } from '../../../../../api/auth/authorizer.ts'
+import { badRequest } from '../../../../../api/object/status.ts'
+import { namespaces, persistentvolumeclaims } from '../../../../../api/schema/generated/resources.ts'
+import type { Resource } from '../../../../../api/schema/resource.ts'
+import { readObject } from '../../../../../api/server/request/body.ts'
+import type { Call } from '../../../../../api/server/request/call.ts'
+import type { ServerContext } from '../../../../../api/server/request/server-context.ts'
+import { objectResponse } from '../../../../../api/server/response/respond.ts'
+import type { VolumeOverview } from '../shared/summary.ts'
+import { ignoreMissing, locally, type Sources } from './sources.ts'
+import { survey } from './survey.ts'
+
+/** All users share one survey for this long, which limits the traffic that they can cause between sites. */
+const reuseMs = 4000
+
+export class ReportApi {
+  #shared: Promise<VolumeOverview> | undefined
+
+  constructor(private readonly sources: Sources) {}
+
+  async respond(resource: Resource, { authorizer }: ServerContext, call: Call): Promise<Response> {
+    call.requirePlainFormat()
+    const request = readObject(call, resource)()
+    const namespace = (request.spec as { namespace?: unknown } | undefined)?.namespace ?? ''
+    if (typeof namespace !== 'string') throw badRequest('spec.namespace must be the name of a namespace')
+    const access = { ...call.attributes('list'), group: '', resource: 'persistentvolumeclaims', namespace }
+    if (!authorizer.authorize(access).allowed) throw notAllowed(access)
+    this.#shared ??= survey(this.sources).finally(() => {
+      setTimeout(() => {
+        this.#shared = undefined
+      }, reuseMs).unref()
+    })
+    const all = await this.#shared
+    const status = namespace === '' ? all : await ofNamespace(this.sources, all, namespace)
+    return objectResponse(call, { ...request, metadata: {}, status }, 201)
+  }
+}
+
+/** Leaves out the volumes of an earlier namespace of this name, which may have been another tenant's. */
+export async function ofNamespace(
+  { client }: Pick<Sources, 'client'>,
+  all: VolumeOverview,
+  namespace: string,
+): Promise<VolumeOverview> {
+  const object = await client.resource(namespaces).get(namespace, locally).catch(ignoreMissing)
+  const claims = await client.resource(persistentvolumeclaims, namespace).list(locally)
+  const bound = new Set(
+    claims.items.flatMap(({ metadata, spec, status }) =>
+      status?.phase === 'Bound' ? [spec?.volumeName] : [`pvc-${metadata?.uid}`],
+    ),
+  )
+  const summaries = all.summaries.filter((one) => one.namespace === namespace && bound.has(one.name))
+  const holders = new Set(summaries.flatMap(({ primary, copies }) => [primary, ...copies.map(({ node }) => node)]))
+  return {
+    summaries,
+    deleted: all.deleted.filter(
+      (one) => object && one.namespace === namespace && one.namespaceUid === object.metadata?.uid,
+    ),
+    orphanImages: [],
+    silentNodes: all.silentNodes.filter((node) => holders.has(node)),
+  }
+}

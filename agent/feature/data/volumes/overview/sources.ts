@@ -1,0 +1,35 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import { ApiError } from '../../../../../api/object/api-error.ts'
+import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { ClusterVolumes } from '../cluster-volumes.ts'
+import type { Holders } from '../holder/holders.ts'
+import type { NodeLookup } from './health.ts'
+
+export interface Sources {
+  nodeName: string
+  client: Client
+  holders: Holders
+  clusterVolumes: ClusterVolumes
+  nodeNames(): string[]
+  isEdge(node: string): boolean
+  possibleHolders(): string[]
+  /** Bytes by the name of a `local-path` folder. */
+  folderUsage(node: string): Promise<Record<string, number | undefined>>
+}
+
+/** Reads this node's replica, which needs no quorum and sends nothing. */
+export const locally = { resourceVersion: '0' }
+
+export function ignoreMissing(error: unknown): undefined {
+  if (error instanceof ApiError && error.code === 404) return undefined
+  throw error
+}
+
+export async function holderNodes(client: Client, volumes: readonly ReplicatedVolume[]): Promise<NodeLookup> {
+  const names = [...new Set(volumes.flatMap(({ status }) => holdersOf(status)))]
+  const read = async (name: string) =>
+    [name, await client.resource(nodes).get(name, locally).catch(ignoreMissing)] as const
+  const found = new Map(await Promise.all(names.map(read)))
+  return (name) => found.get(name)
+}

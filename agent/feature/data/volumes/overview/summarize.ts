@@ -1,0 +1,150 @@
+/** Combines the stored objects with what the nodes have reported. Pure. */
+import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { quantityValue } from '../../../../../api/schema/quantity.ts'
+import { trashLeftMs } from '../control/trash.ts'
+import type { HolderReport } from '../holder/report.ts'
+import type { VolumeListing } from '../listing.ts'
+import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
+import { type NodeLookup, volumeWarnings } from './health.ts'
+
+const timeOf = (ms: number): string => new Date(ms).toISOString()
+
+/** What the PV alone says. */
+export function summarizeStored({ metadata, spec }: PersistentVolume): VolumeSummary {
+  const { name = '', annotations = {} } = metadata ?? {}
+  const isFolder = spec?.local && annotations['pv.kubernetes.io/provisioned-by'] === 'skein/local-path'
+  return {
+    name,
+    namespace: spec?.claimRef?.namespace ?? '',
+    pvc: spec?.claimRef?.name ?? '',
+    storageClass: spec?.storageClassName ?? '',
+    mode: isFolder ? 'local-path' : 'external',
+    state: 'unknown',
+    primary: isFolder
+      ? spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+      : undefined,
+    sizeBytes: quantityValue(String(spec?.capacity?.storage ?? 0)),
+    copies: [],
+    diverged: [],
+    lastBackup: annotations['skein.local/last-backup'],
+    problems: [],
+  }
+}
+
+export function summarizeFolder(
+  stored: VolumeSummary,
+  folder: VolumeListing['volumes'][number] | undefined,
+  usedBytes?: number,
+): VolumeSummary {
+  if (!folder) return stored
+  if (folder.state !== 'missing') return { ...stored, state: 'ready', usedBytes }
+  const problem = `the folder of the PVC ${stored.namespace}/${stored.pvc} is missing on ${folder.node}: mount its disk, or restore a backup`
+  return { ...stored, state: 'unavailable', problems: [problem] }
+}
+
+export function summarizeReplicated(
+  volume: ReplicatedVolume,
+  stored: VolumeSummary | undefined,
+  reports: readonly HolderReport[],
+  nodeOf: NodeLookup,
+): VolumeSummary {
+  const { spec, status } = volume
+  const primary = reports.find(({ node }) => node === status.primary)
+  const warnings = volumeWarnings(volume, reports, nodeOf)
+  const stateOf = (): VolumeSummary['state'] => {
+    if (warnings.some(({ severity }) => severity === 'critical')) return 'unavailable'
+    if (!status.populated || status.provisioning) return 'creating'
+    if (!stored) return 'retained'
+    if (!primary) return 'unknown'
+    if (status.handover) return 'moving'
+    return warnings.length > 0 ? 'degraded' : 'ready'
+  }
+  const copyOn = (node: string, role: CopySummary['role']): CopySummary => ({
+    node,
+    role,
+    ...copyState(
+      node,
+      primary,
+      reports.find((report) => report.node === node),
+    ),
+  })
+  return {
+    name: volume.metadata!.name!,
+    namespace: stored?.namespace || spec.claim.namespace,
+    pvc: stored?.pvc || spec.claim.name,
+    storageClass: stored?.storageClass ?? '',
+    mode: spec.mode,
+    state: stateOf(),
+    primary: status.primary,
+    movingTo: status.handover?.to,
+    epoch: status.epoch,
+    policy: spec.policy,
+    sizeBytes: status.capacityBytes ?? spec.sizeBytes,
+    usedBytes: primary?.usedBytes,
+    copies: [
+      ...mirrorOf(volume, primary),
+      ...status.copies.map((node) => copyOn(node, 'copy')),
+      ...(status.retiring ?? []).map((node) => copyOn(node, 'retiring')),
+    ],
+    diverged: reports.flatMap(({ node, diverged = [] }) =>
+      diverged.map(({ snapshot, keptAtMs }) => ({ node, snapshot, keptAt: timeOf(keptAtMs) })),
+    ),
+    lastBackup: stored?.lastBackup,
+    problems: warnings.map(({ line }) => line),
+  }
+}
+
+function mirrorOf({ status: { mirror } }: ReplicatedVolume, primary?: HolderReport): CopySummary[] {
+  if (!mirror) return []
+  const transfer = primary?.mirror?.state === 'resyncing' ? { percent: primary.mirror.resyncPercent ?? 0 } : undefined
+  return [{ node: mirror.peer, role: 'mirror', state: mirror.state, transfer }]
+}
+
+function copyState(node: string, primary?: HolderReport, own?: HolderReport): Omit<CopySummary, 'node' | 'role'> {
+  const lagSeconds = primary?.copies?.find((copy) => copy.node === node)?.lagSeconds ?? own?.lagSeconds
+  const sending = primary?.transfers?.find(({ to }) => to === node)
+  const transfer = sending && {
+    sentBytes: sending.sentBytes,
+    // The total is an estimate.
+    percent: sending.totalBytes ? Math.min(99, (100 * sending.sentBytes) / sending.totalBytes) : undefined,
+  }
+  if (own && !own.newest) return { state: 'incomplete', transfer }
+  const known = { lagSeconds, transfer, takenAt: own?.newest && timeOf(own.newest.takenAtMs) }
+  if (lagSeconds) return { ...known, state: 'behind' }
+  // A silent primary may have written since, and a silent holder may have lost its copy.
+  return { ...known, state: lagSeconds === 0 && primary && own ? 'current' : 'unknown' }
+}
+
+export function summarizeTrashedFolder({
+  id,
+  owner,
+  namespaceUid,
+  node,
+  deletedAt,
+  remainingMs,
+}: VolumeListing['trash'][number]): DeletedSummary {
+  return {
+    name: id,
+    namespace: owner?.namespace ?? '',
+    pvc: owner?.name ?? '',
+    mode: 'local-path',
+    nodes: [node],
+    namespaceUid,
+    deletedAt,
+    remainingMs,
+  }
+}
+
+export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVolume): DeletedSummary {
+  return {
+    name: metadata!.name!,
+    namespace: spec.claim.namespace,
+    pvc: spec.claim.name,
+    mode: spec.mode,
+    nodes: holdersOf(status),
+    namespaceUid: spec.origin?.namespaceUid,
+    deletedAt: status.trashedAt,
+    remainingMs: trashLeftMs(status),
+  }
+}

@@ -1,0 +1,179 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const volumeWithoutCopy = defineWarning(
+  {
+    code: 'volume-without-copy',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A replicated volume has fewer copies than its StorageClass asks for.',
+    remedy:
+      'Add a server, or free disk space on another node. Run skein check there to see whether it can hold volumes.',
+  },
+  (pvc: string, count: number, wanted: number) => ({
+    subject: pvc,
+    text: `the PVC ${pvc} has ${count === 0 ? 'no copy' : `only ${count} of ${wanted} copies`}`,
+    remedy: 'add a server, or free disk space on another node',
+  }),
+)
+
+export const volumeCopyStale = defineWarning(
+  {
+    code: 'volume-copy-stale',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A copy is behind by more than three intervals and five minutes, or its first transfer fails.',
+    remedy: "Check the copy's node, the connection to it, and the rate limit of the StorageClass.",
+  },
+  (pvc: string, node: string, state: string, error?: string) => ({
+    subject: `${pvc}@${node}`,
+    text: `the copy of the PVC ${pvc} on ${node} is ${state}${error ? `: ${error}` : ''}`,
+  }),
+)
+
+export const volumeMirrorDegraded = defineWarning(
+  {
+    code: 'volume-mirror-degraded',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A mirrored volume has no current mirror, so it cannot fail over.',
+    remedy: "Bring the mirror's node back, or add a server to the site. The mirror resynchronizes automatically.",
+  },
+  (pvc: string, peer?: string) => ({
+    subject: pvc,
+    text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
+  }),
+)
+
+export const volumeMirrorFrozen = defineWarning(
+  {
+    code: 'volume-mirror-frozen',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'Writes to a mirrored volume wait, because its primary reaches neither the mirror nor quorum.',
+    remedy: 'Restore either connection. If the other server is off, run skein volumes promote --force on this node.',
+  },
+  (pvc: string, node: string) => ({
+    subject: pvc,
+    text: `writes to the PVC ${pvc} wait, because ${node} reaches neither the mirror nor quorum`,
+    remedy: `if the other server is off, run skein volumes promote ${pvc} --to ${node} --force on ${node}`,
+  }),
+)
+
+export const volumeSplitBrain = defineWarning(
+  {
+    code: 'volume-split-brain',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
+    remedy: 'Wait until the mirror has set its version aside, then see skein volumes describe.',
+  },
+  (pvc: string) => ({ subject: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
+)
+
+export const volumePrimaryDead = defineWarning(
+  {
+    code: 'volume-primary-dead',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'The primary of a replicated volume is dead, and the volume has not failed over.',
+    remedy: 'Start the server, or run skein volumes promote.',
+  },
+  (pvc: string, node: string, hasCopy: boolean) => ({
+    subject: pvc,
+    text: `the PVC ${pvc} is unavailable, because its primary ${node} is dead`,
+    remedy: `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
+  }),
+)
+
+export const volumeImageMissing = defineWarning(
+  {
+    code: 'volume-image-missing',
+    severity: 'critical',
+    scope: 'node',
+    summary:
+      'The image file of a replicated volume is missing or cannot be mounted on its primary, so its pods do not start.',
+    remedy:
+      'Correct the stated cause, and check that the data disk is mounted. If the image is lost, run skein volumes promote.',
+  },
+  (pvc: string, node: string, error?: string) => ({
+    subject: pvc,
+    text: `the image of the PVC ${pvc} is missing or unusable on ${node}${error ? `: ${error}` : ''}`,
+  }),
+)
+
+export const volumeAwaitsHolder = defineWarning(
+  {
+    code: 'volume-awaits-holder',
+    severity: 'critical',
+    scope: 'node',
+    summary:
+      'The pods of a replicated volume do not start, because another node has newer data than the primary, or may have.',
+    remedy:
+      'Start that node, and promote its copy if it is newer. The warning names the commands that give its data up instead.',
+  },
+  (pvc: string, node: string, reason = 'another holder may have newer data') => ({
+    subject: pvc,
+    text: `the PVC ${pvc} is not served by ${node}: ${reason}`,
+  }),
+)
+
+export const volumeImageFailed = defineWarning(
+  {
+    code: 'volume-image-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A node cannot create, mount, grow or verify its image of a replicated volume.',
+    remedy: 'Correct the stated cause. The node retries automatically.',
+  },
+  (pvc: string, node: string, error: string) => ({
+    subject: pvc,
+    text: `the PVC ${pvc} has a problem on ${node}: ${error}`,
+  }),
+)
+
+export const volumeDiverged = defineWarning(
+  {
+    code: 'volume-diverged',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'A node has writes that the current primary lacks. They are kept as a diverged version until you purge it.',
+    remedy: 'Read the version with skein volumes clone --diverged, then delete it with skein volumes purge --diverged.',
+  },
+  (pvc: string, node: string) => ({
+    subject: pvc,
+    text: `${node} keeps a diverged version of the PVC ${pvc}, with writes that the primary lacks`,
+    remedy: `see skein volumes describe ${pvc}`,
+  }),
+)
+
+export const volumeImageOrphaned = defineWarning(
+  {
+    code: 'volume-image-orphaned',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A node has a volume image that no Volume object assigns to it. Skein never deletes it automatically.',
+    remedy:
+      'It may have the newest data of its PVC. Read it with skein volumes clone --from-orphan, or delete it with skein volumes purge --orphan.',
+  },
+  (name: string, node: string, pvc?: string) => ({
+    subject: name,
+    text: `the volume image ${name} on ${node} is orphaned${pvc ? `, and may have the newest data of the PVC ${pvc}` : ''}`,
+    remedy: `${pvc ? `read it with skein volumes clone ${pvc} --from-orphan ${name} --to NEW-PVC on ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
+  }),
+)
+
+export const volumeNearlyFull = defineWarning(
+  {
+    code: 'volume-nearly-full',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A replicated volume is more than 90% full.',
+    remedy: 'Increase spec.resources.requests.storage of the PVC, or delete files.',
+  },
+  (pvc: string) => ({
+    subject: pvc,
+    text: `the PVC ${pvc} is more than 90% full`,
+    remedy: 'increase its storage request, or delete files',
+  }),
+)

@@ -1,0 +1,50 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import { objectWhen } from '../../../../../api/client/object-when.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import { clusterroles, customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
+import { isEstablished } from '../../../../control/controller-runtime/built-in-crd.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { isDefaultClass } from './binding.ts'
+import { snapshotDefinitions } from './definitions.ts'
+import { defaultClassAnnotation, snapshotApiVersion, snapshotClasses, snapshotGroup, volumeSnapshots } from './kinds.ts'
+
+const verbsByRole = {
+  view: ['get', 'list', 'watch'],
+  edit: ['create', 'update', 'patch', 'delete', 'deletecollection'],
+}
+
+/** Creates what is missing of the CRDs, a default class, and permissions like those for PVCs. Returns what it created. */
+export async function installSnapshotApi(client: Client): Promise<string[]> {
+  const created: string[] = []
+  const create = async <T extends KubernetesObject>(ref: ResourceRef<T>, object: T) => {
+    try {
+      await client.resource(ref).create(object)
+      created.push(`${ref.kind}/${nameOf(object)}`)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+  }
+  for (const crd of snapshotDefinitions) await create(customresourcedefinitions, crd)
+  for (const name of snapshotDefinitions.map(nameOf)) {
+    if (await objectWhen(client.resource(customresourcedefinitions), name, isEstablished)) continue
+    throw new AdminRefusal(`a CRD is not served yet: see kubectl describe crd ${name}, and run this again`)
+  }
+  for (const [role, verbs] of Object.entries(verbsByRole)) {
+    const labels = { [`rbac.authorization.k8s.io/aggregate-to-${role}`]: 'true' }
+    const rules = [{ apiGroups: [snapshotGroup], resources: [volumeSnapshots.resource], verbs }]
+    await create(clusterroles, { metadata: { name: `skein:volume-snapshots-${role}`, labels }, rules })
+  }
+  if ((await client.resource(snapshotClasses).list()).items.some(isDefaultClass)) return created
+  await create(snapshotClasses, {
+    apiVersion: snapshotApiVersion,
+    kind: snapshotClasses.kind,
+    metadata: { name: 'skein', annotations: { [defaultClassAnnotation]: 'true' } },
+    driver: volumeDriver,
+    deletionPolicy: 'Delete',
+  })
+  return created
+}

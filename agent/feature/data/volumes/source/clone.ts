@@ -1,0 +1,84 @@
+import { timestamp } from '../../../../../api/object/time.ts'
+import { type VolumeSource, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import type { FolderOwner } from '../../../../worker/volume/local-path/folder-owner.ts'
+import { sizeText } from '../control/objects.ts'
+import { boundClaim } from './fill/bound-claim.ts'
+import type { SourceContext } from './fill/context.ts'
+import { followFill } from './fill/follow.ts'
+import { createClaim } from './fill/new-volume.ts'
+import type { CloneRequest, FillUpdate } from './fill/rpc.ts'
+import { orphanData } from './orphan.ts'
+
+export async function* clone(
+  context: SourceContext,
+  request: CloneRequest,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  if (request.orphan !== undefined) return yield* cloneOrphan(context, request.orphan, request, signal)
+  const { claim, bound } = await boundClaim(context.client, request.pvc)
+  const { csi, accessModes, capacity, storageClassName = '' } = bound.spec!
+  if (csi?.driver !== volumeDriver)
+    throw new AdminRefusal(`the PVC ${request.pvc} is neither copied nor mirrored: see skein volumes convert`)
+  const { to, diverged, storageClass = storageClassName } = request
+  const source: VolumeSource =
+    diverged === undefined
+      ? { kind: 'clone', volume: nameOf(bound) }
+      : await findDiverged(context, nameOf(bound), diverged)
+  const namespace = namespaceOf(claim)
+  const wanted = {
+    namespace,
+    name: to,
+    accessModes,
+    storage: String(capacity?.storage),
+    storageClassName: storageClass,
+  }
+  yield* fillNewClaim(context, wanted, source, signal)
+}
+
+async function* cloneOrphan(
+  context: SourceContext,
+  image: string,
+  request: CloneRequest,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  const { record, source, copiedAtMs } = await orphanData(context.fills.holder, image, request.pvc)
+  if (copiedAtMs !== undefined)
+    yield { progress: { step: `using a copy as of ${timestamp(copiedAtMs)}; the former primary's image may be newer` } }
+  const wanted = {
+    namespace: record.claim.namespace,
+    name: request.to,
+    accessModes: ['ReadWriteOnce'],
+    storage: sizeText(record.sizeBytes),
+    storageClassName: request.storageClass ?? record.mode,
+  }
+  yield* fillNewClaim(context, wanted, source, signal)
+}
+
+async function* fillNewClaim(
+  context: SourceContext,
+  wanted: FolderOwner & { storageClassName: string },
+  source: VolumeSource,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  const volume = await createClaim(context, wanted, source)
+  for await (const progress of followFill(context, volume, signal)) yield { progress }
+  yield { result: { pvc: `${wanted.namespace}/${wanted.name}`, volume, storageClass: wanted.storageClassName } }
+}
+
+/** Asks every node, because a former primary need not be a holder any more. */
+async function findDiverged({ fills, peers }: SourceContext, volume: string, version: string): Promise<VolumeSource> {
+  const results = await Promise.allSettled(peers.members().map(({ name }) => fills.holder?.reports.ask(name)))
+  const all = results
+    .flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : []))
+    // An image that was set aside has the volume's name with a suffix.
+    .filter((report) => report.volume.startsWith(volume))
+    .flatMap(({ node, diverged = [] }) => diverged.map(({ snapshot }) => ({ volume, node, snapshot })))
+  const [found, ...others] = all.filter(({ node, snapshot }) => [snapshot, `${node}/${snapshot}`].includes(version))
+  if (found && others.every(({ node }) => node === found.node)) return { kind: 'snapshot', ...found }
+  const names = all.map(({ node, snapshot }) => `${node}/${snapshot}`).join(', ')
+  throw new AdminRefusal(
+    names ? `--diverged: expected one of ${names}` : 'no reachable node has a diverged version of this volume',
+  )
+}

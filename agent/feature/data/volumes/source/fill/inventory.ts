@@ -1,0 +1,67 @@
+import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/volume-kind.ts'
+import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
+import { UnknownPurposeError } from '../../../../../../mesh/tunnel/refusal.ts'
+import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
+import type { HolderReport } from '../../decision/holder-report.ts'
+import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'
+import { restoreNeed } from '../../decision/needs.ts'
+import type { Place } from '../../shared/place.ts'
+import type { SourceContext } from './context.ts'
+
+/** Asks these nodes what they have of a volume. */
+export async function evidenceFrom(
+  { peers, isKnown, holders, clusterVolumes }: SourceContext,
+  volume: Pick<Evidence, 'volume' | 'state' | 'folderNode'>,
+  asked: readonly string[],
+): Promise<Evidence> {
+  const silent = new Set<string>()
+  const ask = async (node: string): Promise<HolderReport[]> => {
+    if (peers.members().some(({ name }) => name === node))
+      return holders.ask(node).catch((error) => {
+        if (!(error instanceof UnknownPurposeError)) silent.add(node)
+        return []
+      })
+    if (isKnown(node)) silent.add(node)
+    return []
+  }
+  const [listing, ...reports] = await Promise.all([clusterVolumes.list(asked), ...[...new Set(asked)].map(ask)])
+  for (const { node, reason } of listing.unanswered) if (reason === 'unreachable') silent.add(node)
+  const { volumes: folders, trash } = listing
+  return { ...volume, reports: reports.flat(), folders, trash, isAwaited: (node) => silent.has(node) }
+}
+
+/** See `ReplicatedData.checkRestore`. Returns the highest epoch that any image of the volume has seen. */
+export async function checkRestore(
+  context: SourceContext,
+  name: string,
+  isRequested: boolean,
+  emptyEdge?: string,
+): Promise<number> {
+  const { client, peers, nodeName } = context
+  const { spec } = await client.resource(persistentvolumes).get(name)
+  const isReplicated = spec?.csi?.driver === volumeDriver
+  const state = isReplicated ? (await client.resource(replicatedVolumes).get(name)).status : undefined
+  const own = state?.primary ?? spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+  const members = peers.members().map((member) => member.name)
+  const lostNode = isRequested && own && !members.includes(own) ? own : emptyEdge
+  const possibleHolders = context.possibleHolders()
+  const named = [nodeName, ...possibleHolders, ...(state ? namedNodes(state) : own ? [own] : [])]
+  const need = restoreNeed({ isRequested, lostNode })
+  const from = async (asked: string[]) => {
+    const evidence = await evidenceFrom(context, { volume: name, state, folderNode: own }, asked)
+    chosen(
+      choose(inventoryOf({ ...evidence, possibleHolders, backup: {} }), need),
+      `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`,
+    )
+    return Math.max(0, ...evidence.reports.flatMap(({ volume, epoch }) => (volume === name ? epoch : [])))
+  }
+  // The objects may be older than the data, so all members are asked. That is spared while a named holder is awaited.
+  await from(named)
+  return from([...named, ...members])
+}
+
+/** Throws with the reason unless a place can be used. */
+export function chosen(choice: Choice, pvc: string): Place {
+  if ('use' in choice) return choice.use
+  throw new Error('wait' in choice ? waitText(choice.wait) : askText(choice.ask, pvc))
+}

@@ -1,0 +1,31 @@
+import { adminCall, type RequestOf } from '../../../../../framework/admin-rpc.ts'
+import { field } from '../../../../../framework/request-schema.ts'
+import type { FillProgress } from './fills.ts'
+
+/** The last item has the result. `pvc` is NAMESPACE/NAME, here and in the requests. */
+export interface FillUpdate {
+  progress?: FillProgress
+  result?: { pvc: string; volume: string; storageClass: string }
+}
+
+const optionalText = field.optional(field.string)
+
+export const definitionsCall = adminCall('volumes-definitions').returns<{ created: string[] }>()
+
+export const convertCall = adminCall('volumes-convert', {
+  pvc: field.string,
+  storageClass: field.string,
+  size: optionalText,
+}).streams<FillUpdate>()
+export type ConvertRequest = RequestOf<typeof convertCall>
+
+export const cancelConversionCall = adminCall('volumes-convert-cancel', { pvc: field.string }).returns<void>()
+
+export const cloneCall = adminCall('volumes-clone', {
+  pvc: field.string,
+  to: field.string,
+  diverged: optionalText,
+  orphan: optionalText,
+  storageClass: optionalText,
+}).streams<FillUpdate>()
+export type CloneRequest = RequestOf<typeof cloneCall>

@@ -1,0 +1,39 @@
+import type { VolumeSource } from '../../../../../api/object/volume-kind.ts'
+import { readLedger } from '../copy/ledger.ts'
+import type { HolderContext } from '../holder/plugin.ts'
+import type { ImageRecord } from '../image/image.ts'
+import { temporaryPrefix } from './fill/temporary-snapshot.ts'
+
+export interface OrphanData {
+  record: ImageRecord
+  source: VolumeSource
+  /** Set if the image was only a copy, so that another node may have newer data. */
+  copiedAtMs?: number
+}
+
+/** The newest data in an orphaned image of this node, as the source of a new volume. */
+export async function orphanData(
+  holder: Pick<HolderContext, 'images' | 'held' | 'nodeName'> | undefined,
+  volume: string,
+  pvc: string,
+): Promise<OrphanData> {
+  const image = holder?.images.get(volume)
+  if (!holder || !image || (holder.held(volume)?.role ?? 'orphan') !== 'orphan')
+    throw new Error(
+      `this node has no orphaned image ${volume}: run the command on a node that skein volumes list names`,
+    )
+  const { record } = image
+  const owner = `${record.claim.namespace}/${record.claim.name}`
+  if (owner !== pvc) throw new Error(`the image ${volume} belonged to the PVC ${owner}: name that PVC`)
+  if (record.isLayered)
+    throw new Error(
+      `the image was part of a mirror: reboot the server, then read it with mount -o loop,ro ${image.directory}/image /mnt`,
+    )
+  await image.mount()
+  const sourceOf = (snapshot: string) => ({ kind: 'snapshot', volume, snapshot, node: holder.nodeName }) as const
+  if (image.hasData())
+    return { record, source: sourceOf((await image.snapshot(temporaryPrefix + crypto.randomUUID())).name) }
+  const newest = (await readLedger(image)).versions.at(-1)
+  if (!newest) throw new Error(`the image ${volume} has no complete copy: use the image on another node`)
+  return { record, source: sourceOf(newest.name), copiedAtMs: newest.takenAtMs }
+}

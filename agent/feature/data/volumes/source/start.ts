@@ -1,0 +1,85 @@
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import type { Mesh } from '../../../../cluster/mesh.ts'
+import { AdminRefusal, handle } from '../../../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { RunningNode, Started } from '../../../../framework/feature.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { trashConvertedCall } from '../../../../worker/volume/local-path/rpc.ts'
+import { possibleHolders } from '../decision/possible-holders.ts'
+import type { HeldVolume } from '../holder/plugin.ts'
+import type { SourceContext } from './fill/context.ts'
+import { Fills } from './fill/fills.ts'
+import { convertStream } from './fill/peer-rpc.ts'
+import { type ReplicatedData, replicatedData } from './fill/replicated-data.ts'
+import { cancelConversionCall, cloneCall, convertCall, definitionsCall } from './fill/rpc.ts'
+import { volumeSnapshotOrphaned } from './warnings.ts'
+
+interface Needs {
+  directory: DataDirectory
+  assignment: { nodeName: string }
+  mesh: Mesh
+  localApi: LocalApi
+  running: RunningNode
+  holderReports: SourceContext['holders']
+  clusterVolumes: SourceContext['clusterVolumes']
+}
+
+const maxWarnings = 20
+const conversions = () => import('../convert/requests.ts')
+
+/** Only registers the calls. Their code is loaded at first use. */
+export async function start({
+  directory,
+  assignment,
+  mesh,
+  localApi,
+  running,
+  holderReports,
+  clusterVolumes,
+}: Needs): Promise<Started<{ fills: Fills; replicatedData: ReplicatedData }>> {
+  const context: SourceContext = {
+    nodeName: assignment.nodeName,
+    storage: directory.volumes,
+    client: localApi.client('system:skein:volume-sources'),
+    peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
+    isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
+    possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+    holders: holderReports,
+    clusterVolumes,
+    fills: new Fills((volume) => running.admin.call(trashConvertedCall, { volume })),
+  }
+  convertStream.serve(mesh.tunnels, async function* (request, signal) {
+    for await (const update of (await conversions()).convert(context, request, signal)) yield [update]
+  })
+  return {
+    gives: { fills: context.fills, replicatedData: replicatedData(context) },
+    warnings: () => (context.fills.holder?.allHeld() ?? []).flatMap(orphanedSnapshots).slice(0, maxWarnings),
+    admin: [
+      handle(definitionsCall, async () => ({
+        created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),
+      })),
+      handle(cancelConversionCall, async ({ pvc }) => (await conversions()).cancel(context, pvc)),
+      handle(convertCall, async function* (request, signal) {
+        yield* asRefusals((await conversions()).convert(context, request, signal))
+      }),
+      handle(cloneCall, async function* (request, signal) {
+        yield* asRefusals((await import('./clone.ts')).clone(context, request, signal))
+      }),
+    ],
+  }
+}
+
+function orphanedSnapshots({ name, role, volume: { spec, status } }: HeldVolume): Warning[] {
+  const handles = (status.snapshots ?? []).filter(({ orphaned }) => orphaned).map((one) => `${name}/${one.name}`)
+  if (role !== 'primary' || handles.length === 0) return []
+  return [volumeSnapshotOrphaned(`${spec.claim.namespace}/${spec.claim.name}`, handles)]
+}
+
+/** Errors of the API, of disks and of other nodes are for the administrator to correct. */
+async function* asRefusals<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
+  try {
+    yield* items
+  } catch (error) {
+    throw new AdminRefusal((error as Error).message)
+  }
+}

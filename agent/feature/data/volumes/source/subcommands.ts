@@ -1,0 +1,99 @@
+import { askNode, nodeItems, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../../../framework/command.ts'
+import { cancelConversionCall, cloneCall, convertCall, definitionsCall, type FillUpdate } from './fill/rpc.ts'
+
+const claimHelp = 'the PVC, as NAMESPACE/NAME'
+
+const definitions: Subcommand<RunningNodeFlags> = {
+  name: 'definitions',
+  summary: 'install the VolumeSnapshot CRDs and a default VolumeSnapshotClass',
+  description: 'CRDs and classes that exist already are not changed.',
+  examples: { 'skein volumes definitions': 'Turn on snapshots of copied and mirrored volumes.' },
+  async run(flags, _args, context) {
+    const result = await askNode(flags, definitionsCall)
+    const text = result.created.map((name) => `${name} created`).join('\n') || 'the snapshot API is installed already'
+    context.print(context.output === 'json' ? JSON.stringify(result) : text)
+    return 0
+  },
+}
+
+const convert: Subcommand<RunningNodeFlags & { class?: string; size?: string; cancel?: boolean }> = {
+  name: 'convert',
+  summary: 'move a local-path volume to the class copied or mirrored, under the same PVC',
+  description:
+    'The pods that use the PVC are restarted once. The conversion continues if this command is interrupted; run it again to see the progress.',
+  examples: {
+    'skein volumes convert shop/data --class copied': 'Give the volume a copy on another server.',
+    'skein volumes convert shop/data --class mirrored --size 20Gi': 'Convert a volume that has outgrown its PVC.',
+  },
+  declare(command) {
+    command
+      .argument('<pvc>', claimHelp)
+      .option('--class <name>', 'copied, mirrored, or another StorageClass of their provisioner')
+      .option('--size <quantity>', 'size of the new volume, which is enforced (default: the size of the PVC)')
+      .option('--cancel', 'stop a running conversion, and keep the local-path volume')
+  },
+  async run(flags, [pvc = ''], context) {
+    const { class: storageClass, size, cancel } = flags
+    if (cancel ? (storageClass ?? size) !== undefined : !storageClass)
+      throw new CommandError('give either --class copied or --class mirrored, or only --cancel', usageStatus)
+    if (storageClass) return follow(nodeItems(flags, convertCall, { pvc, storageClass, size }), context)
+    await askNode(flags, cancelConversionCall, { pvc })
+    const text = `the conversion of ${pvc} is cancelled`
+    context.print(context.output === 'json' ? JSON.stringify({ pvc, cancelled: true }) : text)
+    return 0
+  },
+}
+
+const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; fromOrphan?: string; class?: string }> = {
+  name: 'clone',
+  summary: 'copy a replicated volume, or a diverged version of it, into a new PVC on this node',
+  examples: {
+    'skein volumes clone shop/data --to data-test': 'Copy the current data.',
+    'skein volumes clone shop/data --diverged diverged-1-1896000000000 --to data-lost':
+      'Read what a former primary wrote after a failover.',
+    'skein volumes clone shop/data --from-orphan pvc-5d41402a --to data':
+      'Recover a volume that a restored cluster does not know.',
+  },
+  declare(command) {
+    command
+      .argument('<pvc>', claimHelp)
+      .requiredOption('--to <name>', 'name of a new PVC in the same namespace')
+      .option('--diverged <version>', 'copy this diverged version, as VERSION or NODE/VERSION')
+      .option('--from-orphan <image>', 'copy this orphaned image of this node; the PVC need not exist any more')
+      .option('--class <name>', 'StorageClass of the new PVC (default: that of the volume)')
+  },
+  run(flags, [pvc = ''], context) {
+    const { to, diverged, fromOrphan: orphan, class: storageClass } = flags
+    if (diverged !== undefined && orphan !== undefined)
+      throw new CommandError('give either --diverged or --from-orphan', usageStatus)
+    return follow(nodeItems(flags, cloneCall, { pvc, to, diverged, orphan, storageClass }), context)
+  },
+}
+
+export const sourceSubcommands: CommandGroup['subcommands'] = [convert, clone, definitions]
+
+/** Prints each step, and the progress of a long step every few seconds. */
+async function follow(updates: AsyncIterable<FillUpdate>, context: CommandContext): Promise<number> {
+  let printed = { step: '', atMs: 0 }
+  for await (const { progress, result } of updates) {
+    if (result) {
+      const text = `PVC ${result.pvc} is ready, with the class ${result.storageClass}`
+      context.print(context.output === 'json' ? JSON.stringify(result) : text)
+      return 0
+    }
+    if (!progress || context.output === 'json') continue
+    const { step, doneBytes, totalBytes } = progress
+    if (step === printed.step && performance.now() - printed.atMs < (context.isTerminal ? 3000 : 30_000)) continue
+    printed = { step, atMs: performance.now() }
+    const amounts = [doneBytes, totalBytes].flatMap((bytes) => (bytes ? `${Math.ceil(bytes / 1e6)} MB` : []))
+    context.print(doneBytes ? `${step}, ${amounts.join(' of ')}` : step)
+  }
+  throw new CommandError('the node has stopped; it continues the work when it starts again')
+}

@@ -1,0 +1,118 @@
+/** Fills a new volume from another volume, on whichever node that is, by one full `btrfs send`. */
+
+import { readdir, rename } from 'node:fs/promises'
+import { join } from 'node:path'
+import { holdersOf, type VolumeSource } from '../../../../../api/object/volume-kind.ts'
+import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
+import { PeerCall } from '../../../../framework/peer-rpc.ts'
+import { CopyNetwork } from '../copy/network.ts'
+import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
+import type { Image } from '../image/image.ts'
+import type { ReportProgress } from './fill/fills.ts'
+import { temporaryPrefix, temporarySnapshot, untilHandover } from './fill/temporary-snapshot.ts'
+
+type Source = Extract<VolumeSource, { kind: 'clone' | 'snapshot' }>
+
+export const readVolumeCall = new PeerCall<Source>('volume-read', 120_000)
+const received = `${temporaryPrefix}source`
+
+export async function* readVolume(context: HolderContext, source: Source): AsyncGenerator<Uint8Array> {
+  const held = context.held(source.volume)
+  if (source.kind === 'clone') {
+    await using snapshot = await temporarySnapshot(held, temporaryPrefix + crypto.randomUUID())
+    return yield* send(context, snapshot.path, snapshot.signal)
+  }
+  // An image that was set aside has the volume's name with a suffix, and is mounted only when it is needed.
+  const setAside = context.images
+    .list()
+    .filter(({ record }) => record.volume.startsWith(`${source.volume}.`) && record.isFormatted && !record.isLayered)
+  for (const image of [context.images.get(source.volume), ...setAside]) {
+    const isOrphan = (held?.role ?? 'orphan') === 'orphan' && !image?.record.isLayered
+    if (image && (isOrphan || setAside.includes(image))) await image.mount()
+    const snapshot = image?.isMounted && (await image.snapshots()).find(({ name }) => name === source.snapshot)
+    if (!snapshot) continue
+    using reading = held && image.record.isLayered ? untilHandover(held) : undefined
+    return yield* send(context, snapshot.path, reading?.signal)
+  }
+  throw new Error(`this node cannot read the snapshot ${source.snapshot}`)
+}
+
+async function* send({ images }: HolderContext, path: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+  await using child = Bun.spawn(await images.btrfsCommand('-q', 'send', path), { stderr: 'pipe', signal })
+  yield* child.stdout
+  signal?.throwIfAborted()
+  if ((await child.exited) !== 0) throw new Error(`btrfs send failed: ${(await child.stderr.text()).trim()}`)
+}
+
+/** Tries each node that may have the source, this one first. */
+export async function fillFromVolume(
+  context: HolderContext,
+  { image, volume }: HeldVolume,
+  source: Source,
+  progress: ReportProgress,
+  signal: AbortSignal,
+): Promise<void> {
+  const { nodeName } = context
+  const network = new CopyNetwork(context)
+  const rate = volume.spec.policy.rateBytesPerSecond
+  async function* chunksFrom(node: string): AsyncGenerator<Uint8Array> {
+    if (node === nodeName) return yield* readVolume(context, source)
+    const limit = rate ? new RateLimit(() => rate) : network.pathTo(node).defaultLimit
+    for await (const chunk of readVolumeCall.askBytes(network.tunnels, network.keyOf(node), source))
+      yield* limit.paced(chunk)
+  }
+  const problems: string[] = []
+  for (const node of new Set(
+    nodesWith(context, source).sort((a, b) => Number(b === nodeName) - Number(a === nodeName)),
+  )) {
+    try {
+      await receive(context, image, chunksFrom(node), (bytes) => progress(`copying from ${node}`, bytes), signal)
+    } catch (error) {
+      signal.throwIfAborted()
+      problems.push(`${node}: ${(error as Error).message}`)
+      continue
+    }
+    await image.createData(received)
+    return image.deleteSnapshot(received)
+  }
+  throw new Error(`the source volume ${source.volume} cannot be read (${problems.join('; ') || 'it does not exist'})`)
+}
+
+function nodesWith(context: HolderContext, source: Source): string[] {
+  if (source.kind === 'snapshot' && source.node) return [source.node]
+  const state = context.volume(source.volume)?.status
+  if (!state) return []
+  return source.kind === 'clone' ? [state.primary] : [...holdersOf(state), ...(state.retiring ?? [])]
+}
+
+async function receive(
+  { images }: HolderContext,
+  image: Image,
+  chunks: AsyncIterable<Uint8Array>,
+  progress: (bytes: number) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  await image.clearIncoming()
+  await image.deleteSnapshot(received)
+  const command = await images.btrfsCommand('-q', 'receive', '--chroot', image.incomingPath)
+  await using child = Bun.spawn(command, { stdio: ['pipe', 'ignore', 'pipe'], signal })
+  let bytes = 0
+  try {
+    for await (const chunk of chunks) {
+      if (child.killed) break
+      await child.stdin.write(chunk)
+      await child.stdin.flush()
+      bytes += chunk.byteLength
+      progress(bytes)
+    }
+    await child.stdin.end()
+  } catch (error) {
+    // After EPIPE, the program's own message says more.
+    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
+  }
+  if ((await child.exited) !== 0) throw new Error(`btrfs receive failed: ${(await child.stderr.text()).trim()}`)
+  // Under the source's name, it would count as a user's snapshot or a diverged version of the new volume.
+  const [name = received] = await readdir(image.incomingPath)
+  await rename(join(image.incomingPath, name), join(image.incomingPath, received))
+  await image.acceptIncoming(received)
+}

@@ -1,0 +1,38 @@
+import type { ApiObject } from '../../../../api/object/object.ts'
+import type { Finding, ObjectCheck } from '../../../../api/object/object-check.ts'
+import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
+import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
+import { warningAbout } from '../../../framework/settings-checks.ts'
+import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/index.ts'
+import { communitiesRef, peersRef, profilesRef } from './model/kinds.ts'
+
+async function findingsOf(object: ApiObject): Promise<Finding[]> {
+  const { attempt, InvalidField } = await import('./model/fields.ts')
+  const { readPeer, readProfile, slowFailoverAdvice } = await import('./model/peer.ts')
+  const { readAdvertisement, readAliases } = await import('./model/advertisement.ts')
+  const readers = {
+    BGPPeer: readPeer,
+    BFDProfile: readProfile,
+    BGPAdvertisement: readAdvertisement,
+    Community: readAliases,
+  }
+  const result = attempt(() => readers[object.kind as keyof typeof readers]?.(object))
+  if (result instanceof InvalidField)
+    return [{ severity: 'error', reason: 'FieldValueInvalid', field: result.field, message: result.advice }]
+  return object.spec?.bfdProfile && object.spec.enableGracefulRestart
+    ? [warningAbout('spec.enableGracefulRestart', slowFailoverAdvice)]
+    : []
+}
+
+/** References between objects are checked later, in their status, so that manifests apply in any order. */
+export const settingsChecks = (): ObjectCheck[] => [
+  {
+    resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
+    matches: ({ metadata }) => poolNamespaces.includes(metadata.namespace ?? ''),
+    // MetalLB itself supports more fields, and validates its own objects.
+    inspect: (object, _exists, stored) =>
+      stored && installedMetalLb(stored.list(deployments) as Deployment[], stored.list(clusterrolebindings))
+        ? []
+        : findingsOf(object),
+  },
+]

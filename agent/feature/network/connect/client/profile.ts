@@ -1,0 +1,53 @@
+import { readFile } from 'node:fs/promises'
+import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
+import { keyPair } from 'hypercore-crypto'
+import { parse } from 'yaml'
+import { CommandError } from '../../../../framework/command.ts'
+import { credentialsIn } from '../../../operations/dashboard/index.ts'
+import { type Directory, extensionName, type ProfileExtension } from '../protocol/messages.ts'
+
+export interface Profile {
+  certificate: string
+  keyPem: string
+  keyPair: NoiseKeyPair
+  directory: Directory
+}
+
+const isKey = (value: unknown) => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value)
+const isTexts = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.every((one) => typeof one === 'string')
+
+export function isDirectory(value: unknown): value is Directory {
+  const { nodes, rendezvous } = (value ?? {}) as Partial<Directory>
+  if (!isTexts(rendezvous) || !Array.isArray(nodes) || nodes.length === 0) return false
+  return nodes.every(
+    (one) =>
+      isKey(one?.key) && isTexts(one.udp) && isTexts(one.webSocket) && one.webSocket.every((url) => URL.canParse(url)),
+  )
+}
+
+/** Errors never quote the file, which holds private keys. */
+export async function readProfile(path: string): Promise<Profile> {
+  const bytes = await readFile(path).catch((error: Error) => {
+    throw new CommandError(`the profile cannot be read: ${error.message}`)
+  })
+  const invalid = (problem: string) =>
+    new CommandError(`${path} ${problem}: create a profile with skein connect add on a node`)
+  const credentials = credentialsIn(bytes)
+  // Windows PowerShell redirects output as UTF-16.
+  const extension = extensionIn(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'))
+  if (typeof credentials === 'string' || !('keyPem' in credentials) || !extension) throw invalid('is not a profile')
+  const { format, seed, directory } = extension
+  if (format > 1) throw new CommandError(`${path} was created by a later release: upgrade skein on this machine`)
+  if (!isKey(seed) || !isDirectory(directory)) throw invalid('is damaged')
+  return { ...credentials, keyPair: keyPair(Buffer.from(seed, 'hex')), directory }
+}
+
+function extensionIn(text: string): ProfileExtension | undefined {
+  try {
+    return parse(text).extensions.find(({ name }: { name: string }) => name === extensionName).extension
+  } catch {
+    // The caller reports it.
+    return undefined
+  }
+}

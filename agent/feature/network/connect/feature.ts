@@ -1,0 +1,15 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Gives a user's Linux machine the cluster's API, dashboard, Services and DNS names, through any NAT. */
+export const connect = defineFeature({
+  name: 'connect',
+  commands: [
+    {
+      name: 'connect',
+      summary: "reach the cluster's API and Services from a laptop",
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./protocol/warnings.ts')],
+  load: () => import('./start.ts'),
+})

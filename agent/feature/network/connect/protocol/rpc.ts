@@ -1,0 +1,26 @@
+import { adminCall } from '../../../../framework/admin-rpc.ts'
+import { field } from '../../../../framework/request-schema.ts'
+import type { ConnectReport } from '../shared/report.ts'
+
+export interface ProfileRequest {
+  user: string
+  groups: string[]
+  days: number
+}
+
+export interface AddedProfile {
+  id: string
+  expiresMs: number
+  /** The file's contents, with private keys. */
+  text: string
+  notes: string[]
+}
+
+export const addCall = adminCall('connect-add', {
+  user: field.string,
+  groups: field.array(field.string),
+  days: field.number,
+}).returns<AddedProfile>()
+export const listCall = adminCall('connect-list').returns<ConnectReport>()
+/** Deletes the record of the profile with this complete ID. The caller has revoked its certificate. */
+export const removeCall = adminCall('connect-remove', { id: field.string }).returns<void>()

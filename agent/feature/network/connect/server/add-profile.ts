@@ -1,0 +1,53 @@
+import { randomBytes, X509Certificate } from 'node:crypto'
+import { keyPair } from 'hypercore-crypto'
+import { clientCertificateOf } from '../../../../../api/auth/certificate-user.ts'
+import { isRevocable } from '../../../../../api/auth/revocations.ts'
+import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
+import { createKubeconfig } from '../../../../cluster/certificate/kubeconfig.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { recordIssued, shortId } from '../../../access/users/index.ts'
+import { extensionName, type ProfileExtension } from '../protocol/messages.ts'
+import type { AddedProfile, ProfileRequest } from '../protocol/rpc.ts'
+import { directoryOf } from './directory.ts'
+import type { Needs } from './needs.ts'
+import type { Profiles } from './profiles.ts'
+
+/** Issues a kubeconfig with a Noise key. The cluster keeps only the public halves. */
+export async function addProfile(
+  node: Needs,
+  profiles: Profiles,
+  { user, groups, days }: ProfileRequest,
+): Promise<AddedProfile> {
+  if (![user, ...groups].every((name) => /^\P{Cc}{1,253}$/u.test(name)))
+    throw new AdminRefusal('the name of a user or group must be one line of 1 to 253 characters')
+  if (!isRevocable(user))
+    throw new AdminRefusal('names that start with system: cannot be revoked: choose another user name')
+  const seed = randomBytes(32)
+  const directory = directoryOf(node)
+  const extension: ProfileExtension = { format: 1, seed: seed.toString('hex'), directory }
+  const nowMs = node.mesh.clock.nowMs()
+  const lifetimeMs = Math.round(days * 24 * 3600_000)
+  const expiresMs = nowMs + lifetimeMs
+  const notes: string[] = []
+  if (directory.rendezvous.length === 0 && !directory.usesPublicDht)
+    notes.push("the cluster has no rendezvous, so this profile works only where a node's address is directly reachable")
+  const { authority, clusterName } = node.liveKeyring.current
+  let id = ''
+  const text = await createKubeconfig({
+    authority,
+    clusterName,
+    user,
+    groups,
+    nowMs,
+    lifetimeMs,
+    server: `https://${formatEndpoint({ host: node.addresses.apiService, port: 443 })}`,
+    extensions: [{ name: extensionName, extension }],
+    async record(pem) {
+      id = clientCertificateOf(new X509Certificate(pem).toLegacyObject())!.id
+      await profiles.add(keyPair(seed).publicKey.toString('hex'), { id, user, expiresMs }, lifetimeMs)
+      await recordIssued(node.directory, pem, nowMs, { warn: (note) => void notes.push(note) })
+    },
+  })
+  node.log.info('a profile was added', { user, id: shortId(id) })
+  return { id, expiresMs, text, notes }
+}

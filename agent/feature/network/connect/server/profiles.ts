@@ -1,0 +1,84 @@
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { PrefixMirror } from '../../../../../mesh/store/prefix-mirror.ts'
+import { type Change, type Store, StoreError } from '../../../../../mesh/store/store.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+
+/** Stored as JSON under the client's public Noise key. Fields may be added. */
+export interface ProfileRecord {
+  /** The ID of the only certificate that is accepted with this key. */
+  id: string
+  user: string
+  expiresMs: number
+}
+
+const prefix = 'connect/profiles/'
+const maxProfiles = 1000
+/** An expired profile is kept for a while, so that its user is told why it no longer works. */
+const retentionMs = 30 * 24 * 3600_000
+
+/** The keys whose handshakes the nodes answer. */
+export class Profiles {
+  readonly byKey = new Map<string, ProfileRecord>()
+  readonly #origin = crypto.randomUUID()
+  #counter = 0
+  #mirror: PrefixMirror | undefined
+
+  private constructor(
+    private readonly store: Store,
+    private readonly nodeName: string,
+  ) {}
+
+  static async open(store: Store, nodeName: string, log: Logger): Promise<Profiles> {
+    const profiles = new Profiles(store, nodeName)
+    profiles.#mirror = await PrefixMirror.start({
+      store,
+      prefix,
+      async load() {
+        const { entries, revision } = await store.list(prefix)
+        profiles.byKey.clear()
+        profiles.#apply(entries)
+        return revision
+      },
+      apply: (events) => profiles.#apply(events),
+      failed: (error) => log.warn('reading the profiles again', { error: error.message }),
+    })
+    return profiles
+  }
+
+  async add(key: string, record: ProfileRecord, lifetimeMs: number): Promise<void> {
+    if (this.byKey.size >= maxProfiles)
+      throw new AdminRefusal(`the cluster has ${maxProfiles} profiles: remove some with skein connect remove`)
+    await this.#commit(`add a profile for ${record.user}`, {
+      key: prefix + key,
+      value: Buffer.from(JSON.stringify(record)),
+      ttlMs: lifetimeMs + retentionMs,
+    })
+  }
+
+  async remove(id: string): Promise<void> {
+    for (const [key, record] of [...this.byKey])
+      if (record.id === id) await this.#commit(`remove a profile of ${record.user}`, { key: prefix + key, value: null })
+  }
+
+  async stop(): Promise<void> {
+    await this.#mirror?.stop()
+  }
+
+  async #commit(message: string, change: Change): Promise<void> {
+    const id = { origin: this.#origin, counter: ++this.#counter }
+    const author = { user: 'system:skein:connect', peer: this.nodeName }
+    try {
+      await this.store.commit({ id, class: 'durable', author, message, preconditions: [], changes: [change] })
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+      throw new AdminRefusal(`the list of profiles cannot be changed now: ${error.message}`)
+    }
+  }
+
+  #apply(changes: readonly { key: string; value?: Uint8Array | null }[]): void {
+    for (const { key, value } of changes) {
+      if (value) this.byKey.set(key.slice(prefix.length), JSON.parse(Buffer.from(value).toString()))
+      else this.byKey.delete(key.slice(prefix.length))
+    }
+  }
+}

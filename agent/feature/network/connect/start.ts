@@ -1,0 +1,44 @@
+import { closeQuietly } from '../../../../mesh/link/first-to-open.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { sessionsCall } from './protocol/peer-rpc.ts'
+import { addCall, listCall, removeCall } from './protocol/rpc.ts'
+import type { Needs } from './server/needs.ts'
+import { Profiles } from './server/profiles.ts'
+import type { ConnectService } from './server/service.ts'
+
+/** Follows the profiles. The code that serves clients is loaded when the first client arrives. */
+export async function start(node: Needs): Promise<Started> {
+  const { mesh, cluster, assignment } = node
+  const log = node.log.child('connect')
+  const profiles = await Profiles.open(cluster.store, assignment.nodeName, log)
+  let service: ConnectService | undefined
+  mesh.userGuests = {
+    isAllowed: (key) => profiles.byKey.has(key.toString('hex')),
+    async accept(stream, host) {
+      const { startService } = await import('./server/service.ts')
+      if (mesh.userGuests === undefined) return closeQuietly(stream)
+      service ??= startService({ ...node, log }, profiles)
+      service.sessions.accept(stream, host)
+    },
+  }
+  const ownSessions = async () => service?.sessions.summaries() ?? []
+  const report = async () => (await import('./server/report.ts')).clusterReport(node, profiles, ownSessions)
+  sessionsCall.serve(mesh.tunnels, ownSessions)
+  return {
+    async stop() {
+      mesh.userGuests = undefined
+      await service?.stop()
+      await profiles.stop()
+    },
+    warnings: () => service?.usage.warnings() ?? [],
+    metrics: () => service?.usage.metrics() ?? [],
+    admin: [
+      handle(listCall, report),
+      handle(addCall, async (request) =>
+        (await import('./server/add-profile.ts')).addProfile({ ...node, log }, profiles, request),
+      ),
+      handle(removeCall, ({ id }) => profiles.remove(id)),
+    ],
+  }
+}

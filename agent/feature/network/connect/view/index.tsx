@@ -1,0 +1,11 @@
+import { callAccess, type FeatureView, lazyComponent } from '../../../operations/dashboard/browser/view-api.ts'
+
+export const view: FeatureView = {
+  page: {
+    title: 'Remote access',
+    icon: 'M5 5h14v10H5zM2 19h20',
+    section: 'security',
+    needs: () => callAccess('get', 'connect-list'),
+    Component: lazyComponent(async () => (await import('./profiles.tsx')).RemoteAccess),
+  },
+}

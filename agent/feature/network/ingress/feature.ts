@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Serves Ingresses and Gateways with HAProxy. */
+export const ingress = defineFeature({
+  name: 'ingress',
+  settings: () => import('./settings.ts'),
+  commands: [
+    {
+      name: 'ingress',
+      summary: 'list Ingresses and Gateways with their problems, and print the Gateway API CRDs',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

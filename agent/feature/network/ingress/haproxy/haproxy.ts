@@ -1,0 +1,199 @@
+import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
+import { processesOf, signal } from '../../../../payload/processes.ts'
+import { unpackProxy } from '../../../../payload/proxy-program.ts'
+import { type Configuration, configurationText } from './configuration.ts'
+import { configurationName, jailName, logSocket, passwordSocket } from './paths.ts'
+import { leastBusy } from './processes.ts'
+import { command, Servers } from './servers.ts'
+
+export interface HaproxyOptions {
+  directory: string
+  program: string
+  payload?: { path(name: string): string }
+  log: Logger
+}
+
+/** HAProxy refused to start with a configuration. The previous process keeps running. */
+export class NotLoaded extends Error {
+  /** Ports that another program listens on. */
+  readonly ports: number[] = []
+  /** Digests of patterns, ids of certificates, names of backends. */
+  readonly culprits: string[] = []
+
+  constructor(complaints: string, text: string) {
+    const alerts = complaints.split('\n').filter((line) => line.startsWith('[ALERT]'))
+    super(`HAProxy failed to start: ${(alerts[0] ?? complaints).slice(0, 400)}`)
+    const lines = text.split('\n')
+    for (const alert of alerts) {
+      // Only the first location counts. The rest may quote a pattern, and so contain text that a tenant chose.
+      const number = Number(/haproxy\.cfg:(\d+)/.exec(alert)?.[1])
+      const line = lines[number - 1] ?? ''
+      const title = lines.findLast((one, index) => index < number && !one.startsWith(' '))
+      const port = /^ {2}bind (?:0\.0\.0\.0|::):(\d+)/.exec(line)?.[1]
+      const culprit = line.startsWith('  bind ') ? /([0-9a-f]{24})\.pem/.exec(alert)?.[1] : line.split(' # ')[1]
+      if (culprit) this.culprits.push(culprit)
+      else if (title && /^(backend|listen) /.test(title)) this.culprits.push(title.split(' ')[1]!)
+      else if (port && alert.includes('cannot bind')) this.ports.push(Number(port))
+    }
+  }
+}
+
+const answers = (socket: string) => command(socket, ['show version']).then(Boolean, () => false)
+
+const pidName = 'haproxy.pid'
+/** The limit of old processes that still have connections. Beyond it, the one with the fewest is terminated. */
+const maxRetired = 64
+
+/**
+ * This node's HAProxy. Each new configuration starts a new process, which takes over the listening sockets, while the
+ * old process finishes its connections. All keep running while the agent is down. Calls other than `setServers` must
+ * not overlap.
+ */
+export class Haproxy {
+  reloads = 0
+  readonly #options: HaproxyOptions
+  #command: string[] | undefined
+  #loaded: { pid: number; head: string; servers: Servers } | undefined
+  /** Undefined until the processes of an earlier agent have been looked up. */
+  #pids: number[] | undefined
+  #written = new Set<string>()
+  #isReloading = false
+
+  constructor(options: HaproxyOptions) {
+    this.#options = options
+  }
+
+  /** Returns true, once, if the process has exited unexpectedly. */
+  async hasDied(): Promise<boolean> {
+    const loaded = this.#loaded
+    if (!loaded || (await processesOf(this.#options.program, [loaded.pid])).length > 0) return false
+    if (loaded !== this.#loaded) return false
+    this.#loaded = undefined
+    return true
+  }
+
+  get directory(): string {
+    return this.#options.directory
+  }
+
+  /**
+   * Resolves when new connections use this configuration. Does not reload if only endpoints differ: see `setServers`.
+   * Rejects with NotLoaded or a file system error.
+   */
+  async load(configuration: Configuration): Promise<void> {
+    if (this.#loaded?.head === configuration.head) return
+    this.#isReloading = true
+    try {
+      await this.#reload(configuration)
+    } finally {
+      this.#isReloading = false
+    }
+  }
+
+  /** Changes the endpoints of the running process, also during a `load`. False if that failed and a `load` is needed. */
+  async setServers(configuration: Configuration): Promise<boolean> {
+    const loaded = this.#loaded
+    if (loaded?.head !== configuration.head) return true
+    try {
+      await loaded.servers.change(configuration)
+      return true
+    } catch (error) {
+      if (loaded !== this.#loaded) return true
+      this.#loaded = undefined
+      // During a reload the old process closes its socket.
+      if (!this.#isReloading)
+        this.#options.log.warn('the proxy rejected an endpoint update; restarting it', { error: String(error) })
+      return false
+    }
+  }
+
+  /** Releases all ports. Open connections are allowed to finish. */
+  async close(): Promise<void> {
+    await this.#retire()
+    this.#loaded = undefined
+    await this.#keepOnly(new Set(), '')
+  }
+
+  async #reload(configuration: Configuration): Promise<void> {
+    const { directory, program } = this.#options
+    const words = await this.prepare()
+    this.#pids ??= await processesOf(program)
+    const text = configurationText(configuration)
+    for (const [name, content] of configuration.files) {
+      if (!this.#written.has(name)) await writeFile(join(directory, name), content, { mode: 0o600 })
+      this.#written.add(name)
+    }
+    await writeFile(join(directory, configurationName), text, { mode: 0o600 })
+    // Each process has its own admin socket, so that no command reaches the previous one.
+    const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
+    const before = await this.#answeringSocket()
+    const child = withUsualPriority(() =>
+      Bun.spawn([...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])], {
+        cwd: directory,
+        env: { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' },
+        stdio: ['ignore', 'ignore', 'pipe'],
+        timeout: 120_000,
+      }),
+    )
+    const [complaints, exitCode] = await Promise.all([child.stderr.text(), child.exited])
+    if (exitCode !== 0) throw new NotLoaded(complaints, text)
+    const pid = Number(await readFile(join(directory, pidName), 'utf8'))
+    await this.#retire()
+    // The old process accepts connections until it has handled the signal.
+    for (let tries = 0; before && tries < 500 && (await answers(join(directory, before))); tries++) await Bun.sleep(2)
+    this.#pids.push(pid)
+    this.#loaded = { pid, head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
+    this.reloads++
+    await this.#keepOnly(new Set([...configuration.files.keys(), configurationName, adminSocket]), configuration.head)
+  }
+
+  /** Creates the directories and unpacks HAProxy, once. Returns the command that runs it. */
+  async prepare(): Promise<string[]> {
+    if (this.#command) return this.#command
+    const { directory, program, payload } = this.#options
+    if (!payload)
+      throw new Error(
+        'this build does not include HAProxy (built with SKEIN_PAYLOAD=none): install an ingress controller',
+      )
+    await mkdir(join(directory, jailName), { recursive: true, mode: 0o700 })
+    await chmod(join(directory, jailName), 0o711)
+    this.#command = await unpackProxy(payload, program)
+    return this.#command
+  }
+
+  /** The admin socket of the process that holds the ports, even if an earlier agent started it. */
+  async #answeringSocket(): Promise<string | undefined> {
+    const { directory } = this.#options
+    for (const name of await readdir(directory)) {
+      if (name.startsWith('admin-') && (await answers(join(directory, name)))) return name
+    }
+    return undefined
+  }
+
+  async #retire(): Promise<void> {
+    const { program, log } = this.#options
+    this.#pids = await processesOf(program, this.#pids)
+    // They stop accepting connections, and exit after the last one.
+    signal(this.#pids, 'SIGUSR1')
+    if (this.#pids.length <= maxRetired) return
+    log.warn(
+      `more than ${maxRetired} earlier configurations have open connections: closing the connections of the least used one`,
+    )
+    signal([await leastBusy(this.#pids.slice(0, -1))], 'SIGTERM')
+  }
+
+  /** Removes unused files, so that a private key stays on disk only while it is served. */
+  async #keepOnly(names: Set<string>, head: string): Promise<void> {
+    const { directory } = this.#options
+    this.#written = names
+    // The directory does not exist before the first start.
+    for (const name of await readdir(directory, { recursive: true }).catch(() => [])) {
+      if (names.has(name) || [jailName, passwordSocket, logSocket].includes(name) || head.includes(`unix@${name} `))
+        continue
+      await rm(join(directory, name), { force: true })
+    }
+  }
+}

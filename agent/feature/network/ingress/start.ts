@@ -1,0 +1,81 @@
+import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
+import { createCa, issueCertificate } from '../../../../mesh/identity/certificate.ts'
+import type { ComponentSources } from '../../../cluster/component-options.ts'
+import type { NodeMesh } from '../../../cluster/node-mesh.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import type { OnLeader } from '../../../framework/runnable.ts'
+import type { ClusterRanges } from '../../../network/address/cluster-ranges.ts'
+import type { NetworkAccess } from '../../../network/network-access.ts'
+import type { AgentPorts } from '../../../network/ownership/agent-ports.ts'
+import { releaseProxy } from './disabled.ts'
+import { IngressWatch } from './ingress.ts'
+import { listRoutesCall } from './rpc.ts'
+import { systemLookUp } from './watch/external-names.ts'
+
+interface Needs extends ComponentSources {
+  ranges: ClusterRanges
+  mesh: NodeMesh
+  routingSwitch: SiteSwitch
+  ownPorts: AgentPorts
+  networkAccess: NetworkAccess
+}
+
+/** Runs the proxy for Ingresses and Gateways once the first one needs it. The node's start does not wait for it. */
+export async function start({
+  options,
+  assignment,
+  ranges,
+  directory,
+  payload,
+  mesh,
+  routingSwitch,
+  ownPorts,
+  networkAccess,
+  log,
+}: Needs): Promise<Started> {
+  const { clock } = mesh
+  const client = routingSwitch.client('system:skein-proxy')
+  if (options.disabled?.includes('traefik'))
+    return { ...releaseProxy(client, assignment.nodeName, directory, log), admin: [handle(listRoutesCall, () => [])] }
+  const watch = new IngressWatch({
+    directory,
+    payload,
+    clock,
+    nodeName: assignment.nodeName,
+    serviceCidr: assignment.serviceCidr,
+    clusterCidr: assignment.clusterCidr,
+    ranges,
+    lookUp: (name) => systemLookUp(name, ranges.all('family')),
+    clusterDomain: assignment.clusterDomain,
+    network: networkAccess,
+    client,
+    reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],
+    makeStandIn: () => standInCertificate(clock.nowMs()),
+    log: log.child('ingress'),
+  })
+  const writeStatuses: OnLeader['start'] = ({ client }) => {
+    watch.lead(client)
+    return { stop: async () => watch.lead(undefined) }
+  }
+  return {
+    runnables: [{ runsOn: 'leader', client, log: log.child('ingress'), start: writeStatuses }],
+    stop: () => watch.stop(),
+    warnings: () => watch.proxy?.warnings ?? [],
+    admin: [handle(listRoutesCall, () => watch.proxy?.overview() ?? [])],
+  }
+}
+
+/** Signed by a throwaway CA, so the key is worthless to an attacker who extracts it from the proxy. */
+async function standInCertificate(nowMs: number): Promise<string> {
+  const [commonName, lifetimeMs] = ['Skein: no certificate for this host', 3650 * 86_400_000]
+  const authority = await createCa('Skein stand-in', nowMs, lifetimeMs)
+  const made = await issueCertificate(authority, {
+    commonName,
+    dnsNames: ['skein.invalid'],
+    uses: ['server'],
+    nowMs,
+    lifetimeMs,
+  })
+  return `${made.certificatePem}\n${made.keyPem}\n`
+}

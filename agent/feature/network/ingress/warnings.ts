@@ -1,0 +1,69 @@
+import { defineWarning } from '../../../framework/warning.ts'
+
+export const ingressPortTaken = defineWarning(
+  {
+    code: 'ingress-port-taken',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The ingress proxy cannot listen on a port because it is in use.',
+    remedy: 'Free the port, or use another port.',
+  },
+  (port: number, holder: string) => ({
+    subject: String(port),
+    text: `routes are not served at port ${port} of this node: ${holder} has it`,
+  }),
+)
+
+export const routeRefused = defineWarning(
+  {
+    code: 'ingress-route-refused',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'HAProxy refuses an annotation or filter of a route, which answers 503.',
+    remedy: "Correct the route's annotations or filters.",
+  },
+  (route: string) => ({
+    subject: route,
+    text: `the route ${route} answers 503: HAProxy refuses one of its annotations or filters`,
+  }),
+)
+
+export const ingressFailed = defineWarning(
+  {
+    code: 'ingress-failed',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'The ingress proxy cannot apply the routes.',
+    remedy: "Read the agent's log on that node.",
+  },
+  (reason: string) => ({ text: `routes cannot be applied on this node: ${reason}` }),
+)
+
+export const routeClosed = defineWarning(
+  {
+    code: 'ingress-route-closed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A route responds with 503, because an access rule or Middleware cannot be applied.',
+    remedy: 'Run `skein ingress list` to see the reason.',
+  },
+  (route: string) => ({
+    subject: route,
+    text: `the ${route} responds with 503: an access rule or Middleware cannot be applied`,
+  }),
+)
+
+export const proxyOutdated = defineWarning(
+  {
+    code: 'ingress-proxy-outdated',
+    severity: 'critical',
+    scope: 'cluster',
+    summary:
+      'A node runs a release that ignores IngressRoutes and the proxy settings. It may serve protected paths without their access rules.',
+    remedy: 'Upgrade the node, or label it skein.local/ingress=false.',
+  },
+  (node: string) => ({
+    subject: node,
+    text: `the node ${node} ignores the access rules of IngressRoutes and proxy settings`,
+  }),
+)

@@ -1,0 +1,120 @@
+import type { Client } from '../../../../api/client/client.ts'
+import { ApiError, isReason } from '../../../../api/object/api-error.ts'
+import { customresourcedefinitions, namespaces } from '../../../../api/schema/generated/resources.ts'
+import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { poolCrds } from './controller/crds.ts'
+import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
+import { readPools } from './controller/pool.ts'
+import type { NewPool, PoolList } from './rpc.ts'
+
+const namespace = poolNamespaces[0]!
+const servedWithinMs = 30_000
+
+function unlessThere(error: unknown): void {
+  if (!isReason(error, 'AlreadyExists')) throw error
+}
+
+/** Installs the CRDs for pools and advertisements. Existing CRDs, such as MetalLB's own, are not changed. */
+export async function enablePools(
+  client: Client,
+  moreCrds: readonly CustomResourceDefinition[] = [],
+): Promise<Record<string, never>> {
+  const crds = [...poolCrds, ...moreCrds]
+  const refs = crds.map(({ spec: { group, names, versions } }) => ({
+    group,
+    version: versions[0]!.name,
+    resource: names.plural,
+    kind: names.kind,
+    namespaced: true,
+  }))
+  await client
+    .resource(namespaces)
+    .create({ metadata: { name: namespace } })
+    .catch(unlessThere)
+  for (const definition of crds) await client.resource(customresourcedefinitions).create(definition).catch(unlessThere)
+  for (const endMs = performance.now() + servedWithinMs; ; await Bun.sleep(50)) {
+    try {
+      await Promise.all(refs.map((ref) => client.resource(ref).list()))
+      return {}
+    } catch (error) {
+      if (!isReason(error, 'NotFound')) throw error
+      if (performance.now() > endMs)
+        throw new AdminRefusal('pools are not available yet: see kubectl describe crd ipaddresspools.metallb.io')
+    }
+  }
+}
+
+/** A pool and its advertisement, of the same name. */
+export async function addPool(client: Client, { name, addresses }: NewPool): Promise<NewPool> {
+  if (addresses.length === 0)
+    throw new AdminRefusal('a pool needs a name and addresses: skein pool add shop 192.168.1.240-192.168.1.250')
+  const spec = { addresses }
+  const pool = { metadata: { name, namespace }, spec }
+  const others = await poolsOf(client)
+  if (others.some(({ metadata }) => metadata?.name === name && metadata.namespace === namespace))
+    throw new AdminRefusal(
+      `the pool ${name} already exists: change it with kubectl -n ${namespace} edit ipaddresspool ${name}`,
+    )
+  const youngest = { spec, metadata: { ...pool.metadata, creationTimestamp: '9999-01-01T00:00:00Z' } }
+  const { fault } = readPools([...others, youngest], []).at(-1)!
+  if (fault) throw new AdminRefusal(fault)
+  await enablePools(client)
+  try {
+    // The advertisement comes first, so that no Service is warned that it is missing.
+    await client
+      .resource(advertisementsRef)
+      .create({ metadata: pool.metadata, spec: { ipAddressPools: [name] } })
+      .catch(unlessThere)
+    await client.resource(poolsRef).create(pool)
+  } catch (error) {
+    throw error instanceof ApiError ? new AdminRefusal(error.message) : error
+  }
+  return { name, ...spec }
+}
+
+/** Refuses a pool whose addresses are in use, unless forced. An advertisement that also names other pools stays. */
+export async function removePool(
+  client: Client,
+  { name, force }: { name: string; force?: boolean },
+): Promise<{ name: string }> {
+  const named = (await poolsOf(client)).filter(({ metadata }) => metadata?.name === name)
+  const pool = named.find(({ metadata }) => metadata?.namespace === namespace) ?? named[0]
+  if (!pool) throw new AdminRefusal(`no pool is named ${name}: skein pool list shows them`)
+  if (!force && (pool.status?.assignedIPv4 || pool.status?.assignedIPv6)) {
+    throw new AdminRefusal(
+      `Services have addresses from the pool ${name}: see skein pool list; --force removes it anyway`,
+    )
+  }
+  await client.resource(poolsRef, pool.metadata?.namespace).delete(name)
+  const advertisements = client.resource(advertisementsRef, pool.metadata?.namespace)
+  const own = (await advertisements.list()).items.find(({ metadata }) => metadata?.name === name)
+  if (Bun.deepEquals(own?.spec?.ipAddressPools, [name]) && !own?.spec?.ipAddressPoolSelectors)
+    await advertisements.delete(name)
+  return { name }
+}
+
+export async function listPools(client: Client, { plan, api, announcer }: AnnouncedAddresses): Promise<PoolList> {
+  const pools = readPools(await poolsOf(client), []).map(({ name, object, fault }) => ({
+    name,
+    addresses: object.spec?.addresses ?? [],
+    fault: fault ?? (object.status?.conditions?.[0]?.message || undefined),
+  }))
+  const used = [
+    ...api.map(({ host }) => ({ address: host, services: ['default/kubernetes'] })),
+    ...plan.addresses.map(({ address, pool, services, isRouted }) => ({ address, pool, services, isRouted })),
+  ]
+  const holders = announcer?.holders
+  return { pools, addresses: used.map((one) => ({ ...one, node: holders?.get(one.address) })) }
+}
+
+/** Empty while the CRD is not installed. */
+export async function poolsOf(client: Client): Promise<IPAddressPool[]> {
+  try {
+    return (await client.resource(poolsRef).list({ resourceVersion: '0' })).items
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return []
+    throw error
+  }
+}

@@ -1,0 +1,207 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import type { EventSink, EventType } from '../../../../../api/client/event/event-sink.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { startThread } from '../../../../../mesh/thread/thread.ts'
+import { Reconciler } from '../../../../framework/reconciler.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { contains, parseAddress } from '../../../../network/address/address.ts'
+import type { Frontend } from '../../../../network/address/frontend.ts'
+import { RouteNetlink } from '../../../../network/netlink/route.ts'
+import type { NetworkAccess } from '../../../../network/network-access.ts'
+import { OrderedThread } from '../../../../network/ordered-thread.ts'
+import { networksAnnotation, networksOf, type Plan } from '../../../../network/ownership/announcement-plan.ts'
+import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
+import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from './devices.ts'
+import type { Ipv6Relay } from './ipv6-relay.ts'
+import type { RelayErrors } from './ipv6-relay.worker.ts'
+import type { RespondersCommand, RespondersReport } from './responders.worker.ts'
+import { routedRelays, servedOfApi, servedOfPlan } from './served-addresses.ts'
+import {
+  addressConflict,
+  addressNotServed,
+  addressTaken,
+  announcementFailed,
+  apiAddressUnreachable,
+} from './warnings.ts'
+
+export interface AnnouncerOptions {
+  client: Client
+  events: EventSink
+  access: NetworkAccess
+  nodeName: string
+  /** Where this node's API listens. */
+  apiEndpoint: ApiAddress
+  /** The keys that authenticate bids: one, or more during a key rotation. */
+  keys(): Uint8Array[]
+  log: Logger
+}
+
+/** The interval for reading the host's interfaces. Other nodes notice a lost carrier at once. */
+const lookMs = 3000
+
+type Fault = [address: string, warning: Warning]
+
+/** Announces this node's share of the pool and API addresses. */
+export class Announcer {
+  readonly #options: AnnouncerOptions
+  readonly #netlink = new RouteNetlink()
+  readonly #wires: OrderedThread<RespondersCommand, RespondersReport>
+  readonly #relays: OrderedThread<Ipv6Relay[], RelayErrors>
+  #plan: Plan = { addresses: [], groups: [] }
+  #services = new Set<string>()
+  #api: ApiAddress[] = []
+  #refused: Fault[] = []
+  #told = new Set<string>()
+  readonly #reconciler = new Reconciler({
+    reconcile: () => {
+      this.#look()
+      return this.#plan.addresses.length + this.#api.length > 0 ? lookMs : undefined
+    },
+    failed: ({ message }) => this.#options.log.error('addresses cannot be announced; trying again', { error: message }),
+    retry: lookMs,
+  })
+  #isTellingNetworks = false
+
+  constructor(options: AnnouncerOptions) {
+    this.#options = options
+    const tell = () => this.#tell()
+    this.#wires = new OrderedThread(
+      () => startThread('agent/feature/network/load-balancer/announce/responders.worker.ts'),
+      tell,
+      options.log,
+    )
+    this.#relays = new OrderedThread(
+      () => startThread('agent/feature/network/load-balancer/announce/ipv6-relay.worker.ts'),
+      tell,
+      options.log,
+    )
+    options.access.followServices((key) => this.#services.has(key) && this.#reconciler.wake())
+  }
+
+  set(plan: Plan, api: ApiAddress[]): void {
+    this.#plan = plan
+    this.#services = new Set(plan.addresses.flatMap(({ services }) => services))
+    this.#api = api
+    this.#reconciler.wake()
+  }
+
+  /** The announcing node of each address for which this node is a candidate. */
+  get holders(): Map<string, string> {
+    return new Map(this.#wires.report?.holders)
+  }
+
+  get warnings(): Warning[] {
+    return [
+      ...this.#faults.map(([, warning]) => warning),
+      ...(this.#wires.report?.faults ?? []).map(([device, reason]) => announcementFailed(device, reason)),
+      ...this.#unreachedApi,
+    ]
+  }
+
+  /** Other nodes take over at once. */
+  async stop(): Promise<void> {
+    void this.#reconciler.stop()
+    await Promise.all([this.#wires.stop(), this.#relays.stop()])
+    this.#netlink.close()
+  }
+
+  keysChanged(): void {
+    this.#reconciler.wake()
+  }
+
+  #look(): void {
+    const { access, nodeName, apiEndpoint, keys } = this.#options
+    const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
+    const taken = takenAddresses(host)
+    for (const { status } of access.nodes())
+      for (const { address } of status?.addresses ?? []) taken.set(address, 'a node')
+    const served = [...servedOfPlan(this.#plan, nodeName, access), ...servedOfApi(this.#api, apiEndpoint)]
+    const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
+      taken.has(wish.address) ? 'refused' : 'free',
+    )
+    this.#refused = refused.map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
+    void access.leadHere('api-address', this.#apiFrontends)
+    const wires = assignToDevices(
+      free.map(({ wish }) => wish),
+      host,
+    )
+    const placed = new Set(wires.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
+    const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
+    relays.push(
+      ...routedRelays(this.#plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)),
+    )
+    this.#relays.order(relays.length > 0 ? relays : undefined, true)
+    this.#wires.order(
+      served.length > 0 ? { node: nodeName, keys: keys(), wires } : undefined,
+      !!this.#wires.report?.faults.length,
+    )
+    this.#tell()
+    this.#tellNetworks(host)
+  }
+
+  get #apiFrontends(): Frontend[] {
+    const { apiEndpoint } = this.#options
+    const endpoints = [{ address: apiEndpoint.host, port: apiEndpoint.port, isLocal: false }]
+    return this.#api
+      .filter(({ host }) => parseAddress(host)?.length === 4)
+      .map(({ host: address, port }) => ({ address, protocol: 'tcp', port, endpoints, scope: 'cluster' }))
+  }
+
+  get #unreachedApi(): Warning[] {
+    const networks = this.#options.access.nodes().map(networksOf)
+    return this.#api.flatMap(({ host }) => {
+      const address = parseAddress(host)
+      if (address?.length === 4 && this.#options.apiEndpoint.host.includes(':'))
+        return addressNotServed(`--api-address ${host}`, "the cluster's primary family is IPv6; choose an IPv6 address")
+      if (!address || networks.some((ofNode) => ofNode?.some((network) => contains(network, address)) ?? true))
+        return []
+      return apiAddressUnreachable(host)
+    })
+  }
+
+  get #faults(): Fault[] {
+    const strangers = (this.#wires.report?.strangers ?? []).map(([address, hardware]): Fault => {
+      const device = hardware.match(/../g)!.join(':')
+      return [address, addressConflict(address, device)]
+    })
+    const relays = (this.#relays.report ?? []).map(
+      ([address, endpoint, reason]): Fault => [address, addressNotServed(endpoint, reason)],
+    )
+    return [...this.#refused, ...strangers, ...relays]
+  }
+
+  /** Reports new announcements and failures in the log and as events on the Services. */
+  #tell(): void {
+    const { access, events, nodeName, log } = this.#options
+    const before = this.#told
+    this.#told = new Set()
+    const say = (address: string, type: EventType, reason: string, message: string) => {
+      this.#told.add(message)
+      if (before.has(message)) return
+      log[type === 'Normal' ? 'info' : 'warn'](message)
+      for (const key of this.#plan.addresses.find((planned) => planned.address === address)?.services ?? []) {
+        const object = access.service(key)
+        if (object) events.record({ object, type, reason, message, component: 'skein-announcer', host: nodeName })
+      }
+    }
+    for (const [address, node] of this.holders)
+      if (node === nodeName) say(address, 'Normal', 'Announced', `node ${node} announces ${address}`)
+    for (const [address, { line }] of this.#faults) say(address, 'Warning', 'AnnouncementFailed', line)
+  }
+
+  #tellNetworks(host: HostNetwork): void {
+    const { access, client, nodeName, log } = this.#options
+    const node = access.nodes().find(({ metadata }) => metadata?.name === nodeName)
+    const networks = localNetworks(host).join()
+    if (!node || node.metadata?.annotations?.[networksAnnotation] === networks || this.#isTellingNetworks) return
+    this.#isTellingNetworks = true
+    client
+      .resource(nodes)
+      .patch(nodeName, { metadata: { annotations: { [networksAnnotation]: networks } } }, { type: 'merge' })
+      .catch((error) => log.debug("failed to report this node's networks to the leader", { error: String(error) }))
+      .finally(() => {
+        this.#isTellingNetworks = false
+      })
+  }
+}

@@ -1,0 +1,74 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const addressTaken = defineWarning(
+  {
+    code: 'address-taken',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A load balancer or API address belongs to a node or a router.',
+    remedy: 'Choose an address that is free.',
+  },
+  (address: string, holder: string) => ({
+    subject: address,
+    text: `${address} is not announced, since ${holder} has it`,
+    remedy: 'choose an address that is free',
+  }),
+)
+
+export const addressConflict = defineWarning(
+  {
+    code: 'address-conflict',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Another device on the network uses an announced address.',
+    remedy: 'Give that device another address, and exclude the pool from DHCP.',
+  },
+  (address: string, device: string) => ({
+    subject: address,
+    text: `the device ${device} uses ${address} too`,
+    remedy: 'give that device another address, and exclude this address from DHCP',
+  }),
+)
+
+export const addressNotServed = defineWarning(
+  {
+    code: 'address-not-served',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot serve a port of an IPv6 load balancer address.',
+    remedy: 'Stop the program that holds the port, or choose another port.',
+  },
+  (endpoint: string, reason: string) => ({
+    subject: endpoint,
+    text: `this node does not serve ${endpoint}: ${reason}`,
+  }),
+)
+
+export const announcementFailed = defineWarning(
+  {
+    code: 'announcement-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot announce addresses on a network interface.',
+    remedy: "Check the interface and the agent's log.",
+  },
+  (device: string, reason: string) => ({
+    subject: device,
+    text: `this node cannot announce addresses on ${device}: ${reason}`,
+  }),
+)
+
+export const apiAddressUnreachable = defineWarning(
+  {
+    code: 'api-address-unreachable',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'No node is on the network of the shared API address.',
+    remedy: "Set --api-address to a free address of the servers' own network.",
+  },
+  (host: string) => ({
+    subject: host,
+    text: `no node is on the network of --api-address ${host}`,
+    remedy: "choose a free address of the servers' own network",
+  }),
+)

@@ -1,0 +1,83 @@
+/** Derives from the allocations which nodes may announce each address. Pure. */
+import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { keyOf, nameOf } from '../../../../control/object/meta.ts'
+import { addressOf, contains } from '../../../../network/address/address.ts'
+import { type Candidate, networksOf, type Plan } from '../../../../network/ownership/announcement-plan.ts'
+import { type Allocation, anyMatches, isChosen } from './allocation.ts'
+import type { AdvertisementScope, BGPAdvertisement, L2Advertisement } from './kinds.ts'
+import { isExcluded } from './node-addresses.ts'
+import type { Pool } from './pool.ts'
+
+type Spec = NonNullable<L2Advertisement['spec']>
+
+/**
+ * `unheard` says for each unannounced address why. Node readiness is ignored, because the election notices failures
+ * sooner.
+ */
+export function planOf(
+  allocations: ReadonlyMap<Service, Allocation>,
+  advertisements: readonly L2Advertisement[],
+  allNodes: readonly Node[],
+  bgpAdvertisements: readonly BGPAdvertisement[] = [],
+): { plan: Plan; unheard: Map<string, string> } {
+  const uses = [...allocations].flatMap(([service, one]) =>
+    'pool' in one ? one.addresses.map((address) => ({ address, service, pool: one.pool })) : [],
+  )
+  const nodes = allNodes.filter((node) => !isExcluded(node)).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+  const networks = new Map(nodes.map((node) => [nameOf(node), networksOf(node)]))
+  const plan: Plan = { addresses: [], groups: [] }
+  const unheard = new Map<string, string>()
+  for (const [address, users] of Map.groupBy(uses, (use) => use.address)) {
+    const { pool } = users[0]!
+    const specs = advertisements
+      .map(({ spec = {} }) => spec)
+      .filter((spec) => users.some(({ service }) => isFor(spec, pool, service)))
+    const candidates = nodes.flatMap((node) => candidateOf(node, specs) ?? [])
+    const known = plan.groups.findIndex((group) => Bun.deepEquals(group, candidates))
+    const group = known >= 0 ? known : plan.groups.push(candidates) - 1
+    const isRouted = bgpAdvertisements.some(({ spec = {} }) => users.some(({ service }) => isFor(spec, pool, service)))
+    plan.addresses.push({
+      address,
+      pool: pool.name,
+      services: users.map(({ service }) => keyOf(service)),
+      group,
+      ...(isRouted && { isRouted }),
+    })
+    // The BGPAdvertisement's own status says whether it works.
+    if (isRouted) continue
+    const mayBeThere = ({ node, devices }: Candidate) =>
+      devices !== undefined || (networks.get(node)?.some((network) => contains(network, addressOf(address))) ?? true)
+    const say = (why: string) => unheard.set(address, `${address} is not announced: ${why}`)
+    if (specs.length === 0)
+      say(`create an L2Advertisement for the pool ${pool.name} in its namespace, or a BGPAdvertisement`)
+    else if (candidates.length === 0) say('its L2Advertisement selects no node; change its nodeSelectors')
+    else if (!candidates.some(mayBeThere))
+      say("no node is on its network; use addresses of the servers' network, or name interfaces in the L2Advertisement")
+  }
+  return { plan, unheard }
+}
+
+/** Whether an advertisement covers this Service's address from this pool. */
+export function isFor(
+  { ipAddressPools = [], ipAddressPoolSelectors = [], serviceSelectors }: AdvertisementScope,
+  pool: Pool,
+  service: Service,
+): boolean {
+  const isOfPool =
+    ipAddressPools.length + ipAddressPoolSelectors.length === 0 ||
+    ipAddressPools.includes(pool.name) ||
+    anyMatches(ipAddressPoolSelectors, pool.object.metadata?.labels)
+  return isOfPool && isChosen(serviceSelectors, service.metadata?.labels)
+}
+
+function candidateOf(node: Node, specs: Spec[]): Candidate | undefined {
+  const labels = node.metadata?.labels
+  const own = specs.filter(({ nodeSelectors }) => isChosen(nodeSelectors, labels))
+  if (own.length === 0) return undefined
+  const weight = own
+    .flatMap(({ preferredNodeSelectors = [] }) => preferredNodeSelectors)
+    .reduce((sum, one) => sum + (anyMatches([one.preference], labels) ? one.weight : 0), 0)
+  const areNamed = own.every(({ interfaces }) => interfaces?.length)
+  const devices = areNamed ? [...new Set(own.flatMap(({ interfaces = [] }) => interfaces))].sort() : undefined
+  return { node: nameOf(node), weight, devices }
+}

@@ -1,0 +1,19 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { loadBalancerFlags } from './flags.ts'
+
+/** Allocates addresses to LoadBalancer Services and announces them on the local network. */
+export const loadBalancer = defineFeature({
+  name: 'load-balancer',
+  settings: () => import('./settings.ts'),
+  flags: loadBalancerFlags,
+  commands: [
+    {
+      name: 'pool',
+      summary: 'manage the address pools for LoadBalancer Services',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./announce/warnings.ts')],
+  controllers: () => import('./controller/load-balancers.ts'),
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,28 @@
+import { adminCall, type RequestOf } from '../../../framework/admin-rpc.ts'
+import { field } from '../../../framework/request-schema.ts'
+
+/** What `skein pool list` shows. */
+export interface PoolList {
+  pools: { name: string; addresses: string[]; fault?: string }[]
+  /** `node` announces the address. It is absent if this node hears no announcement. `isRouted`: a BGPAdvertisement covers it. */
+  addresses: { address: string; pool?: string; services: string[]; node?: string; isRouted?: true }[]
+}
+
+/** Creates an IPAddressPool and its L2Advertisement. */
+export const addPoolCall = adminCall('pool-add', {
+  name: field.string,
+  addresses: field.array(field.string),
+}).returns<{ name: string; addresses: string[] }>()
+
+export type NewPool = RequestOf<typeof addPoolCall>
+
+export const listPoolsCall = adminCall('pool-list').returns<PoolList>()
+
+/** Installs the CRDs for pools and advertisements. */
+export const enablePoolsCall = adminCall('pool-enable').returns<Record<string, never>>()
+
+/** Deletes an IPAddressPool and the L2Advertisement that was created with it. */
+export const removePoolCall = adminCall('pool-remove', {
+  name: field.string,
+  force: field.optional(field.boolean),
+}).returns<{ name: string }>()

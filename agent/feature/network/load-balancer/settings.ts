@@ -1,0 +1,59 @@
+import type { ApiObject } from '../../../../api/object/object.ts'
+import type { ObjectCheck } from '../../../../api/object/object-check.ts'
+import { services } from '../../../../api/schema/generated/resources.ts'
+import type { ConfigMap, Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import {
+  invalidValue,
+  type MetadataRule,
+  managedConfigMap,
+  metadataSettings,
+  systemConfigMapCheck,
+} from '../../../framework/settings-checks.ts'
+import { planName } from '../../../network/ownership/announcement-plan.ts'
+import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
+import { poolNamespaces, poolsRef } from './controller/kinds.ts'
+
+/** Each key is the name of a node, and holds that node's `--api-address` values. */
+const apiAddresses = systemConfigMapCheck(apiAddressName, (data) =>
+  Object.entries(data).flatMap(([node, text = '']) => {
+    if (text.split(/\s+/).every((word) => word === '' || parseApiAddress(word) !== undefined)) return []
+    const expected = 'expected addresses or names separated by spaces, such as 192.168.1.10:6443 api.example.com'
+    return invalidValue(`data[${node}]`, text, expected, (stored) => (stored as ConfigMap).data?.[node] === text)
+  }),
+)
+
+/** Overlaps between pools are not checked here: they depend on other objects, and are reported in the pool's status. */
+const pools: ObjectCheck = {
+  resources: [poolsRef],
+  matches: ({ metadata }) => poolNamespaces.includes(metadata.namespace ?? ''),
+  async inspect(object) {
+    const { parseRange } = await import('./controller/pool.ts')
+    const expected = 'expected a range of host addresses, such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28'
+    return rangesOf(object).flatMap((text, index) =>
+      parseRange(text) === undefined
+        ? invalidValue(`spec.addresses[${index}]`, text, expected, (stored) => rangesOf(stored).includes(text))
+        : [],
+    )
+  },
+}
+
+/** The CRD may be a user's own, with another schema. */
+function rangesOf({ spec }: ApiObject): string[] {
+  return Array.isArray(spec?.addresses) ? spec.addresses.map(String) : []
+}
+
+const requestedAddresses: MetadataRule = async (_, service) => {
+  const { askedAddresses } = await import('./controller/allocation.ts')
+  const asked = askedAddresses(service as Service)
+  return typeof asked === 'string' ? [asked] : []
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  apiAddresses,
+  pools,
+  managedConfigMap(planName, 'edit the IPAddressPools instead'),
+  metadataSettings([services], 'annotations', {
+    'metallb.io/loadBalancerIPs': requestedAddresses,
+    'metallb.universe.tf/loadBalancerIPs': requestedAddresses,
+  }),
+]

@@ -1,0 +1,17 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { publishFlags } from './flags.ts'
+
+/** Exposes applications behind NAT through a public host, by reverse tunnels. */
+export const publish = defineFeature({
+  name: 'publish',
+  settings: () => import('./settings.ts'),
+  flags: publishFlags,
+  commands: [
+    {
+      name: 'publish',
+      summary: 'expose an application behind NAT through a public node or rendezvous',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,96 @@
+/** DNS providers with a JSON API. Tenants see these errors in events, so they never quote a response's text. */
+import { plainName } from '../../../../network/address/host-name.ts'
+import { type AddRecord, challengeName, type DnsSettings, enclosingZones, requestTimeoutMs } from './provider.ts'
+
+const accountFields = ['username', 'password', 'subdomain', 'fulldomain'] as const
+type AcmeDnsAccount = Record<(typeof accountFields)[number], string>
+
+class Forbidden extends Error {}
+
+const isToken = (value: unknown) => typeof value === 'string' && /^[!-~]+$/.test(value)
+
+export function cloudflare({ server = 'https://api.cloudflare.com/client/v4', key }: DnsSettings): AddRecord {
+  if (!isToken(key)) throw new Error('expected only a Cloudflare API token as the DNS key')
+  const request = apiAt(server)
+  const call = async <T>(method: string, path: string, body?: object) =>
+    (await request<{ result: T }>(method, path, { authorization: `Bearer ${key}` }, body)).result
+  return async (domain, value) => {
+    const name = challengeName(domain)
+    let refusal: Forbidden | undefined
+    for (const candidate of enclosingZones(domain).slice(0, -1)) {
+      const [zone] = await call<{ id: string }[]>('GET', `/zones?name=${candidate}`).catch((error) => {
+        // A token that is limited to one zone can be refused for other names.
+        if (!(error instanceof Forbidden)) throw error
+        refusal = error
+        return []
+      })
+      if (zone === undefined) continue
+      const path = `/zones/${zone.id}/dns_records`
+      // An interrupted order leaves its record, and Cloudflare refuses duplicates.
+      const existing = await call<{ id: string; content: string }[]>('GET', `${path}?type=TXT&name=${name}`)
+      const { id } =
+        existing.find(({ content }) => content.includes(value)) ??
+        (await call<{ id: string }>('POST', path, { type: 'TXT', name, content: `"${value}"`, ttl: 60 }))
+      return { name, remove: () => call<void>('DELETE', `${path}/${id}`) }
+    }
+    throw (
+      refusal ??
+      new Error(`Cloudflare lists no zone for ${domain}: give the token the permissions Zone Read and DNS Edit`)
+    )
+  }
+}
+
+export function acmeDns({ server = '', key }: DnsSettings): AddRecord {
+  const request = apiAt(server)
+  const accounts = parseAccounts(key)
+  return async (domain, txt) => {
+    const account = enclosingZones(domain)
+      .map((zone) => accounts.get(zone))
+      .find(Boolean)
+    if (account === undefined)
+      throw new Error(`the issuer has no acme-dns account for ${domain}: add one to its DNS key`)
+    const { username, password, subdomain, fulldomain } = account
+    await request('POST', '/update', { 'x-api-user': username, 'x-api-key': password }, { subdomain, txt })
+    // acme-dns keeps the last two values, and cannot delete them.
+    return { name: fulldomain, remove: async () => {} }
+  }
+}
+
+function parseAccounts(json: string): Map<string, AcmeDnsAccount> {
+  try {
+    const entries = Object.entries<AcmeDnsAccount>(JSON.parse(json))
+    if (entries.length > 0 && entries.every(([, account]) => accountFields.every((name) => isToken(account[name]))))
+      return new Map([
+        ...entries.map(([name, account]) => [plainName(name).replace(/^\*\./, ''), account] as const),
+        ...entries,
+      ])
+  } catch {
+    // The parser's message could quote a password.
+  }
+  throw new Error(`expected JSON that maps each domain to an acme-dns account with ${accountFields.join(', ')}`)
+}
+
+function apiAt(server: string) {
+  const { protocol, host } = URL.parse(server) ?? {}
+  if (protocol !== 'https:' && protocol !== 'http:')
+    throw new Error("expected the URL of the provider's API as the DNS server (--dns-server)")
+  return async <T>(method: string, path: string, headers: Record<string, string>, body?: object): Promise<T> => {
+    const response = await fetch(server.replace(/\/$/, '') + path, {
+      method,
+      headers: { ...headers, 'content-type': 'application/json', 'user-agent': 'skein' },
+      body: body && JSON.stringify(body),
+      redirect: 'manual',
+      signal: AbortSignal.timeout(requestTimeoutMs),
+    }).catch(({ code, name }) => {
+      throw new Error(`${host} is unreachable (${typeof code === 'string' ? code : name})`)
+    })
+    // A response that is not JSON is reported by its status.
+    const answer = (await response.json().catch(() => undefined)) as (T & { errors?: { code: number }[] }) | undefined
+    if (response.ok && answer) return answer
+    const code = Number(answer?.errors?.[0]?.code)
+    const Failure = response.status === 403 ? Forbidden : Error
+    throw new Failure(
+      `${host} responded with status ${response.status}${code ? ` (error ${code})` : ''}: check the issuer's DNS server and key`,
+    )
+  }
+}

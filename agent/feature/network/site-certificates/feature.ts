@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Issues and renews TLS certificates for Ingresses and Gateways. */
+export const siteCertificates = defineFeature({
+  name: 'site-certificates',
+  settings: () => import('./settings.ts'),
+  commands: [
+    {
+      name: 'certificate',
+      summary: "manage TLS certificates for Ingresses and Gateways: ACME issuers and the cluster's own CA",
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

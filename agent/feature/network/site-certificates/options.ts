@@ -1,0 +1,16 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { KeyedCertificate } from '../../../../mesh/identity/certificate.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+
+export interface CertificateOptions {
+  client: Client
+  /** The cluster CA, from which the CA for sites is derived. */
+  authority: KeyedCertificate
+  clusterDomain: string
+  nodeNames(): string[]
+  /** The mesh addresses of this node and of the nodes linked to it. */
+  linkedAddresses(): string[]
+  clock: Clock
+  log: Logger
+}

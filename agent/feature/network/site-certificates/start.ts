@@ -1,0 +1,85 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { pinnedKeySet } from '../../../../mesh/identity/keys/key-sets.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { clusterAddresses } from '../../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { linkedMembers } from '../../../framework/peer-rpc.ts'
+import type { OnLeader } from '../../../framework/runnable.ts'
+import { type Certificates, startCertificates } from './certificates.ts'
+import {
+  addIssuerCall,
+  addRestrictedIssuerCall,
+  allowDomainCall,
+  listCertificatesCall,
+  removeIssuerCall,
+  trustCall,
+} from './rpc.ts'
+
+interface Needs {
+  liveKeyring: LiveKeyring
+  assignment: NodeAssignment
+  mesh: Mesh
+  localApi: LocalApi
+  log: Logger
+}
+
+/** Certificates for Ingresses and Gateways, which the leader obtains and renews. */
+export async function start({ liveKeyring, assignment, mesh, localApi, ...node }: Needs): Promise<Started> {
+  const log = node.log.child('certificates')
+  const client = localApi.client('system:skein:certificates')
+  const members = () => mesh.membership?.members ?? []
+  const nodeNames = () => members().map(({ name }) => name)
+  const linkedAddresses = () =>
+    linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(assignment, number).node)
+  const options = {
+    client,
+    get authority() {
+      return pinnedKeySet(liveKeyring.current).authority
+    },
+    clusterDomain: assignment.clusterDomain,
+    nodeNames,
+    linkedAddresses,
+    clock: mesh.consensus.clock,
+    log,
+  }
+  let running: Certificates | undefined
+  const startOnLeader: OnLeader['start'] = ({ client }) => {
+    running = startCertificates({ ...options, client })
+    const stop = async () => {
+      await running?.stop()
+      running = undefined
+    }
+    return { stop }
+  }
+  const restartOn = (restart: () => void) => {
+    let { keyPem } = options.authority
+    return liveKeyring.onChange(() => {
+      if (keyPem !== options.authority.keyPem) restart()
+      keyPem = options.authority.keyPem
+    })
+  }
+  const administration = async () => new (await import('./administration.ts')).Administration(options)
+  return {
+    runnables: [{ runsOn: 'leader', client, log, start: startOnLeader, restartOn }],
+    warnings: () => running?.controller?.warnings ?? [],
+    metrics: () =>
+      [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
+        gauge('skein_certificate_expiration_timestamp_seconds', 'Expiry time of a certificate.', endMs / 1000, {
+          certificate,
+        }),
+      ),
+    admin: [
+      handle(trustCall, async () => (await administration()).trust()),
+      handle(listCertificatesCall, async () => (await administration()).list()),
+      handle(allowDomainCall, async (request) => (await administration()).allow(request)),
+      handle(addIssuerCall, async (issuer, signal) => (await administration()).addIssuer(issuer, signal)),
+      handle(addRestrictedIssuerCall, async (issuer, signal) => (await administration()).addIssuer(issuer, signal)),
+      handle(removeIssuerCall, async (request) => (await administration()).removeIssuer(request)),
+    ],
+  }
+}

@@ -1,0 +1,8 @@
+import { flag, flagGroup, wholeNumber } from '../../../framework/flags.ts'
+
+export const trafficFlags = flagGroup({
+  trafficBudgetBytes: flag('--traffic-budget <megabytes>', {
+    help: 'daily traffic of this server outside its local network above which the node warns; nothing is throttled',
+    parse: wholeNumber(1, 1e6),
+  }),
+})

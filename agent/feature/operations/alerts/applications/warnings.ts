@@ -1,0 +1,98 @@
+import { defineWarning, type Warning } from '../../../../framework/warning.ts'
+
+/** Alerts contain only names and dates, so that a tenant cannot write messages to the administrators. */
+export interface Named {
+  kind: string
+  namespace: string
+  name: string
+}
+
+export const subjectOf = ({ kind, namespace, name }: Named): string => `${namespace}/${kind.toLowerCase()}/${name}`
+
+const about = (object: Named, problem: string) => ({
+  subject: subjectOf(object),
+  text: `the ${object.kind} ${object.namespace}/${object.name} ${problem}`,
+  remedy: `see kubectl describe -n ${object.namespace} ${object.kind.toLowerCase()}/${object.name}`,
+})
+
+export const crashLoop = defineWarning(
+  {
+    code: 'workload-crash-loop',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A container is in CrashLoopBackOff after three or more restarts.',
+    remedy: 'Read its last output with kubectl logs --previous.',
+  },
+  (workload: Named, pod: string, container: string) => ({
+    ...about(workload, 'is in a crash loop'),
+    remedy: `see kubectl logs --previous -n ${workload.namespace} ${pod} -c ${container}`,
+  }),
+)
+
+export const workloadUnavailable = defineWarning(
+  {
+    code: 'workload-unavailable',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'A Deployment, StatefulSet or DaemonSet has had no ready pod for five minutes.',
+    remedy: 'Read the events of the workload and its pods.',
+  },
+  (workload: Named) => about(workload, 'has no ready pod'),
+)
+
+export const jobFailed = defineWarning(
+  {
+    code: 'job-failed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A Job, or the last finished Job of a CronJob, has failed.',
+    remedy: 'Read the logs of the Job, then delete it or run it again.',
+  },
+  (job: Named) => about(job, job.kind === 'Job' ? 'has failed' : 'failed in its last run'),
+)
+
+export const tlsSecretExpiring = defineWarning(
+  {
+    code: 'tls-secret-expiring',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The certificate in a TLS Secret that Skein does not manage expires soon, or has expired.',
+    remedy: 'Renew the certificate, or delete the Secret if it is unused.',
+  },
+  (secret: Named, endMs: number) => ({
+    ...about(secret, `has a certificate with the expiry date ${new Date(endMs).toISOString().slice(0, 10)}`),
+    remedy: 'renew it, or delete the Secret if it is unused',
+  }),
+)
+
+export const moreApplicationProblems = defineWarning(
+  {
+    code: 'application-problems-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'More applications have problems than are listed.',
+    remedy: 'Run kubectl get pods,jobs -A.',
+  },
+  () => ({ text: 'more applications have problems than are listed', remedy: 'see kubectl get pods,jobs -A' }),
+)
+
+export const pvcNearlyFull = defineWarning(
+  {
+    code: 'pvc-nearly-full',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The file system of a mounted PVC has less than 10% of its space or inodes left.',
+    remedy: 'Delete files, or expand the volume or its disk.',
+  },
+  (pvc: string, resource: string) => ({
+    subject: pvc,
+    text: `the file system of the PVC ${pvc} is running out of ${resource}`,
+    remedy: 'delete files, or expand the volume or its disk',
+  }),
+)
+
+const published = [crashLoop, workloadUnavailable, jobFailed, tlsSecretExpiring, moreApplicationProblems]
+
+/** Whether the leader publishes warnings of this code. Every node has them, so nodes do not report them to each other. */
+export const isPublished = ({ code }: Pick<Warning, 'code'>): boolean =>
+  published.some(({ kind }) => kind.code === code)

@@ -1,0 +1,138 @@
+import { hostname } from 'node:os'
+import { unescape as percentDecoded } from 'node:querystring'
+import { domainToASCII } from 'node:url'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import { mailText, type Notification } from './notification.ts'
+import type { Mail, Receiver, Webhook } from './receiver.ts'
+import { webhookRequest } from './webhook-formats.ts'
+
+/** Without a problem, the message has arrived. */
+export interface Outcome {
+  /** Holds no secret. */
+  problem?: string
+  /** The receiver was reached, and said no. */
+  isRefused?: boolean
+  /** Addresses that the mail server did not take, while it took others. */
+  rejected?: string[]
+}
+
+const connectMs = 15_000
+/** No delivery takes longer. */
+export const deliveryMs = 60_000
+
+/** Sends from this node. Never rejects. */
+export function deliver({ way }: Receiver, message: Notification): Promise<Outcome> {
+  return way.kind === 'mail' ? mail(way, message) : callWebhook(way, message)
+}
+
+async function callWebhook({ kind, format, url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
+  const { body, query = {}, dropped = [] } = webhookRequest(format, url, message)
+  const target = new URL(url.origin + url.pathname + url.search)
+  for (const [key, value] of Object.entries(query)) if (!url.searchParams.has(key)) target.searchParams.set(key, value)
+  for (const key of dropped) target.searchParams.delete(key)
+  const [type, content] =
+    typeof body === 'string' ? ['text/plain; charset=utf-8', body] : ['application/json', JSON.stringify(body)]
+  try {
+    const login =
+      (url.username || url.password) &&
+      `Basic ${Buffer.from(percentDecoded(`${url.username}:${url.password}`)).toString('base64')}`
+    const authorization = token ? `Bearer ${token}` : login
+    const response = await fetch(target, {
+      ...(kind === 'webhook' && { method: 'POST', body: content }),
+      headers: {
+        ...(kind === 'webhook' && { 'content-type': type }),
+        'user-agent': 'skein',
+        ...(authorization && { authorization }),
+      },
+      // A redirect would turn it into a GET that passes for a success.
+      redirect: 'manual',
+      keepalive: false,
+      signal: AbortSignal.timeout(connectMs),
+      ...(caPem !== undefined && { tls: { ca: caPem } }),
+    })
+    if (response.ok && kind === 'heartbeat') {
+      // Healthchecks.io responds with status 200 to a mistyped or deleted UUID.
+      const isUnknown = (await reasonOf(response, '')) === 'OK (not found)'
+      return isUnknown ? { problem: `${url.host} has no check with this URL`, isRefused: true } : {}
+    }
+    if (response.ok) {
+      await response.body?.cancel()
+      return {}
+    }
+    const reason = await reasonOf(
+      response,
+      [url.pathname, url.search, url.username, url.password, authorization].join(' '),
+    )
+    return {
+      problem: `${url.host} responded with status ${response.status}${reason && `: ${reason}`}`,
+      isRefused: true,
+    }
+  } catch (error) {
+    // Its message may have the URL in it.
+    const { code, name } = error as NodeJS.ErrnoException
+    return { problem: `${url.host} is unreachable (${typeof code === 'string' ? code : name})` }
+  }
+}
+
+/** The start of a response, unless it is a web page. Servers often repeat the request, so every word of `secrets` is removed. */
+async function reasonOf({ body, headers }: Response, secrets: string): Promise<string> {
+  const reader = body?.getReader()
+  // The status is reported even if the body breaks off.
+  const first = await reader?.read().catch(() => undefined)
+  await reader?.cancel().catch(() => {})
+  if (!first?.value || (headers.get('content-type')?.includes('html') && Buffer.from(first.value).includes('<')))
+    return ''
+  const word = /[\p{L}\p{N}]+/gu
+  const hidden = `${secrets} ${percentDecoded(secrets)}`.match(word) ?? []
+  const isSecret = (text: string) =>
+    hidden.some((one: string) => one === text || (one.length > 7 && text.includes(one)))
+  const text = Buffer.from(first.value)
+    .toString('utf8', 0, 4096)
+    .replace(word, (one) => (isSecret(one) ? '*' : one))
+  return text
+    .replace(/[\s\p{Cc}]+/gu, ' ')
+    .trim()
+    .slice(0, 200)
+}
+
+/** The name for EHLO. Some relays refuse nodemailer's default for a host without a domain, which is `[127.0.0.1]`. */
+export function greetingName(host: string, from: string): string {
+  const name = host.includes('.') && !host.startsWith('localhost') ? host : from.split('@')[1]!
+  return domainToASCII(name) || host
+}
+
+async function mail({ to, from, server, login, caPem }: Mail, message: Notification): Promise<Outcome> {
+  const { createTransport } = await import('nodemailer')
+  const secure = server.protocol === 'smtps:' || server.port === '465'
+  // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.
+  const isStrict = secure || login !== undefined || caPem !== undefined
+  const transport = createTransport({
+    host: server.hostname.replace(/[[\]]/g, ''),
+    port: Number(server.port) || (secure ? 465 : login ? 587 : 25),
+    secure,
+    name: greetingName(hostname(), from),
+    auth: login,
+    requireTLS: isStrict,
+    tls: { ca: caPem, rejectUnauthorized: isStrict },
+    dnsTimeout: connectMs,
+    connectionTimeout: connectMs,
+    greetingTimeout: connectMs,
+    socketTimeout: 2 * connectMs,
+  })
+  try {
+    const sent = transport.sendMail({
+      from,
+      to,
+      subject: message.title,
+      text: mailText(message),
+      headers: { 'Auto-Submitted': 'auto-generated' },
+    })
+    const { rejected = [] } = await within(deliveryMs, sent, () => new Error('the server responds too slowly'))
+    return { rejected: rejected.map(String) }
+  } catch (error) {
+    const { message, responseCode } = error as Error & { responseCode?: number }
+    return { problem: `${server.host}: ${message.split('\n')[0]}`, isRefused: responseCode !== undefined }
+  } finally {
+    transport.close()
+  }
+}

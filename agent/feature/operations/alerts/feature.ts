@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Sends alerts by webhook and email. */
+export const alerts = defineFeature({
+  name: 'alerts',
+  settings: () => import('./settings.ts'),
+  commands: [
+    {
+      name: 'notify',
+      summary: 'set up alerts by webhook and email',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts'), import('./applications/warnings.ts')],
+  load: () => import('./start.ts'),
+})

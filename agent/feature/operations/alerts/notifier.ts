@@ -1,0 +1,290 @@
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Peer } from '../../../framework/peer-rpc.ts'
+import type { NodeStatus } from '../../../framework/status.ts'
+import { type Acknowledgement, type Warning, warningKey } from '../../../framework/warning.ts'
+import { AcknowledgementExpiry } from './acknowledgement.ts'
+import { type AlertRules, activeAlerts, alertOf, knownSilences, withCodes } from './alert.ts'
+import { type AlertChanges, Debouncer } from './debouncer.ts'
+import { deliver, type Outcome } from './delivery.ts'
+import { Ledger, type LedgerEntry } from './ledger.ts'
+import { CodeSupport } from './legacy-sentences.ts'
+import { type Notification, notificationOf } from './notification.ts'
+import { areAllFailing, dueHeartbeat, mayAttempt, type Outbox, sendersOf } from './outbox.ts'
+import { type Answer, ledgerCall, sendCall } from './peer-rpc.ts'
+import type { Receiver } from './receiver.ts'
+import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
+import { ReportExchange, type ReportExchangeOptions } from './report-exchange.ts'
+import { deliveryFailed, statusUnavailable } from './warnings.ts'
+
+interface NotifierOptions extends ReportExchangeOptions {
+  clusterName: string
+  receivers(): readonly Receiver[]
+  status(): Promise<Pick<NodeStatus, 'warnings'>>
+  acknowledgements: { list(): Acknowledgement[]; remove(ended: readonly Acknowledgement[]): Promise<void> }
+  /** Holds this node's ledger: `{"format":1,"lines":[...]}`. */
+  file: string
+  /** Asks for a round now. */
+  wake(): void
+  log: Logger
+}
+
+/** Another node may be let in where one is not, but fifty wrong logins lock an account. */
+const maxRefusals = 3
+const deliveryBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
+
+/**
+ * One node's share in alerting. Among the nodes that reach each other, the one with the lowest number is the coordinator: it collects
+ * the others' warnings, has the notifications sent by any node that gets through, and ends the acknowledgements of cleared warnings.
+ * Sending needs neither a leader nor a quorum.
+ */
+export class Notifier {
+  readonly #options: NotifierOptions
+  readonly #ledger = new Ledger()
+  readonly #outboxes = new Map<string, Outbox>()
+  readonly #codeSupport = new CodeSupport()
+  #expiry = new AcknowledgementExpiry()
+  #removing: Promise<void> | undefined
+  readonly #exchange: ReportExchange
+  #storedDigest = ''
+  #storing: Promise<void> = Promise.resolve()
+
+  private constructor(options: NotifierOptions) {
+    this.#options = options
+    this.#exchange = new ReportExchange(options, {
+      ledger: this.#ledger,
+      warnings: () => this.#ownWarnings(),
+      learn: (entries) => void this.learn(entries),
+    })
+  }
+
+  static async open(options: NotifierOptions): Promise<Notifier> {
+    const notifier = new Notifier(options)
+    try {
+      const { lines = [] } = JSON.parse((await readPrivateFile(options.file)) ?? '{}')
+      notifier.#ledger.merge(lines, options.clock.nowMs())
+    } catch (error) {
+      options.log.warn('the alert ledger cannot be read, so open alerts may be sent again', { error: String(error) })
+    }
+    notifier.#storedDigest = notifier.#ledger.digest
+    return notifier
+  }
+
+  /** At the coordinator: notifications that cannot be delivered. */
+  get warnings(): Warning[] {
+    return [...this.#outboxes.values()].flatMap(({ failure }) => failure?.warning ?? [])
+  }
+
+  openFor(receiver: string): LedgerEntry[] {
+    return this.#ledger.openFor(receiver)
+  }
+
+  /**
+   * Resolves to the pause until the next round; undefined without receivers and acknowledgements. Notifications are sent in the
+   * background, so a slow receiver does not delay the others.
+   */
+  async round(): Promise<number | undefined> {
+    const { acknowledgements } = this.#options
+    const receivers = this.#options.receivers()
+    const isUnused = receivers.length === 0 && acknowledgements.list().length === 0
+    const pauseMs = Math.min(15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
+    if (isUnused) this.#exchange.forget()
+    const reports = isUnused ? undefined : await this.#exchange.collect(pauseMs)
+    if (reports !== undefined) {
+      this.#notify(receivers, reports)
+      this.#endAcknowledgements(reports)
+    } else {
+      this.#outboxes.clear()
+      this.#expiry = new AcknowledgementExpiry()
+    }
+    return isUnused ? undefined : pauseMs
+  }
+
+  /** Resolves when no message is on its way and the ledger is stored. */
+  async sent(): Promise<void> {
+    await Promise.all([...this.#outboxes.values()].map(({ sending }) => sending))
+    await this.#storing
+  }
+
+  /** Call it when a receiver is removed, so that a new one of that name gets all open alerts. */
+  forget(receiver: string): Promise<void> {
+    this.#outboxes.delete(receiver)
+    this.#ledger.record(receiver, this.openFor(receiver), true, this.#options.clock.nowMs())
+    return this.#store()
+  }
+
+  /** Sends a message that says nothing, the way that any would go. Throws with why it did not arrive. */
+  test(receiver: string): Promise<Outcome & { node: string }> {
+    return this.#send(receiver, { wrong: [], over: [] }, sendersOf(this.#options.peers, this.#options.nodeName))
+  }
+
+  report(digest: string, asker: string): Promise<Answer> {
+    return this.#exchange.report(digest, asker)
+  }
+
+  /** Another node's warnings have changed. */
+  changed(peer: string): void {
+    this.#exchange.forget(peer)
+    this.#options.wake()
+  }
+
+  learn(ledger: LedgerEntry[]): Promise<void> {
+    this.#ledger.merge(ledger, this.#options.clock.nowMs())
+    return this.#store()
+  }
+
+  async sendFromHere(name: string, message: Notification): Promise<Outcome> {
+    const receiver = this.#options.receivers().find((known) => known.name === name)
+    if (receiver === undefined) return { problem: 'it does not know this receiver yet' }
+    const outcome = await deliver(receiver, message)
+    // Here too: the coordinator may fail before it gets the response.
+    if (outcome.problem === undefined) this.#record(name, message)
+    return outcome
+  }
+
+  /** The reports of all linked nodes by member number. A node that does not respond is left out. */
+  async gather(): Promise<Report[]> {
+    return (await this.#exchange.gather()).responses
+  }
+
+  #ownWarnings(): Promise<Warning[]> {
+    return within(10_000, this.#options.status(), () => new Error('a component is not responding')).then(
+      ({ warnings = [] }) => warnings,
+      (error: Error) => [statusUnavailable(error.message)],
+    )
+  }
+
+  #notify(receivers: readonly Receiver[], reports: readonly Report[]): void {
+    const members = this.#memberNames()
+    const rules: AlertRules = {
+      acknowledged: new Set(this.#options.acknowledgements.list().map(warningKey)),
+      useLegacyIds: this.#codeSupport.needsLegacyIds(reports, members),
+    }
+    const alerts = activeAlerts(reports, members, rules)
+    const uncertain = uncertainNodes(reports, members)
+    const nowMs = this.#options.clock.monotonicMs()
+    const { peers, gone } = this.#options
+    const lastedMs = knownSilences(peers.members().filter(({ key }) => gone().includes(key)))
+    // If all receivers fail, the cluster is offline, and there is nobody to notify of that.
+    const undelivered = areAllFailing(receivers, this.#outboxes) ? [] : this.warnings
+    for (const receiver of receivers) {
+      const { name, afterMs, way } = receiver
+      const outbox = this.#outboxes.get(name) ?? { debouncer: new Debouncer() }
+      this.#outboxes.set(name, outbox)
+      const ofOthers = undelivered.filter(({ subject }) => subject !== name)
+      const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, rules))]
+      const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
+      for (const entry of amended) this.#ledger.amend(entry)
+      if (amended.length > 0) void Promise.all([this.#store(), this.#spread(name, { wrong: amended, over: [] })])
+      const changes =
+        way.kind === 'heartbeat'
+          ? dueHeartbeat(receiver, receivers, this.#outboxes, nowMs)
+          : outbox.debouncer.due({ active, open: this.openFor(name), uncertain, lastedMs, nowMs }, afterMs)
+      if (changes === undefined) outbox.failure = undefined
+      else if (mayAttempt(receiver, outbox, nowMs)) outbox.sending ??= this.#post(name, changes, outbox)
+    }
+  }
+
+  /** In the background: a write waits when there is no quorum, and alerts must not. */
+  #endAcknowledgements(reports: readonly Report[]): void {
+    const { acknowledgements, clock, log } = this.#options
+    const members = this.#memberNames()
+    const ended = this.#expiry.expired({
+      acknowledgements: acknowledgements.list(),
+      active: clusterWarnings(reports, members),
+      uncertain: uncertainNodes(reports, members),
+      nowMs: clock.monotonicMs(),
+    })
+    if (ended.length === 0) return
+    this.#removing ??= acknowledgements
+      .remove(ended)
+      .then(
+        () => log.info('acknowledged warnings have cleared', { codes: ended.map(({ code }) => code).join(', ') }),
+        (error) => log.warn('acknowledgements of cleared warnings cannot be removed yet', { error: String(error) }),
+      )
+      .finally(() => {
+        this.#removing = undefined
+      })
+  }
+
+  #memberNames(): string[] {
+    return this.#options.peers.members().map(({ name }) => name)
+  }
+
+  async #post(receiver: string, changes: AlertChanges, outbox: Outbox): Promise<void> {
+    const { log, clock } = this.#options
+    try {
+      const senders = sendersOf(this.#options.peers, outbox.sender, outbox.failure?.count)
+      const { node, rejected } = await this.#send(receiver, changes, senders)
+      const isHeartbeat = changes.wrong.length + changes.over.length === 0
+      if (!isHeartbeat)
+        log.info('notification sent', { receiver, node, wrong: changes.wrong.length, over: changes.over.length })
+      if (rejected?.length)
+        log.warn('the mail server rejected these addresses', { receiver, rejected: rejected.join(', ') })
+      outbox.sender = node
+      outbox.sentMs = clock.monotonicMs()
+      outbox.failure = undefined
+      this.#record(receiver, changes)
+      if (!isHeartbeat) await Promise.all([this.#storing, this.#spread(receiver, changes)])
+    } catch (error) {
+      const warning = deliveryFailed(receiver, (error as Error).message)
+      const pauseMs = nextBackoffMs(deliveryBackoff, outbox.failure?.pauseMs)
+      outbox.failure = { warning, pauseMs, atMs: clock.monotonicMs(), count: (outbox.failure?.count ?? 0) + 1 }
+      log.warn('failed to send a notification; trying again', { error: warning.text })
+    }
+    outbox.sending = undefined
+  }
+
+  /** One node after the other, never two at a time: it is to arrive once. */
+  async #send(receiver: string, changes: AlertChanges, senders: Peer[]): Promise<Outcome & { node: string }> {
+    const { peers, clusterName, clock } = this.#options
+    const message = notificationOf(clusterName, changes, clock.nowMs())
+    const failed: (Outcome & { node: string })[] = []
+    for (const { key, name: node } of senders) {
+      const asked =
+        key === peers.links.self
+          ? this.sendFromHere(receiver, message)
+          : sendCall.ask(peers.tunnels, key, { receiver, message })
+      const outcome = { node, ...(await asked.catch((error: Error): Outcome => ({ problem: error.message }))) }
+      if (outcome.problem === undefined) return outcome
+      failed.push(outcome)
+      if (failed.filter(({ isRefused }) => isRefused).length === maxRefusals) break
+    }
+    const clearest = failed.find(({ isRefused }) => isRefused) ?? failed[0]
+    throw new Error(`no node can deliver a message to ${receiver}; from ${clearest?.node}: ${clearest?.problem}`)
+  }
+
+  #record(receiver: string, { wrong, over }: AlertChanges): void {
+    this.#ledger.record(receiver, wrong, false, this.#options.clock.nowMs())
+    this.#ledger.record(receiver, over, true, this.#options.clock.nowMs())
+    void this.#store()
+  }
+
+  /** Sends the entries of one notification to all nodes. A node that misses them gets them with its next report. */
+  async #spread(receiver: string, { wrong, over }: AlertChanges): Promise<void> {
+    const ids = new Set([...wrong, ...over].map(({ id }) => id))
+    const ledger = this.#ledger.entries.filter((entry) => entry.receiver === receiver && ids.has(entry.id))
+    await ledgerCall.askAll(this.#options.peers, { ledger })
+  }
+
+  /** Never rejects, and does not wait long: a failing disk must not delay the alert about it. */
+  #store(): Promise<void> {
+    const { file, log } = this.#options
+    const write = async () => {
+      const { digest, entries: lines } = this.#ledger
+      if (digest === this.#storedDigest) return
+      await within(
+        10_000,
+        writePrivateFile(file, JSON.stringify({ format: 1, lines })),
+        () => new Error('the disk is not responding'),
+      )
+      this.#storedDigest = digest
+    }
+    this.#storing = this.#storing
+      .then(write)
+      .catch((error) => log.warn('the alert ledger cannot be written', { error: String(error) }))
+    return this.#storing
+  }
+}

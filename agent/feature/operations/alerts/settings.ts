@@ -1,0 +1,125 @@
+import type { ApiObject } from '../../../../api/object/object.ts'
+import type { Finding, ObjectCheck } from '../../../../api/object/object-check.ts'
+import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
+import { durationMs } from '../../../framework/duration.ts'
+import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
+import { invalidValue, secretSettings, systemConfigMapCheck } from '../../../framework/settings-checks.ts'
+import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
+import { detectFormat, webhookFormats } from './webhook-formats.ts'
+
+/** Each receiver is a Secret of this type. */
+export const receiverSecrets = { namespace: settingsNamespace, type: 'skein.local/notify', prefix: 'skein-notify-' }
+
+const keysOf = {
+  webhook: ['webhook', 'format', 'token', 'ca.crt', 'after'],
+  heartbeat: ['heartbeat', 'token', 'ca.crt', 'every'],
+  mail: ['mail', 'smtp', 'from', 'user', 'password', 'ca.crt', 'after'],
+}
+
+const expectedServer = 'expected HOST[:PORT] or smtps://HOST[:PORT]; give the user and password separately'
+const isMailAddress = (text: string) => /^[^\s@<>"]+@[^\s@<>"]+$/.test(text)
+const notEmpty = (text: string, reject: Reject) => text || reject('expected a value: give one, or leave the key out')
+
+function parseUrl(text: string, reject: Reject): URL | undefined {
+  const url = URL.parse(text)
+  return url !== null && ['http:', 'https:'].includes(url.protocol)
+    ? url
+    : reject('expected a URL that begins with https:// or http://')
+}
+
+function parseDelay(text: string, reject: Reject): number | undefined {
+  const delayMs = durationMs(text) ?? 0
+  return delayMs >= 5000 && delayMs <= 24 * 3600_000 ? delayMs : reject('expected from 5s to 1d, such as 5m')
+}
+
+export const receiverSchema = new SettingsSchema({
+  isSecret: true,
+  keys: {
+    webhook: { parse: parseUrl },
+    format: {
+      parse: (text, reject) =>
+        webhookFormats.find((one) => one === text) ?? reject(`expected one of ${webhookFormats.join(', ')}`),
+    },
+    heartbeat: { parse: parseUrl },
+    every: { parse: parseDelay },
+    token: { parse: (text, reject) => (/^[!-~]+$/.test(text) ? text : reject('expected one word')) },
+    mail: {
+      parse(text, reject) {
+        const to = text.split(/[\s,;]/).filter(Boolean)
+        return to.length > 0 && to.every(isMailAddress) ? to : reject('expected addresses such as ann@example.org')
+      },
+    },
+    smtp: {
+      parse(text, reject) {
+        const url = URL.parse(text.includes('://') ? text : `smtp://${text}`)
+        const isServer = url?.hostname && ['smtp:', 'smtps:'].includes(url.protocol)
+        return isServer && !url.username && !url.password && !url.search ? url : reject(expectedServer)
+      },
+    },
+    from: {
+      parse: (text, reject) => (isMailAddress(text) ? text : reject('expected an address such as ann@example.org')),
+    },
+    user: { parse: notEmpty },
+    password: { parse: notEmpty },
+    'ca.crt': {
+      parse: (text, reject) =>
+        text.includes('-----BEGIN CERTIFICATE-----') ? text : reject('expected certificates as PEM'),
+    },
+    after: { default: '1m', parse: parseDelay },
+  },
+  checkCombination,
+  unknownKeyEffect: 'While the key is there, this release sends no alerts to this receiver',
+})
+
+function checkCombination(data: SettingsData, reject: (key: string, message: string) => void): void {
+  const has = (key: string) => data[key] !== undefined
+  if (!has('heartbeat') && has('webhook') === has('mail')) {
+    for (const key of has('mail') ? ['webhook', 'mail'] : ['webhook'])
+      reject(key, 'expected either webhook or mail, or a heartbeat')
+    return
+  }
+  const kind = (['heartbeat', 'mail', 'webhook'] as const).find(has)!
+  for (const key of [...new Set(Object.values(keysOf).flat())].filter(
+    (each) => has(each) && !keysOf[kind].includes(each),
+  )) {
+    reject(key, `${key} cannot be used with ${kind}: expected ${keysOf[kind].join(', ')}`)
+  }
+  const url = URL.parse(data.webhook ?? '')
+  if (url && (data.format?.trim() ?? detectFormat(url)) === 'telegram' && !url.searchParams.get('chat_id'))
+    reject('webhook', 'expected a Telegram URL that ends with /sendMessage?chat_id=ID')
+  if (kind !== 'mail') return
+  if (!has('smtp')) reject('smtp', `smtp: ${expectedServer}`)
+  if (has('user') !== has('password'))
+    reject(has('user') ? 'password' : 'user', 'user and password must be given together')
+  const user = data.user?.trim()
+  if (!has('from') && user?.includes('@') && !isMailAddress(user)) {
+    reject('user', 'user is the sender unless from is given: expected an address such as ann@example.org')
+  }
+}
+
+function acknowledgementFindings(data: SettingsData): Finding[] {
+  const entries = Object.entries(data)
+  if (entries.length > maxAcknowledgements) {
+    const message = `Too many: ${entries.length}: must have at most ${maxAcknowledgements} items`
+    return [{ severity: 'error', reason: 'FieldValueTooMany', field: 'data', message }]
+  }
+  return entries.flatMap(([key, value = '']) => {
+    try {
+      parseAcknowledgement(value)
+      return []
+    } catch (error) {
+      const isUnchanged = (stored: ApiObject) => (stored as ConfigMap).data?.[key] === value
+      return invalidValue(
+        `data[${key}]`,
+        value,
+        `${(error as Error).message}; use skein status --acknowledge`,
+        isUnchanged,
+      )
+    }
+  })
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  secretSettings(receiverSecrets, receiverSchema, 'error'),
+  systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
+]

@@ -1,0 +1,152 @@
+import { createInformer } from '../../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../../framework/data-directory.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import { volumeMetrics } from '../../../worker/metrics/volume-metrics.ts'
+import type { AcknowledgeSources } from './acknowledge.ts'
+import { AcknowledgementStore } from './acknowledgement-store.ts'
+import { monitorApplications } from './applications/monitor.ts'
+import { PublishedWarnings } from './applications/published.ts'
+import { VolumeMonitor } from './applications/volume-monitor.ts'
+import type { Notifier } from './notifier.ts'
+import { servePeerCalls } from './peer-rpc.ts'
+import { targetOf } from './receiver.ts'
+import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
+import {
+  acknowledgeCall,
+  addReceiverCall,
+  listReceiversCall,
+  removeReceiverCall,
+  testReceiverCall,
+  unacknowledgeCall,
+} from './rpc.ts'
+import { receiverSecrets } from './settings.ts'
+
+interface Needs {
+  running: RunningNode
+  directory: DataDirectory
+  assignment: NodeAssignment
+  cluster: OpenCluster
+  mesh: Mesh
+  localApi: LocalApi
+  log: Logger
+}
+
+/** Watches applications, sends alerts and keeps acknowledgements. */
+export async function start({
+  running,
+  directory,
+  assignment: { clusterName, nodeName },
+  cluster,
+  mesh,
+  localApi,
+  ...node
+}: Needs): Promise<Started> {
+  const log = node.log.child('notify')
+  const client = localApi.client('system:skein:notify')
+  const { namespace, type, prefix } = receiverSecrets
+  const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
+  const receivers = () => receiversOf(stored.list()).receivers
+  const acknowledgements = new AcknowledgementStore(client, log, () => reconciler.wake())
+  running.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
+  const applications = new PublishedWarnings(client, log)
+  const published = () => {
+    const { leader, term } = mesh.consensus.leadership
+    return applications.list(leader === null ? undefined : term)
+  }
+  const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
+  let opened: Promise<Notifier> | undefined
+  const load = async () => {
+    const { Notifier } = await import('./notifier.ts')
+    const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
+    const status = () => running.status()
+    return Notifier.open({
+      clusterName,
+      nodeName,
+      peers,
+      receivers,
+      status,
+      published,
+      isQuiet: () => cluster.membership.isQuiet,
+      hasLeader: () => mesh.consensus.leadership.leader !== null,
+      gone: () => cluster.membership.gone,
+      wake: () => reconciler.wake(),
+      acknowledgements,
+      file: directory.notified,
+      clock: mesh.consensus.clock,
+      log,
+    })
+  }
+  const open = () => {
+    opened ??= load()
+    return opened
+  }
+  servePeerCalls(mesh.tunnels, open)
+  const reconciler: Reconciler = new Reconciler({
+    async reconcile() {
+      // Otherwise an acknowledged warning could be alerted right after a start.
+      await acknowledgements.synced()
+      await applications.informer.synced()
+      return (await open()).round()
+    },
+    failed: ({ message }) => log.warn('alerts were not evaluated; trying again', { error: message }),
+    retry: 60_000,
+  })
+  stored.addHandler({
+    added: () => reconciler.wake(),
+    updated: () => reconciler.wake(),
+    deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
+  })
+  const warnings = async () => [...receiversOf(stored.list()).warnings, ...((await opened)?.warnings ?? [])]
+  const sources: AcknowledgeSources = {
+    store: acknowledgements,
+    gather: async () => (await open()).gather(),
+    members: () => cluster.membership.members.map(({ name }) => name),
+    quorum: async () => (await running.status()).quorum,
+    nowMs: () => mesh.consensus.clock.nowMs(),
+  }
+  return {
+    runnables: [
+      { runsOn: 'one-node', reconciler },
+      { runsOn: 'leader', client, log, start: (term) => monitorApplications({ ...term, nowMs: sources.nowMs, log }) },
+    ],
+    async stop() {
+      stored.stop()
+      acknowledgements.stop()
+      applications.informer.stop()
+      await volumes.stop()
+      // A message that has just arrived is noted, and not sent again.
+      if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
+    },
+    warnings: async () => [...(await warnings()), ...published(), ...volumes.warnings],
+    admin: [
+      handle(acknowledgeCall, async (selector) => (await import('./acknowledge.ts')).acknowledge(sources, selector)),
+      handle(unacknowledgeCall, async (selector) =>
+        (await import('./acknowledge.ts')).unacknowledge(sources, selector),
+      ),
+      handle(addReceiverCall, ({ name, settings }) => addReceiver(client, name, settings)),
+      handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
+      handle(testReceiverCall, async ({ name }) => {
+        if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
+        return (await open()).test(name)
+      }),
+      handle(listReceiversCall, async () => {
+        const notifier = await open()
+        const listed = receivers().map((one) => ({
+          name: one.name,
+          target: targetOf(one),
+          afterMs: one.afterMs,
+          told: notifier.openFor(one.name).map(({ text }) => text),
+        }))
+        return { receivers: listed, problems: (await warnings()).map(({ line }) => line) }
+      }),
+    ],
+  }
+}

@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** The web dashboard. */
+export const dashboard = defineFeature({
+  name: 'dashboard',
+  commands: [
+    {
+      name: 'page',
+      aliases: ['dashboard'],
+      summary: 'open the web dashboard with a sign-in link',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,47 @@
+import { nodeSilent } from '../../../../cluster/warnings.ts'
+import type { NodeWarning } from '../../../../framework/status.ts'
+import { warningIdOf, warningKey } from '../../../../framework/warning.ts'
+import type { MeshWarning } from '../model/protocol.ts'
+import type { NodeReport } from './report.ts'
+
+interface Reporter {
+  name: string
+  answers: boolean
+  report?: Pick<NodeReport, 'remarks' | 'warnings'>
+}
+
+/**
+ * The warnings of all nodes, each once. Pure.
+ * @param expectedSilent the nodes whose silence is acknowledged
+ */
+export function meshWarnings(nodes: readonly Reporter[], expectedSilent: readonly string[]): MeshWarning[] {
+  const all = nodes.flatMap(({ name, answers, report }): MeshWarning[] => {
+    if (!answers)
+      return [{ ...shown({ ...nodeSilent(name), acknowledged: expectedSilent.includes(name) }, name), nodes: [] }]
+    if (report?.warnings) return report.warnings.map((warning) => shown(warning, name))
+    // A node of an older release sends only sentences.
+    return (report?.remarks ?? []).map((text) => ({
+      key: text,
+      text,
+      nodes: [name],
+      severity: 'warning',
+      acknowledged: false,
+    }))
+  })
+  const groups = Map.groupBy(all, ({ key }) => key).values()
+  return [...groups].map((same) => ({ ...same[0]!, nodes: [...new Set(same.flatMap(({ nodes }) => nodes))] }))
+}
+
+function shown(warning: NodeWarning, node: string): MeshWarning {
+  const { code, subject, severity, text, remedy, acknowledged } = warning
+  return {
+    key: warningKey(warningIdOf(warning, node)),
+    text,
+    nodes: [node],
+    severity,
+    acknowledged,
+    code,
+    subject,
+    remedy,
+  }
+}

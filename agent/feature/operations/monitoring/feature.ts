@@ -1,0 +1,19 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Serves metrics, and prints the configuration for Prometheus and Grafana. */
+export const monitoring = defineFeature({
+  name: 'monitoring',
+  commands: [
+    {
+      name: 'monitoring',
+      summary: 'print configuration, alert rules and dashboards for Prometheus and Grafana',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})
+
+export const edgeMonitoring = defineFeature({
+  name: 'edge-monitoring',
+  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+})

@@ -1,0 +1,23 @@
+import { isPinnedTo } from '../../../../../api/object/pinned-volume.ts'
+import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+
+const ownerOf = ({ metadata }: Pod) => metadata?.ownerReferences?.find(({ controller }) => controller)
+export const podText = ({ metadata }: Pod) => `pod ${metadata?.namespace}/${metadata?.name}`
+
+/** DaemonSet pods, static pods and finished pods stay until the Node object is deleted. */
+export function hasToLeave(pod: Pod): boolean {
+  if (ownerOf(pod)?.kind === 'DaemonSet' || pod.metadata?.annotations?.['kubernetes.io/config.mirror']) return false
+  return pod.metadata?.deletionTimestamp !== undefined || !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
+}
+
+/** What a drain cannot move to another node, one phrase for each pod and volume. */
+export function immovable(node: string, leaving: Pod[], volumes: PersistentVolume[]): string[] {
+  const bare = leaving.filter((pod) => !ownerOf(pod) && !pod.metadata?.deletionTimestamp)
+  const claims = volumes.flatMap((volume) =>
+    isPinnedTo(volume, node) && volume.status?.phase !== 'Released' ? (volume.spec?.claimRef ?? []) : [],
+  )
+  return [
+    ...claims.map(({ namespace, name }) => `the local volume of PVC ${namespace}/${name}`),
+    ...bare.map((pod) => `${podText(pod)} (no controller would replace it)`),
+  ]
+}

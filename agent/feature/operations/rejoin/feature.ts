@@ -1,0 +1,10 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Brings the former members of a restored or recovered cluster back. mesh/identity/DESIGN.md explains the rules. */
+export const rejoin = defineFeature({
+  name: 'rejoin',
+  warnings: () => [import('./warnings.ts')],
+  load: () => import('./start.ts'),
+})
+
+export const edgeRejoin = defineFeature({ name: 'edge-rejoin', load: () => import('./edge.ts') })

@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs'
+import { countUnmergedRecords } from '../../../../mesh/branch/adapter/file-disk.ts'
+import { clusterKeyPair, joinKeyPair } from '../../../../mesh/identity/cluster-key.ts'
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
+import { keySets, lockoutCount } from '../../../../mesh/identity/keys/key-sets.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
+import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
+import { missingKeysReason, type OwnCluster } from '../../../../mesh/identity/rejoin/rejoin.ts'
+import { assertWritable } from '../../../cluster/admin.ts'
+import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { keptSnapshot } from '../../../cluster/recovery/next-state.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { saveEncryptedSnapshot } from '../../data/backup/index.ts'
+import { awaitedWarnings, invitationHandlers } from './invitations.ts'
+import { assertTokenApplies, type ReturningNeeds, ReturningNode, type ReturningRole } from './returning-node.ts'
+import { newerStateKept } from './warnings.ts'
+
+interface Needs extends ReturningNeeds {
+  mesh: Mesh
+  cluster: OpenCluster
+  liveKeyring: LiveKeyring
+}
+
+/** Three pulses, at which an idle learner hears the leader. */
+const leaderSilenceMs = 45_000
+const keptWarningMs = 7 * 24 * 3600_000
+
+export async function start(node: Needs): Promise<Started> {
+  const { cluster, liveKeyring, directory } = node
+  const assertCanInvite = async () => {
+    if (lineageOf(liveKeyring.current) === undefined)
+      throw new AdminRefusal('this is a practice cluster, which admits no former member')
+    await assertWritable(node)
+  }
+  const sources = { membership: cluster.membership, liveKeyring, assertCanInvite }
+  const returning = new ReturningNode(node, peerRole(node))
+  const { started } = returning
+  const kept = await keptSnapshot(directory)
+  const isKept = () => kept !== undefined && Date.now() - kept.savedMs < keptWarningMs && existsSync(kept.file)
+  return {
+    ...started,
+    admin: [...started.admin, ...invitationHandlers(sources)],
+    warnings: () => [
+      ...awaitedWarnings(sources),
+      ...returning.warnings,
+      ...(isKept() ? [newerStateKept(kept!.file)] : []),
+    ],
+  }
+}
+
+const joinKeyOf = (set: Pick<Keyring, 'clusterSeed'>): string => joinKeyPair(set).publicKey.toString('hex')
+
+function peerRole({ mesh: { consensus }, cluster, liveKeyring, assignment, directory }: Needs): ReturningRole {
+  const { store, membership } = cluster
+  const hasQuorum = () => consensus.leadership.leader !== null && consensus.leaderSilenceMs < leaderSilenceMs
+  const describe = async (): Promise<OwnCluster> => {
+    const keyring = liveKeyring.current
+    const hasUnmerged = existsSync(directory.branch) && (await countUnmergedRecords(directory.branch)) > 0
+    const trusted = membership.nodes.filter(({ key }) => !membership.isQuarantined(key))
+    return {
+      clusterKey: clusterKeyPair(keyring).publicKey.toString('hex'),
+      recoveryPublicKey: keyring.recoveryPublicKey,
+      lineages: [...(assignment.lineages ?? []), lineageOf(keyring) ?? []].flat(),
+      lockouts: lockoutCount(keyring),
+      neededJoinKey: hasUnmerged ? joinKeyOf(keyring) : undefined,
+      hasQuorum: hasQuorum(),
+      revision: store.revision,
+      nodes: [...trusted, ...membership.awaited].map(({ key }) => key),
+    }
+  }
+  return {
+    hasQuorum,
+    describe,
+    async checkToken(token) {
+      const own = await describe()
+      assertTokenApplies(token, own, undefined)
+      const keys = keySets(liveKeyring.current).map(joinKeyOf)
+      const older = keys.slice(0, Math.max(0, keys.indexOf(own.neededJoinKey ?? '')))
+      if (older.includes(token.joinKey ?? token.clusterKey))
+        throw new AdminRefusal(`this node cannot rejoin, because ${missingKeysReason}`)
+    },
+    nextState: ({ keyring, restoredRevision = 0 }) => ({
+      keyring,
+      saveState:
+        store.failure === undefined && store.durableRevision > restoredRevision
+          ? (file) => saveEncryptedSnapshot({ store, liveKeyring, assignment }, file)
+          : undefined,
+    }),
+  }
+}

@@ -1,0 +1,56 @@
+import { invitationProof } from '../../../../mesh/identity/rejoin/invitation.ts'
+import { tokenOfFlag } from '../../../cluster/token-source.ts'
+import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from '../../../framework/command/recovery-input.ts'
+import { askNode, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import type { Subcommand } from '../../../framework/command.ts'
+import { invitationTargetsCall, inviteCall, rejoinCall } from './rpc.ts'
+
+const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
+  name: 'admit',
+  summary: 'let former members rejoin after a restore or recovery',
+  description:
+    'Run this on the restored node. The nodes rejoin automatically, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
+  examples: {
+    'skein node admit server-2 server-3 --recovery-key-file /root/skein-recovery-key': 'Let these two nodes rejoin.',
+  },
+  declare(command) {
+    command.argument('<names...>', 'names of the nodes, as skein node list --awaited shows them')
+    declareRecoveryKey(command)
+  },
+  async run(flags, args, context) {
+    const names = args.flat()
+    const { lineage, keys, recoveryPublicKey } = await askNode(flags, invitationTargetsCall, { names })
+    const recoveryKey = await readRecoveryKey(flags)
+    if (recoveryKey.publicKey !== recoveryPublicKey)
+      context.log.warn("this is not the restored cluster's recovery key: only nodes that know it as theirs will accept")
+    const proofs = Object.fromEntries(keys.map((key) => [key, invitationProof(recoveryKey, lineage, key)]))
+    await askNode(flags, inviteCall, { proofs })
+    context.print(
+      context.output === 'json'
+        ? JSON.stringify({ names })
+        : `admitted: ${names.join(', ')}. Each node rejoins when it next asks; skein status shows which are still awaited`,
+    )
+    return 0
+  },
+}
+
+const rejoin: Subcommand<RunningNodeFlags> = {
+  name: 'rejoin',
+  summary: 'move this node to its restored or recovered cluster with a token',
+  description:
+    'Use this where skein node admit does not work: the node joined after the snapshot, cannot find the restored node, or the cluster has no recovery key. The node keeps its name, volumes and unmerged changes, and restarts.',
+  examples: { 'skein node rejoin /root/skein.token': 'Rejoin with a token from the restored node.' },
+  declare(command) {
+    command.argument('<token>', 'a join token of the restored cluster, or a file that contains one')
+  },
+  async run(flags, [token = ''], context) {
+    const response = await askNode(flags, rejoinCall, { token: await tokenOfFlag(token) })
+    const reboot = response.needsReboot ? '. Its pod range has changed, so reboot this server' : ''
+    context.print(
+      context.output === 'json' ? JSON.stringify(response) : `this node has rejoined, and restarts now${reboot}`,
+    )
+    return 0
+  },
+}
+
+export const rejoinSubcommands = [admit, rejoin]

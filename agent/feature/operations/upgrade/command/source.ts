@@ -1,0 +1,42 @@
+import { statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { CommandError, usageStatus } from '../../../../framework/command.ts'
+import { manifestName, maxManifestBytes, signatureName } from '../../../../release/manifest.ts'
+import { urlProblem } from '../model/settings.ts'
+import type { SignedManifest } from '../shared/kind.ts'
+import { urlOf } from '../transfer/download.ts'
+
+/** Reads a small text file or URL. */
+export async function readText(place: string, isUrl = false): Promise<string> {
+  try {
+    const response = isUrl ? await fetch(place, { signal: AbortSignal.timeout(60_000) }) : undefined
+    if (response?.ok === false) throw new Error(`HTTP status ${response.status}`)
+    let bytes = Buffer.alloc(0)
+    for await (const part of response ? response.body! : Bun.file(place).stream()) {
+      bytes = Buffer.concat([bytes, part])
+      if (bytes.length > maxManifestBytes) throw new Error(`it is larger than ${maxManifestBytes} bytes`)
+    }
+    return bytes.toString()
+  } catch (error) {
+    throw new CommandError(`cannot read ${place}: ${(error as Error).message}`)
+  }
+}
+
+/** `source` is a release's directory or a file in it, or the URL of the directory or of its manifest. */
+export async function readRelease(source: string): Promise<SignedManifest & { url?: string; directory?: string }> {
+  if (source.includes('://')) {
+    const problem = urlProblem(source)
+    if (problem) throw new CommandError(problem, usageStatus)
+    const url = source.endsWith(`/${manifestName}`) ? source.slice(0, -manifestName.length) : source
+    const read = (name: string) => readText(urlOf(url, name), true)
+    return { url, manifest: await read(manifestName), signature: await read(signatureName) }
+  }
+  const stat = statSync(source, { throwIfNoEntry: false })
+  if (!stat) throw new CommandError(`${source} does not exist: name a release's directory or URL`)
+  const directory = resolve(stat.isDirectory() ? source : dirname(source))
+  const read = (name: string) => {
+    if (statSync(join(directory, name), { throwIfNoEntry: false })) return readText(join(directory, name))
+    throw new CommandError(`${directory} has no ${name}: copy the whole signed release, or build it with --sign`)
+  }
+  return { directory, manifest: await read(manifestName), signature: await read(signatureName) }
+}

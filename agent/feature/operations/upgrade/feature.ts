@@ -1,0 +1,21 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Before the log is opened: holds the feature level back, and replaces an executable that is too old for the log. */
+export const upgradeCatchUp = defineFeature({ name: 'upgrade-catch-up', load: () => import('./before-store.ts') })
+
+/** Rolls out signed releases and reboots hosts, one node at a time. */
+export const upgrade = defineFeature({
+  name: 'upgrade',
+  settings: () => import('./model/settings.ts'),
+  commands: [
+    {
+      name: 'upgrade',
+      summary: 'upgrade all nodes to a signed release, or roll back',
+      load: () => import('./command/command.ts'),
+    },
+  ],
+  warnings: () => [import('./model/warnings.ts')],
+  load: () => import('./start.ts'),
+})
+
+export const edgeUpgrade = defineFeature({ name: 'edge-upgrade', load: () => import('./edge/start.ts') })

@@ -1,0 +1,85 @@
+import type { Finding, ObjectCheck, StoredObjects } from '../../../../../api/object/object-check.ts'
+import { configmaps } from '../../../../../api/schema/generated/resources.ts'
+import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { parseWindow } from '../../../../framework/bulk/windows.ts'
+import { durationMs } from '../../../../framework/duration.ts'
+import { lines, SettingsSchema, settingsNamespace } from '../../../../framework/settings.ts'
+import { configMapSettings } from '../../../../framework/settings-checks.ts'
+import { verifyRelease } from '../../../../release/manifest.ts'
+import { parseSigningKey, type SigningKey } from '../../../../release/signature.ts'
+import { type Upgrade, type UpgradeSpec, upgrades } from '../shared/kind.ts'
+
+export const settingsName = 'skein-upgrade'
+/** Exists while one server is being rebooted, and after its reboot has failed. */
+export const rebootLockName = 'skein-reboot'
+
+export const upgradeSchema = new SettingsSchema({
+  keys: {
+    trustedKeys: lines((line, reject) => {
+      try {
+        return parseSigningKey(line)
+      } catch (error) {
+        return reject((error as Error).message)
+      }
+    }),
+    windows: lines(parseWindow),
+    reboots: {
+      default: 'never',
+      parse: (text, reject) =>
+        text === 'never' || text === 'when-required' ? text : reject('expected never or when-required'),
+    },
+  },
+})
+
+export const configMapIn = (view: StoredObjects, name: string): ConfigMap | undefined =>
+  view.get(configmaps, settingsNamespace, name)?.object as ConfigMap | undefined
+
+export const trustedKeysIn = (view: StoredObjects): SigningKey[] =>
+  upgradeSchema.inspect({ trustedKeys: configMapIn(view, settingsName)?.data?.trustedKeys }).values.trustedKeys ?? []
+
+/** Every user who can read the Upgrade sees its URL, so the URL must hold no credentials. */
+export function urlProblem(text: string): string | undefined {
+  const url = URL.parse(text)
+  const isPlain = url && /^https?:$/.test(url.protocol) && !(url.username || url.password || url.search || url.hash)
+  return isPlain ? undefined : 'expected an http or https URL without a user, a password or a query'
+}
+
+/** The network's health checks need about 20 s to confirm a failure. */
+const limits = { confirmAfter: ['0s', '365d'], healthTimeout: ['30s', '1h'], minHealthy: ['30s', '1h'] } as const
+
+export function specProblems(spec: UpgradeSpec, trusted: readonly SigningKey[]): [keyof UpgradeSpec, string][] {
+  const problems: [keyof UpgradeSpec, string][] = []
+  try {
+    verifyRelease(spec.manifest, spec.signature, trusted)
+  } catch (error) {
+    problems.push(['signature', `${(error as Error).message}; "skein upgrade trust" lists and adds keys`])
+  }
+  const problem = spec.url === undefined ? undefined : urlProblem(spec.url)
+  if (problem) problems.push(['url', problem])
+  for (const key of Object.keys(limits) as (keyof typeof limits)[]) {
+    const [min, max] = limits[key]
+    const valueMs = durationMs(spec[key] ?? min) ?? -1
+    if (valueMs < durationMs(min)! || valueMs > durationMs(max)!)
+      problems.push([key, `expected a duration from ${min} to ${max}`])
+  }
+  return problems
+}
+
+export function settingsChecks(): ObjectCheck[] {
+  const inspect: ObjectCheck['inspect'] = (object, _exists, view) => {
+    const { spec } = object as unknown as Upgrade
+    return specProblems(spec, view ? trustedKeysIn(view) : []).map(
+      ([key, message]): Finding => ({
+        severity: 'error',
+        reason: 'FieldValueInvalid',
+        field: `spec.${key}`,
+        message,
+        isUnchanged: (stored) => (stored as unknown as Upgrade).spec[key] === spec[key],
+      }),
+    )
+  }
+  return [
+    configMapSettings(settingsName, upgradeSchema),
+    { resources: [upgrades], matches: (object) => 'spec' in object, inspect },
+  ]
+}

@@ -1,0 +1,56 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const upgradeFailed = defineWarning(
+  {
+    code: 'upgrade-failed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'An upgrade has stopped, usually because a node was not healthy with the new release.',
+    remedy: "Read that node's log. Then run skein upgrade resume, rollback or abort.",
+  },
+  (message: string) => ({ text: `the upgrade has stopped: ${message}` }),
+)
+
+export const upgradeBlocked = defineWarning(
+  {
+    code: 'upgrade-blocked',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'This node cannot download, verify or install the executable of an upgrade.',
+    remedy: 'Correct the problem that the warning names. The node tries again automatically.',
+  },
+  (message: string) => ({ text: `this node cannot be upgraded: ${message}` }),
+)
+
+export const upgradeIncomplete = defineWarning(
+  {
+    code: 'upgrade-incomplete',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'An upgrade or rollback leaves out a node that cannot replace its own executable.',
+    remedy: 'Install the release on that server by hand, and restart its agent.',
+  },
+  (node: string, reason: string) => ({ subject: node, text: `install the release on ${node} by hand: ${reason}` }),
+)
+
+export const rebootFailed = defineWarning(
+  {
+    code: 'reboot-failed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'An automatic reboot has failed, so no further server is rebooted.',
+    remedy: 'Check the server and uncordon it. Then delete the ConfigMap skein-reboot in kube-system.',
+  },
+  (node: string, reason: string) => ({ subject: node, text: `automatic reboots have stopped at ${node}: ${reason}` }),
+)
+
+export const rebootNeedsUnlocking = defineWarning(
+  {
+    code: 'reboot-needs-unlocking',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'This server is not rebooted automatically, because no method would unlock its encrypted data.',
+    remedy: 'Reboot it and run skein unlock, or add a method with skein lock add.',
+  },
+  () => ({ text: 'this server needs a reboot, but its data would stay locked afterwards' }),
+)

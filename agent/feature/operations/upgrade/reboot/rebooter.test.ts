@@ -1,0 +1,111 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { configmaps, nodes, poddisruptionbudgets, pods } from '../../../../../api/schema/generated/resources.ts'
+import { SimulatedCluster } from '../../../../control/test/cluster.ts'
+import { configMapIn, rebootLockName, settingsName } from '../model/settings.ts'
+import { simulatedContext } from '../test/simulated-context.ts'
+import { healthy } from '../test/stand-in.ts'
+import { rebootFailure } from './lock.ts'
+import { Rebooter } from './rebooter.ts'
+
+let cluster: SimulatedCluster
+let nowMs: number
+let rebooted: number[]
+
+const maps = () => cluster.client.resource(configmaps, 'kube-system')
+const failure = () => rebootFailure(configMapIn(cluster.api.registry.view(), rebootLockName)?.data ?? {}, nowMs)
+const cordons = async () =>
+  (await cluster.client.resource(nodes).list()).items.map(({ spec }) => Number(spec?.unschedulable ?? 0)).join('')
+
+beforeEach(async () => {
+  cluster = await SimulatedCluster.start()
+  nowMs = 0
+  rebooted = []
+  await maps().create({ metadata: { name: settingsName }, data: { reboots: 'when-required' } })
+})
+afterEach(() => cluster.stop())
+
+function server(index: number) {
+  const context = { ...simulatedContext(cluster, index), nowMs: () => nowMs }
+  const host = {
+    isRebootRequired: () => !rebooted.includes(index),
+    bootId: () => String(rebooted.includes(index)),
+    reboot: async () => void rebooted.push(index),
+  }
+  return { context, host, rebooter: new Rebooter(context, host) }
+}
+
+async function run(rounds: number, ...servers: ReturnType<typeof server>[]): Promise<void> {
+  for (let round = 0; round < rounds; round++, nowMs += 5 * 60_000) {
+    for (const { rebooter } of servers) await rebooter.reconcile()
+  }
+}
+
+test("servers reboot one at a time, and an administrator's cordon stays", async () => {
+  await cluster.client.resource(nodes).patch('node-2', { spec: { unschedulable: true } }, { type: 'merge' })
+  const servers = [0, 1, 2].map(server)
+  await run(3, ...servers)
+  expect([rebooted, await cordons()]).toEqual([[0], '101'])
+  await run(12, ...servers)
+  expect([rebooted, await cordons(), failure()]).toEqual([[0, 1, 2], '001', undefined])
+})
+
+test.each([{ reboots: null }, { windows: '* daily 12:00-13:00 UTC' }, { windows: 'invalid' }])(
+  'no reboot with %j',
+  async (data) => {
+    await maps().patch(settingsName, { data }, { type: 'merge' })
+    await run(3, server(0))
+    expect([rebooted, await cordons()]).toEqual([[], '000'])
+  },
+)
+
+test('a voter backs out if another voter fails during its drain', async () => {
+  const first = server(0)
+  await run(1, first)
+  const members = first.context.members()
+  first.context.members = () => members.with(1, { ...members[1]!, isLinked: false })
+  await run(8, first)
+  expect([rebooted, await cordons(), failure()]).toEqual([[], '000', undefined])
+})
+
+test('a server that is unhealthy afterwards stays cordoned and stops the others', async () => {
+  const first = server(0)
+  first.context.health = async () => ({ ...healthy, ready: false })
+  await run(10, first, server(1))
+  expect([rebooted, await cordons(), failure()]).toEqual([[0], '100', expect.stringContaining('not ready')])
+})
+
+test('a server that does not return stops the others', async () => {
+  await run(2, server(0))
+  await run(8, server(1))
+  expect([rebooted, failure()]).toEqual([[0], 'it has not returned'])
+})
+
+test('a request that survives the reboot causes no loop', async () => {
+  const first = server(0)
+  first.host.isRebootRequired = () => true
+  await run(10, first)
+  expect([rebooted, failure()]).toEqual([[0], 'it asks for another reboot'])
+})
+
+test('a PodDisruptionBudget prevents the reboot', async () => {
+  const [metadata, stored] = [{ name: 'web' }, cluster.client.resource(pods, 'default')]
+  await cluster.client
+    .resource(poddisruptionbudgets, 'default')
+    .create({ metadata, spec: { minAvailable: 1, selector: {} } })
+  const pod = { metadata, spec: { nodeName: 'node-0', containers: [{ name: 'web', image: 'web' }] } }
+  await cluster.until('the service account exists', () => stored.create(pod).then(Boolean, () => false))
+  await cluster.until('the pod runs', async () => (await stored.get('web')).status?.phase === 'Running')
+  await run(8, server(0))
+  expect([rebooted, await cordons(), failure()]).toEqual([[], '000', expect.stringContaining('default/web')])
+})
+
+test('an encrypted server reboots only if it can unlock itself', async () => {
+  const first = server(0)
+  for (const problems of [[], ['no TPM'], ['no TPM', undefined]]) {
+    expect(rebooted).toEqual([])
+    const unlockers = problems.map((problem) => ({ method: 'tpm' as const, problem }))
+    first.context.health = async () => ({ ...healthy, lock: { state: 'unlocked', unlockers } })
+    await run(2, first)
+  }
+  expect(rebooted).toEqual([0])
+})

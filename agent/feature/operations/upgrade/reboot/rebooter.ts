@@ -1,0 +1,130 @@
+/** Drains, reboots and checks this server when its operating system asks for a reboot. */
+
+import { configmaps, nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Requeue } from '../../../../framework/reconciler.ts'
+import { settingsNamespace } from '../../../../framework/settings.ts'
+import { evictPods } from '../../node-removal/index.ts'
+import { configMapIn, rebootLockName, settingsName } from '../model/settings.ts'
+import { mayRestart } from '../plan/order.ts'
+import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
+import { failingChecks, healthProblem } from '../switch/health.ts'
+import { type RebootLock, stepTimeoutMs } from './lock.ts'
+
+export interface Host {
+  isRebootRequired(): boolean
+  bootId(): string
+  reboot(): Promise<void>
+}
+
+const [idleMs, busyMs, settleMs] = [5 * 60_000, 5000, 60_000]
+
+export class Rebooter {
+  /** A reboot is due, but the encrypted data directory would stay locked after it. */
+  needsUnlocking = false
+  readonly #context: Context
+  readonly #host: Host
+  #healthySinceMs: number | undefined
+
+  constructor(context: Context, host: Host) {
+    this.#context = context
+    this.#host = host
+  }
+
+  async reconcile(): Promise<Requeue> {
+    const { view, self } = this.#context
+    const isOwn = (map?: ConfigMap) => map?.data?.node === self && !map.data.failure
+    const cached = configMapIn(view, rebootLockName)
+    if (cached === undefined) {
+      if ((await this.#mayReboot()) && !upgradeIn(view)?.status?.turn) await this.#acquire()
+      return this.#isEnabled ? idleMs : undefined
+    }
+    const stored = isOwn(cached) ? await this.#maps.get(rebootLockName).catch(undefinedIfNotFound) : undefined
+    if (!stored || !isOwn(stored)) return undefined
+    const lock = stored.data as RebootLock
+    const waitsFor = lock.step === 'draining' ? await this.#drain(stored) : await this.#check(stored)
+    if (waitsFor && this.#context.nowMs() - Date.parse(lock.since) > stepTimeoutMs) await this.#fail(stored, waitsFor)
+    return busyMs
+  }
+
+  get #maps() {
+    return this.#context.client.resource(configmaps, settingsNamespace)
+  }
+
+  get #isEnabled(): boolean {
+    return configMapIn(this.#context.view, settingsName)?.data?.reboots?.trim() === 'when-required'
+  }
+
+  get #now(): string {
+    return new Date(this.#context.nowMs()).toISOString()
+  }
+
+  async #mayReboot(): Promise<boolean> {
+    const isDue = this.#isEnabled && this.#host.isRebootRequired()
+    const lock = isDue ? (await this.#context.health()).lock : undefined
+    this.needsUnlocking = lock?.unlockers.every(({ problem }) => problem !== undefined) ?? false
+    if (!isDue || this.needsUnlocking) return false
+    const all = nodeFacts(this.#context)
+    const own = all.find(({ name }) => name === this.#context.self)
+    return own?.isOnline === true && openSites(this.#context)(own.site) && mayRestart(own, all)
+  }
+
+  async #acquire(): Promise<void> {
+    const { self, client, health } = this.#context
+    const data: RebootLock = {
+      node: self,
+      bootId: this.#host.bootId(),
+      step: 'draining',
+      since: this.#now,
+      wasCordoned: String((await client.resource(nodes).get(self)).spec?.unschedulable === true),
+      tolerated: failingChecks(await health()).join(' '),
+    }
+    await this.#maps.create({ metadata: { name: rebootLockName, namespace: settingsNamespace }, data })
+  }
+
+  /** Returns what it waits for. */
+  async #drain(stored: ConfigMap): Promise<string | undefined> {
+    const { client, self, log } = this.#context
+    if (!(await this.#mayReboot()) || (await readUpgrade(client))?.status?.turn) return this.#release(stored)
+    await this.#cordon(stored, true)
+    const [remaining] = await evictPods(client, self)
+    if (remaining) return `${remaining} could not be evicted`
+    const rebooting = await this.#change(stored, { step: 'rebooting', since: this.#now })
+    log.info('rebooting this server, as its operating system requests')
+    await this.#host.reboot().catch((error: Error) => this.#fail(rebooting, error.message))
+  }
+
+  /** Returns what it waits for. */
+  async #check(stored: ConfigMap): Promise<string | undefined> {
+    const { bootId, tolerated } = stored.data as RebootLock
+    const { health, nowMs } = this.#context
+    if (bootId === this.#host.bootId()) return 'the server did not reboot'
+    const problem = healthProblem(await health(), tolerated.split(' '))
+    this.#healthySinceMs = problem ? undefined : (this.#healthySinceMs ?? nowMs())
+    if (this.#healthySinceMs === undefined || nowMs() - this.#healthySinceMs < settleMs) return problem
+    if (!this.#host.isRebootRequired()) return this.#release(stored)
+    await this.#cordon(stored, false)
+    await this.#fail(stored, 'it asks for another reboot')
+  }
+
+  /** A server that has not rebooted is as good as before, so it takes pods again. */
+  async #fail(stored: ConfigMap, failure: string): Promise<void> {
+    if (stored.data?.bootId === this.#host.bootId()) await this.#cordon(stored, false)
+    await this.#change(stored, { failure })
+  }
+
+  async #release(stored: ConfigMap): Promise<undefined> {
+    await this.#cordon(stored, false)
+    await this.#maps.delete(rebootLockName, { preconditions: { uid: stored.metadata?.uid } })
+  }
+
+  #change(stored: ConfigMap, changes: Partial<RebootLock>): Promise<ConfigMap> {
+    return this.#maps.update({ ...structuredClone(stored), data: { ...stored.data, ...changes } })
+  }
+
+  async #cordon({ data }: ConfigMap, isCordoned: boolean): Promise<void> {
+    if (data?.wasCordoned === 'true') return
+    const { client, self } = this.#context
+    await client.resource(nodes).patch(self, { spec: { unschedulable: isCordoned || null } }, { type: 'merge' })
+  }
+}

@@ -1,0 +1,110 @@
+/** Carries out the plan on the leader. */
+
+import { isReason } from '../../../../../api/object/api-error.ts'
+import { customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
+import type { Requeue } from '../../../../framework/reconciler.ts'
+import { parseManifest } from '../../../../release/manifest.ts'
+import { upgradeCrd } from '../model/crd.ts'
+import { configMapIn, rebootLockName, trustedKeysIn } from '../model/settings.ts'
+import { goalOf, isConfirmed, isRollback, releaseIdOf } from '../plan/goal.ts'
+import { planRollout } from '../plan/plan.ts'
+import { type Progress, type Upgrade, upgradeName, upgrades } from '../shared/kind.ts'
+import { type Context, nodeFacts, openSites, upgradeIn, writeReport } from './context.ts'
+import { findOldNodes, oldNodeReport } from './old-nodes.ts'
+
+const silenceMs = 10_000
+
+/** A cluster that trusts no key does not carry the CRD. */
+export async function ensureCrd({ view, client }: Context): Promise<void> {
+  if (view.get(customresourcedefinitions, '', upgradeCrd.metadata!.name!) || trustedKeysIn(view).length === 0) return
+  await client
+    .resource(customresourcedefinitions)
+    .create(structuredClone(upgradeCrd))
+    .catch((error) => {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    })
+}
+
+/** Returns the reconcile function for one term. */
+export function leadRollout(context: Context, takeSnapshot: () => Promise<string>): () => Promise<Requeue> {
+  /** Outlives a conflict when the status is written. */
+  let taken: { goal: string; name: string } | undefined
+  /** Most nodes report at once, so only those that stay silent are asked for their release. */
+  let asked: { goal: string; atMs: number } | undefined
+  return async () => {
+    await ensureCrd(context)
+    const upgrade = upgradeIn(context.view)
+    if (upgrade === undefined) return undefined
+    const { logGeneration } = upgrade.status ?? {}
+    const isRestored = logGeneration !== undefined && logGeneration !== context.logGeneration
+    // The snapshot from before an upgrade contains the Upgrade. Restoring it must not install that release again.
+    if (isRestored && (upgrade.spec.state ?? 'Active') === 'Active' && !isConfirmed(upgrade)) {
+      await context.client.resource(upgrades).patch(upgradeName, { spec: { state: 'Paused' } }, { type: 'merge' })
+      return 0
+    }
+    // GitOps leaves the fields that it does not own, so a command's state would also stop all later releases.
+    const { state, stateRelease } = upgrade.spec
+    const { resourceVersion } = upgrade.metadata
+    if (stateRelease !== undefined && stateRelease !== releaseIdOf(upgrade.spec)) {
+      const spec = { stateRelease: null, ...((state === 'Aborted' || state === 'RolledBack') && { state: null }) }
+      await context.client
+        .resource(upgrades)
+        .patch(upgradeName, { metadata: { resourceVersion }, spec }, { type: 'merge' })
+      return 0
+    }
+    const [goal, nodes] = [goalOf(upgrade), nodeFacts(context, upgrade)]
+    if (asked?.goal !== goal) asked = { goal, atMs: context.nowMs() }
+    if (context.nowMs() - asked.atMs >= silenceMs) {
+      const old = await findOldNodes(context, nodes)
+      asked.atMs = context.nowMs()
+      const outcome = isRollback(upgrade) ? ({ phase: 'Done', message: '' } as const) : oldNodeReport
+      for (const { name } of old) await writeReport(context.client, name, { ...outcome, goal, version: '', holds: [] })
+      if (old.length > 0) return 0
+    }
+    const lock = configMapIn(context.view, rebootLockName)?.data
+    const { progress, needsSnapshot, requeueMs } = planRollout({
+      upgrade,
+      nodes,
+      nowMs: context.nowMs(),
+      isOpen: openSites(context),
+      rebooting: lock?.failure ? undefined : lock?.node,
+    })
+    if (needsSnapshot && logGeneration !== undefined) {
+      try {
+        if (taken?.goal !== goal) taken = { goal, name: await takeSnapshot() }
+        progress.snapshot = taken.name
+      } catch (error) {
+        await write(context, upgrade, {
+          ...progress,
+          phase: 'Failed',
+          message: 'no snapshot could be taken: see skein snapshot list',
+        })
+        throw error
+      }
+    }
+    await write(context, upgrade, progress)
+    return requeueMs
+  }
+}
+
+/** Conflicts if a node has reported since `upgrade` was read. So a turn is either withdrawn or used, never both. */
+async function write(
+  { client, members, log, logGeneration }: Context,
+  upgrade: Upgrade,
+  progress: Progress,
+): Promise<void> {
+  const { spec, metadata } = upgrade
+  const names = new Set(members().map(({ name }) => name))
+  const status = {
+    ...progress,
+    observedGeneration: metadata.generation,
+    logGeneration,
+    release: releaseIdOf(spec),
+    goal: goalOf(upgrade),
+    version: parseManifest(spec.manifest).version,
+    nodes: Object.fromEntries(Object.entries(upgrade.status?.nodes ?? {}).filter(([name]) => names.has(name))),
+  }
+  if (Bun.deepEquals(status, upgrade.status)) return
+  await client.resource(upgrades).updateStatus(JSON.parse(JSON.stringify({ ...upgrade, status })))
+  log.info('the rollout has a new status', { phase: status.phase, detail: status.message })
+}

@@ -1,0 +1,80 @@
+import { afterAll, beforeAll, expect, test } from 'bun:test'
+import type { Client } from '../../../../../api/client/client.ts'
+import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
+import { autonomyLabel, siteLabel } from '../../../../../api/object/site.ts'
+import * as kinds from '../../../../../api/schema/generated/resources.ts'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import { branchGate } from './gate.ts'
+
+let memory: MemoryApi
+let person: Client
+const containers = [{ name: 'main', image: 'web:1' }]
+const labels = { app: 'web' }
+const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
+const named = (name: string, kind?: string) => ({
+  metadata: {
+    name,
+    ownerReferences: kind ? [{ apiVersion: 'apps/v1', kind, name: 'web', uid: 'u', controller: true }] : [],
+  },
+})
+const pods = () => person.resource(kinds.pods, 'retail')
+const deployments = () => person.resource(kinds.deployments, 'retail')
+
+beforeAll(async () => {
+  memory = await openMemoryApi()
+  const { api, client } = memory
+  const gate = branchGate('shop')
+  // In-process clients are trusted. Bob stands for a client over HTTP.
+  api.registry.admission.add({
+    ...gate,
+    mutate: ({ context, ...request }) =>
+      gate.mutate!({ ...request, context: { ...context, isTrusted: context.user.name !== 'bob' } }),
+  })
+  person = api.client('bob')
+  await client.resource(kinds.namespaces).create({ metadata: { name: 'retail', labels: { [autonomyLabel]: 'site' } } })
+  await client.resource(kinds.deployments, 'retail').create({ ...named('web'), spec })
+  await client.resource(kinds.replicasets, 'retail').create({ ...named('web', 'Deployment'), spec })
+  for (const name of ['shop', 'office']) {
+    await client.resource(kinds.nodes).create({ metadata: { name, labels: { [siteLabel]: name } } })
+    await client
+      .resource(kinds.pods, 'retail')
+      .create({ ...named(name, 'ReplicaSet'), spec: { containers, nodeName: name } })
+  }
+  await client
+    .resource(kinds.pods, 'retail')
+    .create({ ...named('db', 'StatefulSet'), spec: { containers, nodeName: 'shop' } })
+})
+afterAll(() => closeMemoryApi(memory))
+
+test("people change Deployments, ConfigMaps and Secrets, and delete the site's pods of a Deployment", async () => {
+  await person.resource(kinds.configmaps, 'retail').create(named('a'))
+  await person.resource(kinds.secrets, 'retail').create(named('a'))
+  await deployments().updateScale({ ...named('web'), spec: { replicas: 3 } })
+  await pods().delete('shop')
+  expect((await pods().get('shop')).metadata!.deletionTimestamp).toBeDefined()
+})
+
+test.each<[string, () => Promise<unknown>]>([
+  ['namespace default does not have the label', () => person.resource(kinds.configmaps, 'default').create(named('a'))],
+  ['namespaces belong to the whole cluster', () => person.resource(kinds.namespaces).create(named('a'))],
+  ['a holder on each side', () => person.resource(kinds.leases, 'retail').create(named('a'))],
+  ['only Deployments, ConfigMaps and Secrets', () => pods().create({ ...named('a'), spec: { containers } })],
+  ['may still use this Deployment', () => deployments().delete('web')],
+  [
+    'status would not be merged',
+    () => deployments().patch('web', { status: { replicas: 1 } }, { type: 'merge' }, 'status'),
+  ],
+  ['node office in another site', () => pods().delete('office')],
+  ["only a Deployment's pods", () => pods().delete('db')],
+  ["only a Deployment's pods", () => pods().createSubresource('db', 'eviction', named('db'))],
+])('a refusal gives the reason: %s', async (reason, write) => {
+  expect(await failureOf(write())).toMatchObject({ code: 403, message: expect.stringContaining(reason) })
+})
+
+test('the authentication configuration cannot be written, even if kube-system is autonomous', async () => {
+  const metadata = { name: 'kube-system', labels: { [autonomyLabel]: 'site' } }
+  await memory.client.resource(kinds.namespaces).create({ metadata })
+  const configMaps = person.resource(kinds.configmaps, 'kube-system')
+  await configMaps.create(named('a'))
+  expect(await failureOf(configMaps.create(named('authentication-configuration')))).toMatchObject({ code: 403 })
+})

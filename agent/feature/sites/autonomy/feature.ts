@@ -1,0 +1,11 @@
+import { defineFeature } from '../../../framework/feature.ts'
+import { autonomyFlags } from './flags.ts'
+
+/** Lets a cut-off site manage its autonomous namespaces on a branch. It starts before the components that use the branch. */
+export const autonomy = defineFeature({
+  name: 'autonomy',
+  flags: autonomyFlags,
+  settings: () => import('./settings.ts'),
+  warnings: () => [import('./node/warnings.ts')],
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,26 @@
+import type { SiteSwitch } from '../../../../../api/client/site-switch.ts'
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { Store } from '../../../../../mesh/store/store.ts'
+import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
+import type { OpenCluster } from '../../../../cluster/cluster.ts'
+import type { MemberOptions } from '../../../../cluster/flags.ts'
+import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { ApiServers } from '../api/api-servers.ts'
+
+/** What autonomy uses of the features that start before it. */
+export interface Needs {
+  options: MemberOptions & { sitePort: number }
+  assignment: NodeAssignment
+  directory: DataDirectory
+  mesh: Mesh
+  cluster: OpenCluster
+  localApi: LocalApi
+  startLocalApiOn(store: Store): Promise<LocalApi>
+  apiServers: ApiServers
+  siteSwitch: SiteSwitch
+  routingSwitch: SiteSwitch
+  signal: AbortSignal
+  log: Logger
+}

@@ -1,0 +1,92 @@
+import { autonomyLabel } from '../../../../../api/object/site.ts'
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const autonomyBlocked = defineWarning(
+  {
+    code: 'autonomy-blocked',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy.',
+    remedy: 'Upgrade, start or remove the named nodes.',
+  },
+  (remedy: string) => ({ text: 'site autonomy is off until every node runs this release', remedy }),
+)
+
+export const autonomyLabelInvalid = defineWarning(
+  {
+    code: 'autonomy-label-invalid',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: "A namespace's autonomy label has a value that has no effect.",
+    remedy: 'Set the value to "site", or remove the label.',
+  },
+  (namespace: string, value: string) => ({
+    subject: namespace,
+    text: `namespace ${namespace} is not autonomous, because its label ${autonomyLabel} is "${value}"`,
+    remedy: 'set it to "site", or remove it',
+  }),
+)
+
+export const sitePortUnavailable = defineWarning(
+  {
+    code: 'site-port-unavailable',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'The node cannot listen on the port of the kubectl context "site". Failover in a cut-off site still works.',
+    remedy: 'Free the port, or choose another with --site-port.',
+  },
+  (address: string) => ({
+    subject: address,
+    text: `the kubectl context "site" does not work, because this node cannot listen on ${address}`,
+    remedy: 'free the port, or choose another with --site-port',
+  }),
+)
+
+export const siteOnBranch = defineWarning(
+  {
+    code: 'site-on-branch',
+    severity: 'warning',
+    scope: 'node',
+    summary: "The node's site has lost contact with the quorum, and manages its autonomous namespaces on a branch.",
+    remedy: 'Repair the connection. Until then, make changes with kubectl --context site.',
+  },
+  (site: string) => ({
+    subject: site,
+    text: `site ${site} works on a branch, which is merged when a quorum is reachable`,
+    remedy: 'make changes with kubectl --context site',
+  }),
+)
+
+export const branchFull = defineWarning(
+  {
+    code: 'branch-full',
+    severity: 'critical',
+    scope: 'node',
+    summary: "The site's branch has reached its size limit, and refuses clients' writes.",
+    remedy: 'Reconnect the site, so that the branch is merged.',
+  },
+  () => ({ text: "the site's branch is full, and refuses clients' writes until it is merged" }),
+)
+
+export const branchFailing = defineWarning(
+  {
+    code: 'branch-failing',
+    severity: 'critical',
+    scope: 'node',
+    summary: "The site's branch could not be opened or merged. The node keeps trying.",
+    remedy: "Check the node's free disk space and the site's connection.",
+  },
+  (error: string) => ({ text: `the site's branch could not be opened or merged (${error})` }),
+)
+
+export const branchDamaged = defineWarning(
+  {
+    code: 'branch-damaged',
+    severity: 'critical',
+    scope: 'node',
+    summary: "A file of the site's branch was damaged. Changes that only this node had stored may be lost.",
+    remedy: 'Check the disk, and check with "skein log" that the changes were merged. A restart clears the warning.',
+  },
+  (text: string) => ({ text }),
+)

@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import { autonomyLabel, isAutonomous } from '../../../../api/object/site.ts'
+import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import { AutonomyLevel } from './node/level.ts'
+import type { Needs } from './node/needs.ts'
+import type { SiteBranch } from './node/site-branch.ts'
+import type { AutonomyStatus } from './node/status.ts'
+import { autonomyLabelInvalid, branchFailing } from './node/warnings.ts'
+
+const maxLabelWarnings = 10
+
+/** Watches the namespaces. Everything else is loaded only once one is autonomous, or if this node has had a branch. */
+export async function start(node: Needs): Promise<Started> {
+  const { mesh } = node
+  const log = node.log.child('branch')
+  const labelled = createInformer(node.localApi.client('system:skein:autonomy'), namespaces, {
+    labelSelector: autonomyLabel,
+    log,
+  })
+  const isWanted = () => labelled.list().some(isAutonomous)
+  let branch: SiteBranch | undefined
+  let startError: string | undefined
+  const loader = new Reconciler({
+    async reconcile() {
+      if (branch === undefined && (level.isEnabled || existsSync(node.directory.branch))) {
+        const loaded = new (await import('./node/site-branch.ts')).SiteBranch(node, () => level.isEnabled)
+        await loaded.start()
+        branch = loaded
+      }
+      startError = undefined
+      branch?.refresh()
+    },
+    failed({ message }) {
+      startError = message
+      log.error("the site's branch cannot be read; trying again", { error: message })
+    },
+    retry: { firstMs: 1000, maxMs: 60_000 },
+  })
+  const nameOf = (key: string) => mesh.nameOf(key) ?? key
+  const level: AutonomyLevel = new AutonomyLevel({
+    consensus: mesh.consensus,
+    nameOf,
+    isWanted,
+    changed: () => loader.wake(),
+    log,
+  })
+  const wake = () => level.reconciler.wake()
+  labelled.addHandler({ added: wake, updated: wake, deleted: wake })
+  await labelled.synced()
+  await loader.runNow()
+  await branch?.settled()
+  const state = (): AutonomyStatus['state'] => {
+    if (branch?.report) return 'branch'
+    if (!isWanted()) return 'off'
+    return branch && level.isEnabled ? 'connected' : 'waiting'
+  }
+  return {
+    runnables: [level.reconciler, loader].map((reconciler) => ({ runsOn: 'every-node', reconciler })),
+    async stop() {
+      labelled.stop()
+      await branch?.stop()
+    },
+    status: () => ({ autonomy: { state: state(), port: node.options.sitePort, branch: branch?.report } }),
+    warnings: () => [
+      ...level.warnings,
+      ...(startError === undefined ? (branch?.warnings ?? []) : [branchFailing(startError)]),
+      ...labelled
+        .list()
+        .filter((namespace) => !isAutonomous(namespace))
+        .slice(0, maxLabelWarnings)
+        .map(({ metadata }) => autonomyLabelInvalid(metadata!.name!, metadata!.labels![autonomyLabel]!)),
+    ],
+    metrics: () => metricsOf(branch?.report),
+  }
+}
+
+function metricsOf(report: AutonomyStatus['branch']) {
+  return [
+    gauge('skein_branch_open', "Whether this node works on its site's branch instead of main.", report ? 1 : 0),
+    gauge('skein_branch_members', 'Nodes that take part in the branch.', report?.members.length ?? 0),
+    gauge(
+      'skein_branch_unmerged_records',
+      'Records of the branch that are not merged yet.',
+      report?.unmergedRecords ?? 0,
+    ),
+    gauge('skein_branch_unmerged_bytes', 'Size of the records that are not merged yet.', report?.unmergedBytes ?? 0),
+  ]
+}

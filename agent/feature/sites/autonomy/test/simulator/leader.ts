@@ -1,0 +1,38 @@
+import { deploymentController } from '../../../../../control/controller/deployment/controller.ts'
+import { nodeLifecycleController } from '../../../../../control/controller/node/controller.ts'
+import { taintEvictionController } from '../../../../../control/controller/node/taint-eviction.ts'
+import { replicaSetController } from '../../../../../control/controller/replicaset/controller.ts'
+import type { ControlContext } from '../../../../../control/controller-runtime/context.ts'
+import { Controller } from '../../../../../control/controller-runtime/controller.ts'
+import { Informers } from '../../../../../control/controller-runtime/informers.ts'
+import { Scheduler } from '../../../../../control/scheduler/scheduler.ts'
+import type { World } from './world.ts'
+
+/** Starts those of main's controllers that take part in a cut, and resolves with a function that stops them. */
+export async function startLeader(world: World): Promise<() => Promise<unknown>> {
+  const client = world.api.client('system:control')
+  const log = world.logger('leader')
+  const informers = new Informers(client, log, Math.random)
+  const context: ControlContext = {
+    client,
+    informers,
+    log,
+    events: { record() {} },
+    clock: world.clock,
+    random: Math.random,
+    heard: () => world.heard,
+    readyForCustomObjects: async () => undefined,
+  }
+  const definitions = [
+    deploymentController(context),
+    replicaSetController(context),
+    nodeLifecycleController(context, {}),
+    taintEvictionController(context),
+  ]
+  const running = [new Scheduler(context), ...definitions.map((definition) => new Controller(context, definition))]
+  await Promise.all(running.map((one) => one.start()))
+  return () => {
+    informers.stop()
+    return Promise.all(running.map((one) => one.stop()))
+  }
+}

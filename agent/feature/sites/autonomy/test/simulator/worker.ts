@@ -1,0 +1,96 @@
+import type { Client } from '../../../../../../api/client/client.ts'
+import type { Informer } from '../../../../../../api/client/informer.ts'
+import { createInformer } from '../../../../../../api/client/reflector.ts'
+import type { SiteSwitch } from '../../../../../../api/client/site-switch.ts'
+import { timestamp } from '../../../../../../api/object/time.ts'
+import { nodes, pods } from '../../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import { readiness } from '../../../../../control/controller/node/lifecycle.ts'
+import { isDeleting, nameOf, namespaceOf, uidOf } from '../../../../../control/object/meta.ts'
+import { isFinished, isReady, withPodCondition } from '../../../../../control/object/pod.ts'
+import { Reconciler } from '../../../../../framework/reconciler.ts'
+import type { Host } from './host.ts'
+
+const heartbeatMs = 10_000
+
+/** Does to the API and to the host's containers what the real worker does, including its caution after a switch of stores. */
+export class SimulatedWorker {
+  readonly #client: Client
+  readonly #pods: Informer<Pod>
+  readonly #podWriter = new Reconciler({ reconcile: () => this.#writePods(), failed() {}, retry: 1000 })
+  readonly #nodeWriter = new Reconciler({ reconcile: () => this.#writeNode(), failed() {}, retry: heartbeatMs })
+  readonly #orphans = new Reconciler({ reconcile: () => this.#removeOrphans(), failed() {}, retry: 5000 })
+  #beforeSwitch = new WeakSet<Pod>()
+  #isStatusDue = true
+  #isStopped = false
+
+  constructor(
+    private readonly host: Host,
+    private readonly siteSwitch: SiteSwitch,
+  ) {
+    this.#client = siteSwitch.client(`system:node:${host.name}`)
+    this.#pods = createInformer(this.#client, pods, { fieldSelector: `spec.nodeName=${host.name}`, log: host.log })
+    this.#pods.addHandler({
+      added: (pod) => this.#observe(pod),
+      updated: (_, pod) => this.#observe(pod),
+      deleted: (pod) => (this.#beforeSwitch.has(pod) ? this.#orphans.wake() : host.stopContainer(uidOf(pod))),
+    })
+    const begin = () => {
+      this.#beforeSwitch = new WeakSet(this.#pods.list())
+      this.#isStatusDue = true
+      this.#nodeWriter.wake()
+      this.#orphans.wake()
+    }
+    siteSwitch.onSwitch(begin)
+    begin()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#pods.stop()
+    for (const reconciler of [this.#podWriter, this.#nodeWriter, this.#orphans]) void reconciler.stop()
+  }
+
+  #observe(pod: Pod): void {
+    if (isDeleting(pod) || isFinished(pod)) this.host.stopContainer(uidOf(pod))
+    else this.host.startContainer(pod)
+    if (isDeleting(pod) || !isReady(pod)) this.#podWriter.wakeAfter(this.host.world.random.integer(50, 800))
+  }
+
+  async #writePods(): Promise<void> {
+    const lastTransitionTime = timestamp(this.host.world.clock.nowMs())
+    const write = async (pod: Pod) => {
+      const resource = this.#client.resource(pods, namespaceOf(pod))
+      if (isDeleting(pod))
+        await resource.delete(nameOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } })
+      else if (!isReady(pod) && !isFinished(pod)) {
+        const running = { ...pod, status: { startTime: lastTransitionTime, ...pod.status, phase: 'Running' } }
+        await resource.updateStatus(withPodCondition(running, { type: 'Ready', status: 'True', lastTransitionTime }))
+      }
+    }
+    await Promise.all(this.#pods.list().map(write))
+  }
+
+  async #writeNode(): Promise<number> {
+    const { name, world, reachesMain } = this.host
+    if (reachesMain && !this.siteSwitch.isOnBranch) world.heard.set(name, performance.now())
+    const resource = this.#client.resource(nodes)
+    const node = await resource.get(name, { resourceVersion: '0' })
+    if (this.#isStatusDue || readiness(node) !== 'True') {
+      const now = timestamp(world.clock.nowMs())
+      const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now }]
+      await resource.patch(name, { status: { conditions } }, { type: 'merge' }, 'status')
+      this.#isStatusDue = false
+    }
+    return heartbeatMs
+  }
+
+  /** Only a linearizable read proves that a pod is gone. */
+  async #removeOrphans(): Promise<void> {
+    const running = new Set(this.host.containers.keys())
+    if (running.size === 0 || this.siteSwitch.isOnBranch) return
+    const { items } = await this.#client.resource(pods).list({ fieldSelector: `spec.nodeName=${this.host.name}` })
+    if (this.#isStopped) return
+    for (const uid of running.difference(new Set(items.map(uidOf)))) this.host.stopContainer(uid)
+  }
+}

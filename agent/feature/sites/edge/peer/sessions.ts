@@ -1,0 +1,137 @@
+import type { Membership } from '../../../../../mesh/identity/membership.ts'
+import type { Channel, ChannelHandlers, PeerAddresses, PeerKey } from '../../../../../mesh/link/links.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { addedRanges } from '../../../../cluster/assignment/added-ranges.ts'
+import { addressesAt } from '../../../../cluster/own-addresses.ts'
+import { Reconciler } from '../../../../framework/reconciler.ts'
+import { type Announcement, decodeHeartbeat, encodeMessage, type PeerMessage } from '../protocol/messages.ts'
+import { digestOf, type Roster, rosterDelta } from '../protocol/roster.ts'
+
+export interface SessionSources {
+  membership: Pick<Membership, 'read' | 'isQuarantined' | 'nodes' | 'edge' | 'addresses' | 'finding' | 'announce'>
+  revision(): number
+  recoveryPublicKey(): string | undefined
+  status(): NonNullable<PeerMessage['status']>
+  heard(edge: PeerKey): void
+  setEdges(edges: Map<PeerKey, PeerAddresses>): void
+  log: Logger
+}
+
+/** A removed edge node stays linked this long, so that the roster which tells it so arrives. */
+const farewellMs = 2000
+/** Every site receives an announcement, so edge nodes must not cause writes at will. */
+const announcePauseMs = 3000
+/** An edge node that does not read gets no further messages. */
+const maxQueuedBytes = 1024 * 1024
+
+/** A full peer's end of the `edge` protocol: it answers heartbeats, sends the roster and stores announced addresses. */
+export class EdgeSessions {
+  /** The edge nodes that use this peer as their uplink. */
+  readonly followers = new Map<PeerKey, { channel: Channel; warnings: string[]; recoveryPublicKey?: string }>()
+  readonly #sources: SessionSources
+  readonly #pending = new Map<PeerKey, Announcement>()
+  readonly #leaving = new Set<PeerKey>()
+  readonly #announcer: Reconciler
+  #roster: Roster = { revision: 0, entries: [] }
+  #digest = ''
+
+  constructor(sources: SessionSources) {
+    this.#sources = sources
+    this.#announcer = new Reconciler({
+      reconcile: () => this.#announce(),
+      failed: ({ message }) => sources.log.debug("an edge node's addresses were not stored", { error: message }),
+      retry: announcePauseMs,
+      delaysWakeAfterFailure: true,
+      cooldownMs: () => announcePauseMs,
+    })
+  }
+
+  opened(channel: Channel): ChannelHandlers {
+    return {
+      received: (bytes) => this.#received(channel, bytes),
+      closed: () => {
+        if (this.followers.get(channel.peer)?.channel === channel) this.followers.delete(channel.peer)
+      },
+    }
+  }
+
+  membersChanged(): void {
+    const { membership, revision } = this.#sources
+    const admitted = membership.nodes.filter(({ key }) => !membership.isQuarantined(key))
+    const entries = admitted.map(({ token: _, ...member }) => ({
+      member,
+      addresses: membership.addresses(member.key),
+      listens: membership.finding(member.key)?.listens,
+    }))
+    const roster = { revision: revision(), entries, addedRanges: addedRanges(membership) }
+    if (digestOf(roster) === this.#digest) return
+    const delta = rosterDelta(this.#roster, roster)
+    this.#roster = roster
+    this.#digest = digestOf(roster)
+    for (const [key, { channel }] of this.followers) {
+      if (!delta.removed?.includes(key)) send(channel, { roster: delta })
+      // A quarantined node only loses its link, because a dismissed node stops for good.
+      else if (membership.isQuarantined(key)) this.followers.delete(key)
+      else this.#dismiss(channel)
+    }
+    this.#link()
+  }
+
+  stop(): void {
+    void this.#announcer.stop()
+  }
+
+  #dismiss(channel: Channel): void {
+    send(channel, { roster: { revision: this.#roster.revision, entries: [] } })
+    this.followers.delete(channel.peer)
+    this.#leaving.add(channel.peer)
+    setTimeout(() => {
+      this.#leaving.delete(channel.peer)
+      this.#link()
+    }, farewellMs).unref()
+  }
+
+  #link(): void {
+    const { membership, setEdges } = this.#sources
+    const edges = this.#roster.entries.flatMap(({ member }) => (member.role === 'edge' ? [member.key] : []))
+    setEdges(new Map([...edges, ...this.#leaving].map((key) => [key, membership.addresses(key)])))
+  }
+
+  #received(channel: Channel, bytes: Uint8Array): void {
+    const { membership, heard, status, revision } = this.#sources
+    const { peer: key } = channel
+    if (membership.edge(key) === undefined || membership.isQuarantined(key)) return
+    const { roster: digest, isAlive, announcement } = decodeHeartbeat(bytes)
+    if (isAlive) heard(key)
+    const known = this.followers.get(key)
+    const recoveryPublicKey = digest === undefined ? undefined : this.#sources.recoveryPublicKey()
+    if (digest === undefined) this.followers.delete(key)
+    else this.followers.set(key, { channel, warnings: (announcement ?? known)?.warnings ?? [], recoveryPublicKey })
+    if (announcement !== undefined) {
+      this.#pending.set(key, announcement)
+      this.#announcer.wake()
+    }
+    const isOutdated = digest !== undefined && digest !== this.#digest
+    send(channel, {
+      status: status(),
+      roster: isOutdated ? { ...this.#roster, revision: revision() } : undefined,
+      recoveryPublicKey: recoveryPublicKey === known?.recoveryPublicKey ? undefined : recoveryPublicKey,
+    })
+  }
+
+  async #announce(): Promise<void> {
+    const { membership } = this.#sources
+    const store = async ([key, announcement]: [PeerKey, Announcement]) => {
+      const { endpoints, neighbours, site } = announcement
+      const finding = { rendezvous: [], listens: false, neighbours, site, isQuiet: true }
+      // An edge node that has moved on announces itself through its new uplink.
+      if (this.followers.has(key)) await membership.announce(key, addressesAt(endpoints), finding)
+      if (this.#pending.get(key) === announcement) this.#pending.delete(key)
+    }
+    await Promise.all([...this.#pending].map(store))
+  }
+}
+
+function send(channel: Channel, message: PeerMessage): void {
+  if (channel.queuedBytes < maxQueuedBytes) channel.send(encodeMessage(message))
+}

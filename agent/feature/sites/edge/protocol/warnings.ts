@@ -1,0 +1,57 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const edgeSilent = defineWarning(
+  {
+    code: 'edge-silent',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'No full peer hears an edge node.',
+    remedy: "Check the node's power and network, then run skein status on it.",
+  },
+  (node: string) => ({
+    subject: node,
+    text: `the edge node ${node} is unreachable`,
+    remedy: 'check its power and its network',
+  }),
+)
+
+export const edgeWarnings = defineWarning(
+  {
+    code: 'edge-warnings',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'An edge node has active warnings.',
+    remedy: 'Run skein status on the edge node for the details.',
+  },
+  (node: string, codes: readonly string[]) => ({
+    subject: node,
+    text: `the edge node ${node} reports ${codes.join(', ')}`,
+    remedy: 'run skein status on it',
+  }),
+)
+
+export const edgeCutOff = defineWarning(
+  {
+    code: 'edge-cut-off',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'This edge node reaches no full peer that has quorum. Its pods keep running, but cannot be changed.',
+    remedy: 'Check the network. Run skein node list on a full peer to see whether this node is still a member.',
+  },
+  () => ({
+    text: 'this edge node reaches no full peer that has quorum, so its pods run on unchanged',
+    remedy: 'check the network, and that skein node list on a full peer still shows this node',
+  }),
+)
+
+export const edgeCacheOutdated = defineWarning(
+  {
+    code: 'edge-cache-outdated',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'This edge node cannot save its API objects, so its current pods would not start after a reboot while it is cut off.',
+    remedy: 'Free disk space, or move pods with large ConfigMaps and Secrets to other nodes.',
+  },
+  (reason: string) => ({ text: `the objects for a start without a connection were not saved: ${reason}` }),
+)

@@ -1,0 +1,101 @@
+import { uptime } from 'node:os'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { NeighbourWatch, roundMs } from './neighbour-watch.ts'
+import type { Prober } from './prober.ts'
+import type { NeighbourStatus } from './rpc.ts'
+import { noWitness, probeFailed } from './warnings.ts'
+
+export interface Neighbour {
+  name: string
+  address: string
+  isLinked: boolean
+}
+
+interface MonitorOptions {
+  /** The witnesses that the Site names. */
+  witnesses(): Promise<string[]>
+  report(silent: string[]): void
+  suspected(): void
+  log: Logger
+}
+
+const neighboursAsWitnesses = 3
+
+/** Probes the neighbours whose links are down. While all links are up, it has no timer and no socket. */
+export class NeighbourMonitor {
+  readonly #options: MonitorOptions
+  readonly #watch = new NeighbourWatch()
+  readonly #rounds = new Reconciler({
+    reconcile: () => this.#round(),
+    failed: ({ message }) => {
+      this.#error = message
+    },
+    retry: 10_000,
+  })
+  #neighbours: readonly Neighbour[] = []
+  #prober: Prober | undefined
+  #error: string | undefined
+
+  constructor(options: MonitorOptions) {
+    this.#options = options
+  }
+
+  set(neighbours: readonly Neighbour[]): void {
+    const before = this.#unlinked
+    this.#neighbours = neighbours
+    for (const { name, isLinked } of neighbours) if (isLinked) this.#watch.linked(name)
+    this.#options.report(this.#watch.silent)
+    // A round that is under way gets its whole time.
+    if ([...this.#unlinked.keys()].some((name) => !before.has(name))) this.#rounds.wakeAfter(this.#prober ? roundMs : 0)
+  }
+
+  get status(): NeighbourStatus[] {
+    const { silent } = this.#watch
+    return this.#neighbours.map(({ name, address, isLinked }) => ({
+      name,
+      address,
+      state: isLinked ? 'linked' : silent.includes(name) ? 'silent' : 'probing',
+    }))
+  }
+
+  get warnings(): Warning[] {
+    const { unwitnessed } = this.#watch
+    if (this.#error !== undefined) return [probeFailed(this.#error)]
+    return unwitnessed.length > 0 ? [noWitness(unwitnessed)] : []
+  }
+
+  async stop(): Promise<void> {
+    await this.#rounds.stop()
+    this.#prober?.close()
+  }
+
+  get #unlinked(): Map<string, string> {
+    return new Map(this.#neighbours.filter(({ isLinked }) => !isLinked).map(({ name, address }) => [name, address]))
+  }
+
+  async #round(): Promise<number | undefined> {
+    const { witnesses, report, log } = this.#options
+    const [{ Prober }, named] = await Promise.all([import('./prober.ts'), witnesses()])
+    const unlinked = this.#unlinked
+    const results = this.#prober?.collect().filter(({ name }) => unlinked.has(name)) ?? []
+    const before = this.#watch.silent
+    const nextMs = this.#watch.round(results, performance.now(), uptime() * 1000)
+    const { silent } = this.#watch
+    for (const node of silent)
+      if (!before.includes(node)) log.info('a neighbour does not respond on the local network', { node })
+    report(silent)
+    if (this.#watch.hasNewSuspect) this.#options.suspected()
+    this.#error = undefined
+    if (unlinked.size === 0) {
+      this.#prober?.close()
+      this.#prober = undefined
+      return undefined
+    }
+    const linked = this.#neighbours.filter(({ isLinked }) => isLinked).slice(0, neighboursAsWitnesses)
+    this.#prober ??= new Prober()
+    this.#prober.ask(unlinked, [...linked.map(({ address }) => address), ...named])
+    return results.length < unlinked.size ? roundMs : nextMs
+  }
+}

@@ -1,0 +1,17 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Runs one workload in every selected site. */
+export const siteDeployment = defineFeature({
+  name: 'site-deployment',
+  settings: () => import('./settings.ts'),
+  commands: [
+    {
+      name: 'rollouts',
+      summary: 'show the progress of SiteDeployments, site by site',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  controllers: () => import('./controllers.ts'),
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,9 @@
+import { adminCall } from '../../../framework/admin-rpc.ts'
+import type { SiteDeploymentStatus } from './shared/kind.ts'
+
+export interface Rollout extends Partial<SiteDeploymentStatus> {
+  namespace: string
+  name: string
+}
+
+export const rolloutsCall = adminCall('site-rollouts', {}).returns<Rollout[]>()

@@ -1,0 +1,44 @@
+import {
+  Badge,
+  type Column,
+  Empty,
+  type FeatureView,
+  linkToObject,
+  type Subject,
+  Table,
+} from '../../../operations/dashboard/browser/view-api.ts'
+import { deploymentName, type SiteDeployment, type SiteProgress, siteDeployments } from '../shared/kind.ts'
+
+const tones = { Ready: 'good', Updating: 'moving', Waiting: 'quiet', Offline: 'warn', Failed: 'bad' } as const
+
+const columns: Column<SiteProgress>[] = [
+  { title: 'Site', width: 20, value: ({ site }) => site },
+  {
+    title: 'Status',
+    width: 12,
+    value: ({ phase }) => phase,
+    show: ({ phase }) => <Badge tone={tones[phase]}>{phase}</Badge>,
+  },
+  { title: 'Updated', width: 9, value: ({ updated }) => (updated ? 'yes' : 'no') },
+  { title: 'Message', width: 50, value: ({ message = '' }) => message, isMinor: true },
+]
+
+function Rollout({ object }: Subject) {
+  const { metadata, status } = object as unknown as SiteDeployment
+  const { namespace, name = '' } = metadata
+  if (!status?.sites.length) return <Empty isLoading={!status}>{status?.message}</Empty>
+  return (
+    <Table<SiteProgress & { key: string }>
+      label="Sites"
+      items={status.sites.map((one) => ({ ...one, key: one.site }))}
+      columns={columns}
+      link={({ site }) => linkToObject('deployments.apps', { namespace, name: deploymentName(name, site) })}
+    />
+  )
+}
+
+const kindId = `${siteDeployments.resource}.${siteDeployments.group}`
+
+export const view: FeatureView = {
+  objectTab: { title: 'Sites', Component: Rollout, appliesTo: ({ kind }) => kind.id === kindId },
+}

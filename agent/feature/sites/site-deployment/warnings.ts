@@ -1,0 +1,16 @@
+import { defineWarning } from '../../../framework/warning.ts'
+
+export const rolloutFailed = defineWarning(
+  {
+    code: 'site-rollout-failed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The rollout of a SiteDeployment has stopped at a failure. Later sites keep their version.',
+    remedy: 'See the cause with "skein rollouts". Then correct the SiteDeployment, or revert it with "skein undo".',
+  },
+  (key: string) => ({
+    subject: key,
+    text: `the rollout of SiteDeployment ${key} has stopped at a failure`,
+    remedy: 'see the cause with "skein rollouts"',
+  }),
+)

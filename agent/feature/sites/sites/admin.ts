@@ -1,0 +1,122 @@
+/** What `skein site` does on the node. Reading needs no quorum. */
+import type { Client } from '../../../../api/client/client.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import { siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
+import { customresourcedefinitions, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../control/object/meta.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { siteCrd } from './crd.ts'
+import { assignmentPatch, storedAssignment } from './node-labels.ts'
+import type { SiteDetails } from './rpc.ts'
+import { type SiteSummary, summarize } from './summary.ts'
+
+const merge = { type: 'merge' } as const
+const renamedFromAnnotation = 'skein.local/renamed-from'
+const servedWithinMs = 20_000
+
+interface SiteState {
+  nodes: Node[]
+  stored: Map<string, Site>
+  summaries: SiteSummary[]
+}
+
+const unless =
+  (reason: 'NotFound' | 'AlreadyExists') =>
+  (error: unknown): undefined => {
+    if (!isReason(error, reason)) throw error
+  }
+
+export async function readSites(client: Client, voters: readonly string[], isLocal = true): Promise<SiteState> {
+  const options = isLocal ? { resourceVersion: '0' } : {}
+  const { items: nodes } = await client.resource(nodesRef).list(options)
+  const items = (await client.resource(sites).list(options).catch(unless('NotFound')))?.items ?? []
+  return {
+    nodes,
+    stored: new Map(items.map((site) => [nameOf(site), site])),
+    summaries: summarize(nodes, items, voters),
+  }
+}
+
+const readLatest = (client: Client): Promise<SiteState> => readSites(client, [], false)
+
+export function siteNamed(summaries: readonly SiteSummary[], name: string): SiteSummary {
+  const site = summaries.find((one) => one.name === name)
+  if (site === undefined) throw new AdminRefusal(`there is no site ${name}: see skein site list`)
+  return site
+}
+
+export async function showSite(client: Client, voters: readonly string[], name: string): Promise<SiteDetails> {
+  const { summaries, stored } = await readSites(client, voters)
+  const { metadata: { labels = {} } = {}, spec: { witnesses = [], values = {} } = {} } = stored.get(name) ?? {}
+  return { ...siteNamed(summaries, name), labels, witnesses, values }
+}
+
+export async function setHome(client: Client, name: string | undefined): Promise<void> {
+  const { summaries, stored } = await readLatest(client)
+  if (name !== undefined) {
+    if (!siteNamed(summaries, name).nodes.some(({ ready }) => ready)) {
+      throw new AdminRefusal(`the site ${name} has no ready node, so it cannot hold voters: choose another site`)
+    }
+    await untilStored(client, name)
+    await client.resource(sites).patch(name, { spec: { home: true } }, merge)
+  }
+  for (const [other, { spec }] of stored) {
+    if (other !== name && spec?.home) await client.resource(sites).patch(other, { spec: { home: null } }, merge)
+  }
+}
+
+export async function markLost(client: Client, name: string): Promise<void> {
+  const { phase } = siteNamed((await readLatest(client)).summaries, name)
+  if (phase !== 'CutOff' && phase !== 'Lost') {
+    throw new AdminRefusal(`the site ${name} is not cut off: to move its pods, use kubectl drain on its nodes`)
+  }
+  await untilStored(client, name)
+  await client.resource(sites).patch(name, { spec: { lost: true } }, merge)
+}
+
+/** Takes several writes. If it is interrupted, the same call completes it. */
+export async function renameSite(client: Client, from: string, to: string): Promise<void> {
+  if (!siteNamePattern.test(to)) throw new AdminRefusal(`the new name must have ${siteNameRule}`)
+  const { nodes, summaries, stored } = await readLatest(client)
+  const { phase } = siteNamed(summaries, from)
+  const moving = nodes.filter((node) => siteOf(node) === from)
+  const flagged = moving.filter((node) => storedAssignment(node)?.namedBy === 'flag').map(nameOf)
+  if (flagged.length > 0)
+    throw new AdminRefusal(`the name ${from} comes from --site: change that setting on ${flagged.join(', ')}`)
+  if (phase === 'CutOff' || phase === 'Lost')
+    throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
+  const isResumed = stored.get(to)?.metadata?.annotations?.[renamedFromAnnotation] === from
+  if (!isResumed && summaries.some(({ name }) => name === to)) {
+    throw new AdminRefusal(`the site ${to} already exists: choose another name`)
+  }
+  const api = client.resource(sites)
+  const old = stored.get(from)
+  if (old !== undefined && !isResumed) {
+    const annotations = { ...old.metadata?.annotations, [renamedFromAnnotation]: from }
+    await api.create({ metadata: { name: to, labels: old.metadata?.labels, annotations }, spec: old.spec })
+  }
+  for (const node of moving) {
+    const before = storedAssignment(node)
+    const namedBy = before?.namedBy === 'label' ? 'label' : 'rename'
+    const { labels, annotations } = assignmentPatch(node, { site: to, namedBy, router: before?.router })!.metadata!
+    await client.resource(nodesRef).patch(nameOf(node), { metadata: { labels, annotations } }, merge)
+  }
+  if (old === undefined) return
+  await api.delete(from).catch(unless('NotFound'))
+  await api.patch(to, { metadata: { annotations: { [renamedFromAnnotation]: null } } }, merge)
+}
+
+/** Installs the CRD in a cluster that has none yet, and waits until the leader has created the Site. */
+async function untilStored(client: Client, name: string): Promise<void> {
+  const read = () => client.resource(sites).get(name).catch(unless('NotFound'))
+  if (await read()) return
+  await client.resource(customresourcedefinitions).create(structuredClone(siteCrd)).catch(unless('AlreadyExists'))
+  for (const endMs = performance.now() + servedWithinMs; !(await read()); await Bun.sleep(200)) {
+    if (performance.now() < endMs) continue
+    throw new AdminRefusal(
+      'Site objects are not available yet: upgrade all nodes, and see kubectl describe crd sites.skein.local',
+    )
+  }
+}

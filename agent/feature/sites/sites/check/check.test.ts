@@ -1,0 +1,79 @@
+import { expect, test } from 'bun:test'
+import { autonomyLabel, siteLabel } from '../../../../../api/object/site.ts'
+import type { Node, Pod, PodSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { summarize } from '../summary.ts'
+import { checkCut } from './cut.ts'
+import type { ClusterFacts } from './facts.ts'
+import { checkNodeFailure } from './node-failure.ts'
+
+const node = (name: string, site: string): Node => ({
+  metadata: { name, labels: { [siteLabel]: site, host: name } },
+  status: {
+    conditions: [{ type: 'Ready', status: 'True' }],
+    allocatable: { cpu: '2', pods: '10' },
+    images: [{ names: ['docker.io/library/till:latest'] }],
+  },
+})
+const ownedBy = (kind: string) => [{ apiVersion: 'apps/v1', kind, name: 'till', uid: kind, controller: true }]
+const pod = (spec: Partial<PodSpec> = {}, kind = 'ReplicaSet'): Pod => ({
+  metadata: { name: 'till', namespace: 'app', uid: crypto.randomUUID(), ownerReferences: ownedBy(kind) },
+  spec: { nodeName: 'a', containers: [{ name: 'c', image: 'till', resources: { requests: { cpu: '1' } } }], ...spec },
+})
+const replicaSets = (spec: Partial<PodSpec> = {}) =>
+  new Map([
+    [
+      'ReplicaSet',
+      { metadata: { ownerReferences: ownedBy('Deployment') }, spec: { selector: {}, template: pod(spec) } },
+    ],
+  ])
+const slice = (namespace: string, nodeName: string) => ({
+  metadata: { namespace, labels: { 'kubernetes.io/service-name': 'web' } },
+  addressType: 'IPv4' as const,
+  endpoints: [{ addresses: [], nodeName, targetRef: { kind: 'Pod' } }],
+})
+const webhook: ClusterFacts['webhooks'][number] = {
+  name: 'policy',
+  admissionReviewVersions: ['v1'],
+  sideEffects: 'None',
+  clientConfig: { service: { namespace: 'policy', name: 'web' } },
+  rules: [{ operations: ['CREATE'], apiGroups: [''], resources: ['pods'] }],
+}
+const ordinary = new Map([['app', {}]])
+
+test.each<[string, Partial<ClusterFacts>]>([
+  ['', {}],
+  ['', { pods: [pod(), pod({ nodeName: 'b' })] }],
+  ['no-room no-room', { pods: [pod(), pod(), pod({ nodeName: 'b' })] }],
+  ['no-matching-node', { pods: [pod({ nodeSelector: { host: 'a' } })] }],
+  ['no-matching-node', { replicaSets: replicaSets() }],
+  ['toleration', { replicaSets: replicaSets({ nodeName: undefined, tolerations: [{ operator: 'Exists' }] }) }],
+  ['image-missing', { pods: [pod({ initContainers: [{ name: 'i', image: 'till:2' }] })] }],
+  ['pvc', { pods: [pod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })] }],
+  ['statefulset', { pods: [pod({}, 'StatefulSet'), pod({}, 'StatefulSet')] }],
+  ['', { pods: [pod({}, 'StatefulSet')], onlyNamespace: 'other' }],
+  ['no-deployment', { pods: [pod({}, 'Job')] }],
+  ['', { pods: [pod({}, 'DaemonSet')], namespaces: ordinary }],
+  ['not-autonomous failover-disabled', { namespaces: ordinary, isFailoverEnabled: false }],
+  ['quorum single-voter', { namespaces: ordinary, voters: ['a'] }],
+  ['single-node', { nodes: [node('a', 'shop'), node('c', 'office')] }],
+  ['service-elsewhere', { slices: [slice('app', 'c')] }],
+  ['', { slices: [slice('app', 'b'), slice('app', 'c')] }],
+  ['webhook-elsewhere', { webhooks: [webhook], slices: [slice('policy', 'c')] }],
+  ['', { webhooks: [webhook], slices: [slice('policy', 'b')] }],
+  ['', { webhooks: [{ ...webhook, failurePolicy: 'Ignore' }] }],
+  ['', { webhooks: [{ ...webhook, namespaceSelector: { matchLabels: { a: 'b' } } }] }],
+])('case %#: finds [%s]', (expected, changes) => {
+  const facts: ClusterFacts = {
+    nodes: [node('a', 'shop'), node('b', 'shop'), node('c', 'office')],
+    namespaces: new Map([['app', { metadata: { labels: { [autonomyLabel]: 'site' } } }]]),
+    pods: [pod()],
+    replicaSets: replicaSets({ nodeName: undefined }),
+    slices: [],
+    webhooks: [],
+    voters: ['c'],
+    isFailoverEnabled: true,
+    ...changes,
+  }
+  const shop = summarize(facts.nodes, [], facts.voters)[1]!
+  expect([...checkCut(shop, facts), ...checkNodeFailure(shop, facts)].map(({ code }) => code).join(' ')).toBe(expected)
+})

@@ -1,0 +1,63 @@
+import { expect, test } from 'bun:test'
+import { autonomyLabel, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
+import { sites } from '../../../../api/object/site-kind.ts'
+import { deleteObject } from '../../../../api/resource/write/delete.ts'
+import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { siteDeletionGuard } from './deletion-guard.ts'
+import { siteLab } from './test/site-lab.ts'
+
+const merge = { type: 'merge' } as const
+
+test("labels, Sites and the home site follow --site, and a user's zone and values stay", async () => {
+  await using lab = await siteLab()
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  await lab.client.resource(nodes).patch('b', { metadata: { labels: { [zoneLabel]: 'mine' } } }, merge)
+  await lab.client.resource(sites).patch('site-c', { spec: { values: { till: '7' } } }, merge)
+  await lab.announce('a', 'office')
+  await lab.announce('d', 'shop')
+  await lab.untilSites('office*:a,b shop:c,d site-c:')
+  expect(await lab.labelsOf('a')).toMatchObject({ [siteLabel]: 'office', [zoneLabel]: 'office' })
+  expect(await lab.labelsOf('b')).toMatchObject({ [siteLabel]: 'office', [zoneLabel]: 'mine' })
+  await lab.until(() => lab.membership.siteOf('b').isHome)
+
+  const { summaries } = lab.controller
+  const touched = await lab.client.resource(nodes).patch('a', { metadata: { labels: { x: 'y' } } }, merge)
+  await lab.until(() => lab.controller.summaries !== summaries)
+  await lab.controller.stop()
+  expect(String(lab.store.revision)).toBe(touched.metadata!.resourceVersion!)
+}, 30_000)
+
+test('an upgraded cluster gets labels at once, the CRD with its first autonomous namespace, and no home site', async () => {
+  await using lab = await siteLab({ voters: ['a', 'b', 'c'], allowsCrds: false })
+  await lab.until(() => lab.membership.siteOf('d').site === 'site-c')
+  const crds = lab.client.resource(customresourcedefinitions)
+  expect((await crds.list()).items).toEqual([])
+  await lab.client.resource(namespaces).create({ metadata: { name: 'shop', labels: { [autonomyLabel]: 'site' } } })
+  await lab.untilSites('site-a:a,b site-c:c,d')
+
+  const { metadata } = await crds.get('sites.skein.local')
+  await crds.delete('sites.skein.local')
+  await lab.until(async () => (await crds.list()).items.some((crd) => crd.metadata!.uid !== metadata!.uid))
+  await lab.untilSites('site-a:a,b site-c:c,d')
+}, 30_000)
+
+test('a member that has rejoined a restored cluster still counts as the oldest of its network', async () => {
+  const restoredMs = Date.now() + 3600_000
+  await using lab = await siteLab({ joinedMs: [restoredMs + 60_000, restoredMs, 2, 3] })
+  await lab.until(async () => (await lab.labelsOf('a'))[siteLabel])
+  expect((await lab.labelsOf('a'))[siteLabel]).toBe('site-a')
+}, 30_000)
+
+test('a user can delete a Site only when it has no nodes', async () => {
+  await using lab = await siteLab()
+  const { registry } = lab.api
+  registry.admission.add(siteDeletionGuard)
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  const context = { user: { name: 'ann', groups: [] }, warn() {} }
+  const remove = (name: string) =>
+    deleteObject(registry, { definition: registry.definitionOf(sites), namespace: '', name, context }, {})
+  await expect(remove('site-c')).rejects.toThrow('the site still has nodes (c, d)')
+  await lab.client.resource(sites).create({ metadata: { name: 'planned' }, spec: {} })
+  await remove('planned')
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+}, 30_000)

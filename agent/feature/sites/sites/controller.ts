@@ -1,0 +1,167 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { Informer } from '../../../../api/client/informer.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import { siteNamePattern } from '../../../../api/object/site.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
+import { customresourcedefinitions, nodes } from '../../../../api/schema/generated/resources.ts'
+import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Member } from '../../../../mesh/identity/member.ts'
+import type { Membership } from '../../../../mesh/identity/membership.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { crdNameOf, isEstablished } from '../../../control/controller-runtime/built-in-crd.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import { discoverSitesWithEdges, type SiteMember } from './discovery.ts'
+import { assignmentPatch, storedAssignment } from './node-labels.ts'
+import { syncSite } from './site-objects.ts'
+import { type SiteSummary, summarize, validSiteOf, voterCount } from './summary.ts'
+
+export interface SiteControllerOptions {
+  client: Client
+  membership: Membership
+  /** Node names. */
+  voters(): string[]
+  /** Calls when the members or the voters may have changed, until the returned function is called. */
+  onChange(changed: () => void): () => void
+  log: Logger
+}
+
+/** For one term of the leader: labels the Nodes, keeps the Site objects, and gives the mesh each member's site. */
+export class SiteController {
+  summaries: readonly SiteSummary[] = []
+  readonly #options: SiteControllerOptions
+  readonly #nodes: Informer<Node>
+  readonly #crd: Informer<CustomResourceDefinition>
+  #sites: Informer<Site> | undefined
+  #areSitesListed = false
+  #hasCaughtUp = false
+  readonly #unwatch: () => void
+  /** Since when each change of a Node has been proposed (`performance.now()`). */
+  #proposedMs = new Map<string, number>()
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#reconcile(),
+    failed: ({ message }) => this.#options.log.warn('the sites were not updated; trying again', { error: message }),
+    retry: { firstMs: 1000, maxMs: 60_000 },
+    cooldownMs: () => 100,
+  })
+
+  constructor(options: SiteControllerOptions) {
+    this.#options = options
+    this.#nodes = this.#watch(nodes)
+    this.#crd = this.#watch(customresourcedefinitions, `metadata.name=${crdNameOf(sites)}`)
+    this.#unwatch = options.onChange(() => this.#reconciler.wake())
+  }
+
+  async stop(): Promise<void> {
+    this.#unwatch()
+    await this.#reconciler.stop()
+    for (const informer of [this.#nodes, this.#crd, this.#sites]) informer?.stop()
+  }
+
+  #watch<T extends KubernetesObject>(ref: ResourceRef<T>, fieldSelector?: string): Informer<T> {
+    const { client, log } = this.#options
+    const informer = createInformer(client, ref, { fieldSelector, log })
+    const wake = (): void => this.#reconciler.wake()
+    informer.addHandler({ added: wake, updated: wake, deleted: wake })
+    return informer
+  }
+
+  async #reconcile(): Promise<number | undefined> {
+    const { client, membership, voters } = this.#options
+    // A linearizable read, after which this node has everything that earlier leaders wrote.
+    if (!this.#hasCaughtUp) await client.resource(nodes).list({ limit: 1 })
+    this.#hasCaughtUp = true
+    const { writes, requeueMs } = this.#labelNodes()
+    const stored = this.#storedSites()
+    const allNodes = this.#nodes.list()
+    this.summaries = summarize(allNodes, stored ?? [], voters())
+    if (stored !== undefined) {
+      const objects = { api: client.resource(sites), stored, nodes: allNodes }
+      // A cluster with several voters may survive the loss of any one site today. A home site would end that.
+      const isNew = stored.length === 0 && voters().length === 1
+      writes.push(...this.summaries.map((site) => syncSite(site, objects, isNew && voterCount(site) > 0)))
+    }
+    if (stored !== undefined || this.#crd.list().length === 0) {
+      const placed = membership.members.map(({ key, name }) => [key, validSiteOf(this.#nodes.get(name))])
+      writes.push(membership.setSites(Object.fromEntries(placed), this.summaries.find(({ home }) => home)?.name))
+    }
+    for (const result of await Promise.allSettled(writes)) {
+      if (result.status === 'rejected' && !isStale(result.reason)) throw result.reason
+    }
+    return requeueMs
+  }
+
+  /** Undefined while the Site kind is not served, or not listed yet. */
+  #storedSites(): Site[] | undefined {
+    const [crd] = this.#crd.list()
+    if (!isEstablished(crd) || crd?.metadata?.deletionTimestamp) return undefined
+    if (this.#sites === undefined) {
+      this.#sites = this.#watch(sites)
+      const listed = (): void => {
+        this.#areSitesListed = true
+        this.#reconciler.wake()
+      }
+      // It rejects only when the controller stops.
+      this.#sites.synced().then(listed, () => {})
+    }
+    return this.#areSitesListed ? this.#sites.list() : undefined
+  }
+
+  #labelNodes(): { writes: Promise<unknown>[]; requeueMs?: number } {
+    const nowMs = performance.now()
+    const { membership } = this.#options
+    const before = this.#proposedMs
+    const writes: Promise<unknown>[] = []
+    let requeueMs: number | undefined
+    this.#proposedMs = new Map()
+    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(
+      this.#members(membership.members),
+      this.#members(membership.edges),
+    )) {
+      const node = this.#nodes.get(name)
+      const patch = node && assignmentPatch(node, assignment)
+      // The wait of a joining member starts before it has a Node.
+      if (node && !patch) continue
+      const key = `${name} ${assignment.site}`
+      const sinceMs = before.get(key) ?? nowMs
+      const remainingMs = sinceMs + settleMs - nowMs
+      this.#proposedMs.set(key, sinceMs)
+      if (remainingMs > 0) requeueMs = Math.min(requeueMs ?? remainingMs, remainingMs)
+      else if (patch) writes.push(this.#options.client.resource(nodes).patch(name, patch, { type: 'merge' }))
+    }
+    return { writes, requeueMs }
+  }
+
+  /** The members that have announced themselves, oldest first. */
+  #members(members: Member[]): SiteMember[] {
+    const { membership } = this.#options
+    const gone = new Set(membership.gone)
+    // A member that has rejoined a restored cluster is as old as its Node, whose timestamp is rounded down to a second.
+    const sinceMs = ({ name, joinedMs }: Member): number =>
+      Math.min(joinedMs, Date.parse(this.#nodes.get(name)?.metadata?.creationTimestamp ?? '') + 1000 || joinedMs)
+    return members
+      .sort((a, b) => sinceMs(a) - sinceMs(b))
+      .flatMap(({ key, name }) => {
+        const finding = membership.finding(key)
+        if (finding === undefined) return []
+        const node = this.#nodes.get(name)
+        return {
+          name,
+          neighbours: finding.neighbours.flatMap((neighbour) => membership.node(neighbour)?.name ?? []),
+          isGone: gone.has(key),
+          router: finding.router,
+          flag: siteNamePattern.test(finding.site ?? '') ? finding.site : undefined,
+          label: validSiteOf(node),
+          assigned: storedAssignment(node),
+        }
+      })
+  }
+}
+
+/** The write was based on an outdated object. The event that is on its way starts another run. */
+function isStale(error: unknown): boolean {
+  return isReason(error, 'Conflict') || isReason(error, 'AlreadyExists') || isReason(error, 'NotFound')
+}

@@ -1,0 +1,16 @@
+import { defineFeature } from '../../../framework/feature.ts'
+
+/** Groups the nodes into sites. */
+export const sites = defineFeature({
+  name: 'sites',
+  commands: [
+    {
+      name: 'site',
+      summary: 'list, name and check the sites: groups of nodes that share a local network',
+      load: () => import('./command.ts'),
+    },
+  ],
+  warnings: () => [import('./warnings.ts')],
+  controllers: () => import('./crd.ts'),
+  load: () => import('./start.ts'),
+})

@@ -1,0 +1,34 @@
+import type { SiteSpec } from '../../../../api/object/site-kind.ts'
+import { adminCall } from '../../../framework/admin-rpc.ts'
+import { field } from '../../../framework/request-schema.ts'
+import type { SiteReport } from './check/finding.ts'
+import type { SiteSummary } from './summary.ts'
+
+export interface SiteList {
+  sites: SiteSummary[]
+  /** False if this node has no quorum, so that the sites are as it last heard of them. */
+  current: boolean
+}
+
+export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'witnesses' | 'values'>> {
+  labels: Record<string, string>
+}
+
+const optionalText = field.optional(field.string)
+
+export const listSitesCall = adminCall('site-list').returns<SiteList>()
+
+export const showSiteCall = adminCall('site-show', { name: field.string }).returns<
+  SiteDetails & Pick<SiteList, 'current'>
+>()
+
+export const renameSiteCall = adminCall('site-rename', { from: field.string, to: field.string }).returns<void>()
+
+/** Without a name, no site is the home site afterwards. */
+export const setHomeCall = adminCall('site-home', { name: optionalText }).returns<void>()
+
+export const markLostCall = adminCall('site-lost', { name: field.string }).returns<void>()
+
+export const checkSitesCall = adminCall('site-check', { name: optionalText, namespace: optionalText }).returns<
+  SiteReport[]
+>()

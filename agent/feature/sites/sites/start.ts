@@ -1,0 +1,81 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { MetricSample } from '../../../../api/server/metrics.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import type { OnLeader } from '../../../framework/runnable.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { SiteController } from './controller.ts'
+import { siteDeletionGuard } from './deletion-guard.ts'
+import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
+import { type SiteSummary, voterCount } from './summary.ts'
+import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
+
+interface Needs {
+  mesh: Mesh
+  localApi: LocalApi
+  running: RunningNode
+  log: Logger
+}
+
+export async function start({ mesh, localApi, ...node }: Needs): Promise<Started> {
+  const log = node.log.child('sites')
+  const client = localApi.client('system:skein:sites')
+  localApi.registry.admission.add(siteDeletionGuard)
+  const { consensus } = mesh
+  const membership = mesh.membership!
+  const voters = (): string[] => consensus.status.configuration.voters.map((key) => mesh.nameOf(key) ?? key)
+  // The planner places this node anew after each change of the members or the voters.
+  const onChange = (changed: () => void) => consensus.tree.planner.onChange(changed)
+  let controller: SiteController | undefined
+  const startOnLeader: OnLeader['start'] = ({ client }) => {
+    controller = new SiteController({ client, membership, voters, onChange, log })
+    const stop = async (): Promise<void> => {
+      await controller?.stop()
+      controller = undefined
+    }
+    return { stop }
+  }
+  const admin = () => import('./admin.ts')
+  const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
+  return {
+    runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
+    warnings: () => controller?.summaries.flatMap(warningsOf) ?? [],
+    metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
+    admin: [
+      handle(listSitesCall, async () => ({
+        sites: (await (await admin()).readSites(client, voters())).summaries,
+        current: await isCurrent(),
+      })),
+      handle(showSiteCall, async ({ name }) => ({
+        ...(await (await admin()).showSite(client, voters(), name)),
+        current: await isCurrent(),
+      })),
+      handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, from, to)),
+      handle(setHomeCall, async ({ name }) => (await admin()).setHome(client, name)),
+      handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
+      handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(client, voters(), request)),
+    ],
+  }
+}
+
+function warningsOf({ name, phase, nodes }: SiteSummary): Warning[] {
+  // For a site of one, the warning about the unreachable node says it all.
+  if (nodes.length < 2) return []
+  if (phase === 'Lost') return [siteLostWarning(name)]
+  return phase === 'CutOff' ? [siteCutOffWarning(name)] : []
+}
+
+function metricsOf(summary: SiteSummary): MetricSample[] {
+  const { name: site, nodes, phase } = summary
+  const ready = nodes.filter((node) => node.ready).length
+  const cutOff = Number(phase === 'CutOff' || phase === 'Lost')
+  return [
+    gauge('skein_site_nodes', 'Nodes of a site. Reported by the leader.', nodes.length, { site }),
+    gauge('skein_site_ready_nodes', 'Ready nodes of a site. Reported by the leader.', ready, { site }),
+    gauge('skein_site_voters', 'Voters in a site. Reported by the leader.', voterCount(summary), { site }),
+    gauge('skein_site_cut_off', 'Whether no node of a site is reachable. Reported by the leader.', cutOff, { site }),
+  ]
+}

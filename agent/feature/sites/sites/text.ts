@@ -1,0 +1,51 @@
+/** The text output of `skein site`. */
+import { tableText } from '../../../framework/command/table-text.ts'
+import type { Finding, SiteReport } from './check/finding.ts'
+import type { SiteDetails, SiteList } from './rpc.ts'
+import { readyText, voterCount } from './summary.ts'
+
+const staleNote = (isCurrent: boolean): string =>
+  isCurrent ? '' : '\n\nThis node has no quorum. This is the last state that it knows.'
+
+export function listText({ sites, current }: SiteList): string {
+  if (sites.length === 0) return 'no sites yet: they are found once a node of this release is the leader'
+  const rows = sites.map((site) => {
+    const nodes = site.nodes.map(({ name }) => name).join(', ') || '-'
+    return [site.name, site.phase, readyText(site), String(voterCount(site)), site.home ? 'yes' : '-', nodes]
+  })
+  return tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) + staleNote(current)
+}
+
+export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>): string {
+  const pairs = (map: object): string =>
+    Object.entries(map)
+      .map((pair) => pair.join('='))
+      .join(', ') || '-'
+  const fields = [
+    ['Status:', site.phase],
+    ['Home:', site.home ? 'yes' : 'no'],
+    ['Lost after:', site.lostAfter],
+    ['Witnesses:', site.witnesses.join(', ') || '-'],
+    ['Labels:', pairs(site.labels)],
+    ['Values:', pairs(site.values)],
+  ]
+  const nodes = site.nodes.map(({ name, ready, voter, verdict }) => [
+    name,
+    verdict ?? (ready ? 'ready' : 'not ready'),
+    voter ? 'voter' : 'learner',
+  ])
+  return `${tableText(['Site:', site.name], fields)}\n\n${tableText(['NODE', 'STATUS', 'ROLE'], nodes)}${staleNote(site.current)}`
+}
+
+export function reportText({ site, cut, nodeFailure }: SiteReport): string {
+  return [`Site ${site}`, ...section('If it is cut off', cut), ...section('If a node dies', nodeFailure)].join('\n')
+}
+
+function section(title: string, findings: readonly Finding[]): string[] {
+  if (findings.length === 0) return [`  ${title}: no problems`]
+  const lines = [...Map.groupBy(findings, ({ remedy }) => remedy)].flatMap(([remedy, group]) => [
+    ...group.map(({ severity, subject, text }) => `    ${severity.padEnd(9)}${subject}: ${text}`),
+    `${' '.repeat(13)}${remedy}`,
+  ])
+  return [`  ${title}:`, ...lines]
+}

@@ -1,0 +1,23 @@
+import { defineWarning } from '../../../framework/warning.ts'
+
+export const siteCutOffWarning = defineWarning(
+  {
+    code: 'site-cut-off',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'No node of a site is reachable. Its pods may still be running.',
+    remedy: "Check the site's internet connection and power. If the site will not return, run skein site lost NAME.",
+  },
+  (site: string) => ({ subject: site, text: `the site ${site} is cut off: none of its nodes is reachable` }),
+)
+
+export const siteLostWarning = defineWarning(
+  {
+    code: 'site-lost',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A cut-off site was given up, so its pods are replaced in other sites.',
+    remedy: 'Reconnect the site, or remove its nodes with skein node remove.',
+  },
+  (site: string) => ({ subject: site, text: `the site ${site} is lost: its pods are replaced in other sites` }),
+)

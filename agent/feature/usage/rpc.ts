@@ -1,9 +1,0 @@
-import { adminCall } from '../../framework/admin-rpc.ts'
-import { field } from '../../framework/request-schema.ts'
-import type { Usage } from './shared/series.ts'
-
-/** Without a field, the usage of the node that is asked. */
-export const usageCall = adminCall('usage', {
-  node: field.optional(field.string),
-  namespace: field.optional(field.string),
-}).returns<Usage>()
