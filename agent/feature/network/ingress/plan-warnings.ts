@@ -5,7 +5,7 @@ import { nameOf } from './model/hosts.ts'
 import type { Objects } from './model/plan-input.ts'
 import { activeAccessKeys } from './nginx/config-map.ts'
 import type { Plan } from './plan/plan.ts'
-import { proxyOutdated, routeClosed } from './warnings.ts'
+import { proxyOutdated, routeClosed, routeSetAside } from './warnings.ts'
 
 const maxOfEachKind = 3
 
@@ -14,7 +14,9 @@ export function planWarnings(plan: Plan | undefined, objects: Objects): Warning[
   const closed = new Set(plan?.problems.filter(({ reason }) => reason === 'Closed').map(({ object }) => nameOf(object)))
   const outdated =
     plan?.ingressRoutes.length || activeAccessKeys(objects).length ? outdatedProxies(objects.list(nodes)) : []
+  const setAside = plan?.problems.filter(({ reason }) => reason === 'SetAside') ?? []
   return [
+    ...setAside.map(({ object, message }) => routeSetAside(nameOf(object), message)),
     ...[...closed].slice(0, maxOfEachKind).map(routeClosed),
     ...outdated.slice(0, maxOfEachKind).map(proxyOutdated),
   ]

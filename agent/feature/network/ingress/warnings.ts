@@ -67,3 +67,15 @@ export const proxyOutdated = defineWarning(
     text: `the node ${node} ignores the access rules of IngressRoutes and proxy settings`,
   }),
 )
+
+export const routeSetAside = defineWarning(
+  {
+    code: 'ingress-route-set-aside',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'This node does not serve an Ingress or route, because planning it failed, blocked the agent or crashed it.',
+    remedy: 'Correct or delete the object. A change of its spec or annotations makes the node try again.',
+  },
+  (name: string, message: string) => ({ subject: name, text: `the ${name} is not served: ${message}` }),
+)

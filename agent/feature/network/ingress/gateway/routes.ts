@@ -43,6 +43,16 @@ export function attachRoute(
   return [{ route, parents, unresolved: rules.unresolved }]
 }
 
+/** For a route whose rules must not be read. */
+export function refusedRoute(
+  route: Route,
+  gateways: ReadonlyMap<string, PlannedGateway>,
+  refusal: ValidationError,
+): PlannedRoute[] {
+  const ours = (route.spec.parentRefs ?? []).filter((reference) => gateways.has(parentKey(route, reference) ?? ''))
+  return ours.length > 0 ? [{ route, parents: ours.map((reference) => ({ reference, refusal })) }] : []
+}
+
 function listenersFor(
   route: Route,
   { sectionName, port }: ParentReference,

@@ -48,6 +48,10 @@ export const hasAccessRules = ({ isClosed, treatment, clientCertificate }: Ingre
   Boolean(clientCertificate) ||
   stepsOf(treatment).some((step) => step.allowFrom ?? step.denyFrom ?? step.passwords ?? step.forwardAuth)
 
+/** Without parsing: any annotation counts, except those of Skein and kubectl. */
+export const mayHaveAccessRules = ({ metadata }: Ingress): boolean =>
+  Object.keys(metadata?.annotations ?? {}).some((key) => !/^(skein\.local|kubectl\.kubernetes\.io)\//.test(key))
+
 /** Whether the Ingress is closed if this annotation is not usable. */
 export const isProtective = (key: string): boolean =>
   protectiveKeys.includes(key) ||

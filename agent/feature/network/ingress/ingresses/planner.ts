@@ -21,7 +21,7 @@ import type { PlannedIngressRoute } from '../traefik/ingress-route.ts'
 import { routerPath, routerPatterns } from '../traefik/router-annotations.ts'
 import { withHostHeader } from '../traefik/services.ts'
 import { addAliases } from './aliases.ts'
-import { hasAccessRules, type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
+import { hasAccessRules, type IngressAnnotations, mayHaveAccessRules, readIngressAnnotations } from './annotations.ts'
 import { HostRules } from './host-rules.ts'
 import { addCertificates, ownHost, patternOf, ruleHosts, starOf, tlsHosts } from './hosts.ts'
 import { ingressDemand } from './ingress-demand.ts'
@@ -86,6 +86,13 @@ export class IngressPlanner {
       this.#admitted.push({ ingress, wishes })
       for (const host of tlsHosts(ingress)) this.#secured.add(`${ingress.metadata!.namespace} ${host}`)
     })
+  }
+
+  /** For an Ingress that must not be read. */
+  refuse(ingress: Ingress): void {
+    this.#hasIngresses = true
+    if (mayHaveAccessRules(ingress))
+      this.#closeHosts(ingress, `the ${nameOf(ingress)} may restrict access there and cannot be served`)
   }
 
   addTo(ports: Ports, routes: PlannedIngressRoute[]): void {

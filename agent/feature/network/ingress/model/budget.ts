@@ -1,6 +1,8 @@
 /** How much of the proxy's configuration one namespace may fill. Every reload pays for all of it, on every node. Pure. */
+
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import { WorkBudget } from '../../../../framework/object-work/budget.ts'
 import { ValidationError } from './checks.ts'
 import { entryOf } from './model.ts'
 import { budgetAnnotation, maxBudgetFactor } from './setting-names.ts'
@@ -57,6 +59,7 @@ export function patternCost(pattern: string): number {
 /** The accounts of one plan. Callers charge the oldest objects first, so those are the ones that stay served. */
 export class Budget {
   readonly #objects: Objects
+  readonly #reading: WorkBudget
   readonly #accounts = new Map<string, Account>()
   readonly #endpointCounts = new Map<string, number>()
   /** Services of objects that were refused for the number of their endpoints. */
@@ -64,6 +67,18 @@ export class Budget {
 
   constructor(objects: Objects) {
     this.#objects = objects
+    this.#reading = new WorkBudget({
+      unit: 'bytes of routes and Middlewares to read',
+      perObject: 8_000_000,
+      perNamespace: (namespace) => 16_000_000 * budgetFactor(objects, namespace),
+      advice: 'use fewer or smaller routes and Middlewares',
+    })
+  }
+
+  /** Call it before reading. The charge stays if the object is refused later, because the work was done. Throws ValidationError. */
+  chargeReading(object: KubernetesObject, bytes: number): void {
+    const refusal = this.#reading.charge(object, bytes)
+    if (refusal) throw new ValidationError(refusal.message, refusal.reason)
   }
 
   /** Charges the whole demand to the object's namespace, or charges nothing and throws ValidationError. */

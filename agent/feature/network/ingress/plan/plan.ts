@@ -1,8 +1,11 @@
 import { keyOf } from '../../../../../api/client/reflector.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { configmaps, ingressclasses, ingresses } from '../../../../../api/schema/generated/resources.ts'
 import type { Ingress } from '../../../../../api/schema/generated/types/networking-v1.ts'
+import { SetAside, weightOf } from '../../../../framework/object-work/budget.ts'
+import { quarantine } from '../../../../framework/object-work/quarantine.ts'
 import { type PlannedGateway, planGateways } from '../gateway/listeners.ts'
-import { attachRoute, type PlannedRoute } from '../gateway/routes.ts'
+import { attachRoute, type PlannedRoute, refusedRoute } from '../gateway/routes.ts'
 import { addGateways } from '../gateway/sites.ts'
 import { IngressPlanner, ingressPorts } from '../ingresses/planner.ts'
 import { attempt, ValidationError } from '../model/checks.ts'
@@ -17,7 +20,7 @@ import { Sources } from '../model/sources.ts'
 import { ourIngressRoutes, type TraefikObject } from '../model/traefik-kinds.ts'
 import type { Upstreams } from '../model/upstreams.ts'
 import { clusterSettings } from '../nginx/config-map.ts'
-import { type PlannedIngressRoute, planIngressRoute } from '../traefik/ingress-route.ts'
+import { type PlannedIngressRoute, planIngressRoute, refusedIngressRoute } from '../traefik/ingress-route.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
 /** The desired state of the proxy, and the problems to report on its objects. */
@@ -43,7 +46,18 @@ export interface Plan {
   problems: Problem[]
 }
 
-/** Pure. A problem in one object affects only that object. */
+/** Charges for reading the object, and then plans it. Returns the reason if the object is set aside instead. */
+function guarded(object: KubernetesObject, sources: Sources, plan: () => void): ValidationError | undefined {
+  const result = quarantine.run(object, () =>
+    attempt((): undefined => {
+      sources.budget.chargeReading(object, weightOf((object as TraefikObject).spec))
+      plan()
+    }),
+  )
+  return result instanceof SetAside ? new ValidationError(result.message, result.reason) : result
+}
+
+/** Pure, except that it skips quarantined objects. A problem in one object affects only that object. */
 export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const sources = new Sources(objects, facts)
   const { owners } = sources
@@ -61,9 +75,17 @@ export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const routers: PlannedIngressRoute[] = []
   // All kinds draw on one budget, the oldest object first.
   for (const object of [...ours, ...ingressRoutes, ...routeKinds.flatMap((kind) => objects.list(kind))].sort(byAge)) {
-    if (object.kind === 'Ingress') planner.admit(object as Ingress)
-    else if (object.kind === 'IngressRoute') routers.push(planIngressRoute(object as TraefikObject, sources))
-    else routes.push(...attachRoute(object as Route, byKey, sources))
+    const refusal = guarded(object, sources, () => {
+      if (object.kind === 'Ingress') planner.admit(object as Ingress)
+      else if (object.kind === 'IngressRoute') routers.push(planIngressRoute(object as TraefikObject, sources))
+      else routes.push(...attachRoute(object as Route, byKey, sources))
+    })
+    if (!refusal) continue
+    if (object.kind === 'Ingress') planner.refuse(object as Ingress)
+    else if (object.kind === 'IngressRoute')
+      routers.push(refusedIngressRoute(object as TraefikObject, refusal, sources))
+    else routes.push(...refusedRoute(object as Route, byKey, refusal))
+    sources.tell(object, refusal)
   }
   const ports: Ports = new Map()
   addGateways(ports, gateways, sources, owners)

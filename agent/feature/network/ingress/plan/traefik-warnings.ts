@@ -35,7 +35,7 @@ function inspect(object: TraefikObject, sources: Sources): void {
       tell('a rule without Host() does not apply to the hosts of other namespaces')
     for (const key of activeAccessKeys(sources.objects))
       tell(`the proxy setting ${key} protects only Ingresses: use a Middleware here`)
-  } else if (object.kind === 'Middleware') readMiddleware({ middleware: object, sources, id: '' })
+  } else if (object.kind === 'Middleware') readMiddleware({ middleware: object, sources })
   else if (object.kind === 'TLSOption') {
     if (object.metadata?.name === 'default' && object.metadata.namespace !== 'kube-system')
       tell('outside kube-system, the TLSOption "default" applies only to its own namespace')

@@ -13,8 +13,6 @@ import { checkedRange } from './matchers.ts'
 export interface MiddlewareContext {
   sources: Sources
   middleware: TraefikObject
-  /** Identifies this use of the Middleware, because each route has its own limits. */
-  id: string
 }
 
 function basicAuth(options: Fields, { sources, middleware }: MiddlewareContext): RequestPolicy {
@@ -90,9 +88,11 @@ function limitKey(options: Fields, usual: 'client' | 'host'): Template {
   return [{ of: source.flag('requestHost') ? 'host' : usual }]
 }
 
+/** Each route has its own limits, so `middlewarePolicy` sets their ids. */
+const id = ''
 const maxRequests = 1_000_000
 
-function rateLimit(options: Fields, { id }: MiddlewareContext): RequestPolicy {
+function rateLimit(options: Fields): RequestPolicy {
   const requests = options.number('average', 0, maxRequests)
   const period =
     typeof options.values.period === 'number' ? `${options.values.period}` : (options.text('period') ?? '1')
@@ -105,7 +105,7 @@ function rateLimit(options: Fields, { id }: MiddlewareContext): RequestPolicy {
     : {}
 }
 
-function inFlightReq(options: Fields, { id }: MiddlewareContext): RequestPolicy {
+function inFlightReq(options: Fields): RequestPolicy {
   return { limits: [{ id, key: limitKey(options, 'host'), capacity: options.number('amount') ?? 0, status: 429 }] }
 }
 

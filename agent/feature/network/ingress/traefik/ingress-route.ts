@@ -71,9 +71,24 @@ export function planIngressRoute(object: TraefikObject, sources: Sources): Plann
     }
   })
   if (!(refusal instanceof ValidationError)) return planned
-  if (mayRestrict(object.spec)) closeHosts(claimedHosts(object), refusal)
-  else sources.tell(object, refusal)
-  return { ...planned, rules: [] }
+  const { closedHosts } = refusedIngressRoute(object, refusal, sources)
+  return { ...planned, rules: [], closedHosts: planned.closedHosts.concat(closedHosts) }
+}
+
+/** Serves none of its routes, and closes its hosts if it may have access rules. */
+export function refusedIngressRoute(
+  object: TraefikObject,
+  refusal: ValidationError,
+  sources: Sources,
+): PlannedIngressRoute {
+  if (!mayRestrict(object.spec)) {
+    sources.tell(object, refusal)
+    return { object, rules: [], closedHosts: [] }
+  }
+  const message = `every request for its hosts is refused with 503, because ${refusal.message}`
+  sources.tell(object, { reason: 'Closed', message })
+  const hosts = claimedHosts(object)
+  return { object, rules: [], closedHosts: hosts.length > 0 ? hosts : [anyHost] }
 }
 
 /** The conditions that the proxy tests for a rule. */

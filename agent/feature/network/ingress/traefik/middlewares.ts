@@ -1,9 +1,11 @@
 /** Translates a route's Middlewares into a chain of request policies. */
+
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { weightOf } from '../../../../framework/object-work/budget.ts'
 import { patternCost } from '../model/budget.ts'
 import { attempt, ValidationError } from '../model/checks.ts'
 import { nameOf } from '../model/hosts.ts'
-import { maxCounters, type RequestPolicy, stepsOf } from '../model/model.ts'
+import { entryOf, maxCounters, type RequestPolicy, stepsOf } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
 import { middlewareKinds } from '../model/traefik-kinds.ts'
 import { accessMiddlewares, type MiddlewareContext } from './access-middlewares.ts'
@@ -14,6 +16,11 @@ import { pathMiddlewares } from './path-middlewares.ts'
 import { type Reference, referenceIn, resolve } from './references.ts'
 
 const maxMiddlewares = 32
+/** What the use of even an empty Middleware costs. */
+const bytesPerUse = 128
+
+/** For each plan, because a translation also depends on Secrets and Services. */
+const translations = new WeakMap<Sources, Map<KubernetesObject, ReturnType<typeof readMiddleware> | ValidationError>>()
 
 const textTypes = [
   ...['html', 'css', 'plain', 'javascript', 'xml', 'csv'].map((name) => `text/${name}`),
@@ -83,16 +90,19 @@ export function middlewarePolicy(
 ): RequestPolicy {
   const { namespace, name } = object.metadata!
   const chain = [firstStep]
+  const translated = translations.get(sources) ?? translations.set(sources, new Map()).get(sources)!
   let count = 0
   const add = (reference: Reference, from: string) => {
     if (++count > maxMiddlewares)
       throw new ValidationError(`it has more than ${maxMiddlewares} Middlewares, or a chain that contains itself`)
     const middleware = resolve(middlewareKinds, reference, from, sources)
     const id = `${namespace}/${name} ${object.kind} ${index} ${count}`
-    const read = attempt(() => readMiddleware({ sources, middleware, id }))
+    sources.budget.chargeReading(object, bytesPerUse + weightOf(middleware.spec))
+    const read = entryOf(translated, middleware, () => attempt(() => readMiddleware({ sources, middleware })))
     if (read instanceof ValidationError)
       throw new ValidationError(`the ${nameOf(middleware)} is not usable: ${read.message}`)
-    if (read.policy) chain.push(read.policy)
+    const limits = read.policy?.limits?.map((limit) => ({ ...limit, id }))
+    if (read.policy) chain.push(limits ? { ...read.policy, limits } : read.policy)
     for (const member of read.members) add(member, middleware.metadata!.namespace!)
   }
   for (const reference of references) add(reference, namespace!)

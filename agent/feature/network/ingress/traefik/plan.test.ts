@@ -190,3 +190,37 @@ test('an unsupported option of a sticky cookie is named, and the route is served
   expect(JSON.stringify(traefikFindings(one, stored(), ''))).toContain('sticky.cookie.partitioned')
   expect(first([one])).toBe('a/web:80')
 })
+
+test('a Middleware is read once however often it is named, and each use has its own limit', () => {
+  const readsFor = (uses: number) => {
+    let reads = 0
+    const inFlightReq = Object.defineProperty({}, 'amount', { enumerable: true, get: () => ++reads })
+    const middlewares = Array(uses).fill({ name: 'guard' })
+    const { ports } = plan([route('a/web', { middlewares }), object('Middleware', 'a/guard', { inFlightReq })])
+    const { chain } = ports.get(443)!.sites.get('nodes')!.hosts.get('a.test')!.rules[0]!.targets[0]!.treatment
+    expect(new Set(chain!.flatMap(({ limits = [] }) => limits.map(({ id }) => id))).size).toBe(uses)
+    return reads
+  }
+  expect(readsFor(2)).toBe(readsFor(1))
+})
+
+test('each use of a Middleware is charged, and other routes stay served', () => {
+  const all = [
+    object('Middleware', 'a/guard', { retry: { note: 'x'.repeat(500_000) } }),
+    route('a/big', { middlewares: Array(32).fill({ name: 'guard' }) }),
+    route('a/web', { match: 'Host(`b.test`)' }),
+  ]
+  expect([first(all), first(all, 'b.test')]).toEqual([503, 'a/web:80'])
+})
+
+test('a route whose planning throws is set aside, and its protected host is closed', () => {
+  const retry = Object.defineProperty({}, 'attempts', { enumerable: true, get: () => JSON.parse('{') })
+  const all = [
+    guarded(),
+    object('Middleware', 'a/guard', { retry }),
+    route('a/open'),
+    route('b/web', { match: 'Host(`b.test`)' }),
+  ]
+  expect([first(all), first(all, 'b.test')]).toEqual([503, 'b/web:80'])
+  expect(planWarnings(plan(all), cluster(all))[0]).toMatchObject({ code: 'ingress-route-set-aside' })
+})
