@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { startProgram } from '../../mesh/program/program.ts'
 import type { VolumeUser } from './volume-users.ts'
 
 /**
@@ -38,12 +39,9 @@ export async function freeze(
   const freezers = users.map(({ freezer }) => freezer)
   while (freezers.some((freezer) => running.has(freezer))) await Promise.all(freezers.map((file) => running.get(file)))
   const startMs = performance.now()
-  const guard = Bun.spawn(
+  const guard = startProgram(
     ['/bin/sh', '-c', guardScript, 'skein-freeze', String(limitMs / 1000), ...statesOf(freezers[0]!), ...freezers],
-    {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-    },
+    { stdio: ['pipe', 'ignore', 'ignore'], detached: true, isUrgent: true },
   )
   const resumers = users.map((user) => user.pauseProbes())
   let hasEnded = false

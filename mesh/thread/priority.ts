@@ -10,7 +10,8 @@ let isRaised = false
  * answering. Not where somebody has chosen its priority, or where it may not.
  */
 export function raisePriority(): void {
-  if (getPriority() !== 0) return
+  // The exec of an upgrade keeps the raised priority.
+  if (![0, raised].includes(getPriority())) return
   try {
     setPriority(raised)
     isRaised = true
@@ -26,7 +27,7 @@ export function raisePriority(): void {
   }
 }
 
-/** For starting a program that stays: it, and all that it starts, would have the raised priority. */
+/** For starting a program, which would otherwise inherit the raised priority. */
 export function withUsualPriority<T>(start: () => T): T {
   if (!isRaised) return start()
   setPriority(0)

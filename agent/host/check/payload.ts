@@ -3,6 +3,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { tryProgram } from '../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
@@ -51,16 +52,13 @@ async function tryStore(directory: string): Promise<string> {
 }
 
 /** The first line of `--version` of a program in the payload. */
-function programVersion(payload: Payload, program: string): string {
-  const result = Bun.spawnSync([payload.path(program), '--version'], {
-    env: { ...process.env, LD_LIBRARY_PATH: payload.path('lib') },
-    stdout: 'pipe',
-    stderr: 'pipe',
-  })
-  const [line = ''] = result.stdout.toString().split('\n')
-  if (result.exitCode === 0 && line !== '') return line
-  const said = result.stderr.toString().trim().split('\n')[0]
-  throw new Error(`exit ${result.exitCode ?? result.signalCode}${said ? `: ${said}` : ''}`)
+async function programVersion(payload: Payload, program: string): Promise<string> {
+  const env = { ...process.env, LD_LIBRARY_PATH: payload.path('lib') }
+  const { exitCode, outcome, stdout, stderr } = await tryProgram([payload.path(program), '--version'], { env })
+  const [line = ''] = stdout.split('\n')
+  if (exitCode === 0 && line !== '') return line
+  const said = stderr.trim().split('\n')[0]
+  throw new Error(`${outcome}${said ? `: ${said}` : ''}`)
 }
 
 export interface PayloadCheck {

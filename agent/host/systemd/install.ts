@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { tryProgram } from '../../../mesh/program/program.ts'
 import { realPathOf } from '../../cluster/node-record.ts'
 import { replaceFile } from '../../config/replace-file.ts'
 import { unlinkClients } from './client-links.ts'
@@ -46,7 +47,7 @@ export async function removeUnit(): Promise<void> {
 }
 
 async function systemctl(...args: string[]): Promise<void> {
-  const child = Bun.spawn(['systemctl', ...args], { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe' })
-  const said = await new Response(child.stderr).text()
-  if ((await child.exited) !== 0) throw new Error(`systemctl ${args.join(' ')} failed: ${said.trim()}`)
+  // systemd applies the unit's own timeouts.
+  const { exitCode, stderr } = await tryProgram(['systemctl', ...args], { timeoutMs: Infinity })
+  if (exitCode !== 0) throw new Error(`systemctl ${args.join(' ')} failed: ${stderr.trim()}`)
 }

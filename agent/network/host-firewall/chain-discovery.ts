@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
+import { findProgram, runProgram } from '../../../mesh/program/program.ts'
 import type { Family } from '../address/address.ts'
 import { type Hook, type HostChain, hooks } from './chain.ts'
 import { readLegacyChains } from './legacy-chains.ts'
 import { type ChainPlace, filterChains, type HostTable, readTable } from './nftables-chains.ts'
-import { findProgram, output } from './program.ts'
 
 export interface FoundChain {
   hook: Hook
@@ -95,12 +95,12 @@ export async function legacyProgram(family: Family = 'IPv4'): Promise<string> {
   const legacy = findProgram(legacyName(family))
   if (legacy !== null) return legacy
   const program = findProgram(`${legacyPrefixes[family]}tables`)
-  if (program !== null && !(await output([program, '--version'])).includes('nf_tables')) return program
+  if (program !== null && !(await runProgram([program, '--version'])).includes('nf_tables')) return program
   throw new Error(`the program ${legacyName(family)} is not installed`)
 }
 
 export const iptables = (program: string, ...args: string[]): Promise<string> =>
-  output([program, '--wait', '10', ...args])
+  runProgram([program, '--wait', '10', ...args])
 
 export async function legacyChains(program: string, mark: string): Promise<FoundChain[]> {
   const others = readLegacyChains(await iptables(program, '-S'), mark)

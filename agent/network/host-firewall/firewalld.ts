@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { findProgram, ProgramError, tryProgram } from '../../../mesh/program/program.ts'
 import { type AllowRule, type Hook, type HostChain, hooks, textOf } from './chain.ts'
 import { policyFile, policyName, richRule, settingsIn, zoneFile, zoneName } from './firewalld-policy.ts'
-import { findProgram, output } from './program.ts'
 
 const configuration = '/etc/firewalld'
 
@@ -133,9 +133,13 @@ export async function hasUnsavedSettings(): Promise<boolean> {
   return false
 }
 
-function firewallCommand(...args: string[]): Promise<string> {
+async function firewallCommand(...args: string[]): Promise<string> {
   const program = findProgram('firewall-cmd')
-  return program === null ? Promise.reject(new Error('firewall-cmd is not installed')) : output([program, ...args])
+  if (program === null) throw new Error('firewall-cmd is not installed')
+  const { exitCode, outcome, stdout, stderr } = await tryProgram([program, ...args])
+  // It prints some errors to standard output.
+  if (exitCode !== 0) throw new ProgramError(program, { outcome, stderr: stderr || stdout })
+  return stdout
 }
 
 export function without(allowRules: AllowRule[], others: AllowRule[]): AllowRule[] {

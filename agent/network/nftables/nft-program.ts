@@ -1,3 +1,4 @@
+import { programPath, tryProgram } from '../../../mesh/program/program.ts'
 import type { Payload } from '../../payload/payload.ts'
 
 /** The payload's `nft`, and the directory of the libraries that it loads. */
@@ -34,7 +35,7 @@ export class NftProgram {
   #candidates: Candidate[]
 
   /** Throws if there is neither a packed nft nor one on the host. */
-  constructor(packed: PackedNft | undefined, path = `${process.env.PATH}:/usr/sbin:/sbin`) {
+  constructor(packed: PackedNft | undefined, path = programPath()) {
     const ofHost = Bun.which('nft', { PATH: path })
     this.#candidates = [
       ...(packed ? [{ program: packed.program, env: { LD_LIBRARY_PATH: packed.libraries } }] : []),
@@ -75,21 +76,12 @@ export class NftProgram {
 }
 
 async function spawnNft({ program, env }: Candidate, script: string, flags: string[]): Promise<string> {
-  const start = async () =>
-    Bun.spawn([program, ...flags, '--file', '-'], {
-      // Bun passes a buffer as a complete file (memfd), so nft never gets half a script from an agent that is killed.
-      stdin: Buffer.from(`${script}\n`),
-      stdout: 'pipe',
-      stderr: 'pipe',
-      env: { ...env, LC_ALL: 'C' },
-      timeout: timeoutMs,
-      killSignal: 'SIGKILL',
-    })
-  const child = await start().catch((error: Error) => {
+  const options = { input: `${script}\n`, env: { ...env, LC_ALL: 'C' }, timeoutMs, isUrgent: true }
+  const result = await tryProgram([program, ...flags, '--file', '-'], options).catch((error: Error) => {
     throw new NftCrash(`${program} cannot be started (${error.message})`)
   })
-  const [output, errors, code] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])
-  if (child.signalCode !== null) throw new NftCrash(`${program} was terminated by ${child.signalCode}`)
+  const { exitCode: code, stdout: output, stderr: errors } = result
+  if (code === null) throw new NftCrash(`${program} ${result.outcome}`)
   if (code === cannotStart) throw new NftCrash(`${program} cannot be started (${firstLines(errors)})`)
   if (code !== 0) throw new Error(`nftables: ${firstLines(errors)}`)
   return output

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { tryProgram } from '../../../mesh/program/program.ts'
 import { parseReference } from '../oci/reference.ts'
 import { type DockerEntry, type FoundCredentials, matchesImage, matchingCredentials } from './credentials.ts'
 
@@ -117,19 +118,14 @@ async function readProviders(file: string): Promise<Provider[]> {
 async function run(provider: Provider, directory: string, image: string): Promise<ProviderResponse> {
   const { name, apiVersion, args, env, tokenAttributes } = provider
   if (tokenAttributes?.requireServiceAccount) throw new Error('service account tokens are not supported')
-  const child = Bun.spawn([join(directory, name), ...(args ?? [])], {
+  const { exitCode, outcome, stdout } = await tryProgram([join(directory, name), ...(args ?? [])], {
     env: { ...process.env, ...Object.fromEntries((env ?? []).map((variable) => [variable.name, variable.value])) },
-    stdin: Buffer.from(JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', image })),
-    stderr: 'ignore',
-    timeout: timeoutMs,
-    maxBuffer: maxResponseBytes,
-    killSignal: 'SIGKILL',
+    input: JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', image }),
+    timeoutMs,
+    maxOutputBytes: maxResponseBytes,
   })
-  const output = child.stdout.text()
-  if ((await child.exited) !== 0) {
-    throw new Error(`it exited with ${child.exitCode ?? child.signalCode}; run it on the node to see its error`)
-  }
-  const response = parseQuietly<ProviderResponse>(await output)
+  if (exitCode !== 0) throw new Error(`it ${outcome}; run it on the node to see its error`)
+  const response = parseQuietly<ProviderResponse>(stdout)
   if (response?.kind === 'CredentialProviderResponse' && response.apiVersion === apiVersion) {
     return response as ProviderResponse
   }

@@ -49,7 +49,7 @@ test('a provider is called for matching images, and again when its response expi
 })
 
 test.each([
-  ['echo hunter2 >&2; exit 3', 'exited with 3'],
+  ['echo hunter2 >&2; exit 3', 'exited with status 3'],
   ['echo {hunter2', 'printed no CredentialProviderResponse'],
 ])('a failing provider is named, and its output is not: %s', async (script, message) => {
   const [problem] = (await withProvider(script).find('a.test/one')).problems

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
   closeSync,
@@ -16,7 +15,7 @@ import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { withUsualPriority } from '../../../mesh/thread/priority.ts'
+import { startProgram } from '../../../mesh/program/program.ts'
 import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import { removeBrokenCniResults } from './cni-results.ts'
@@ -204,8 +203,9 @@ export class Containerd {
     const startedMs = clock.monotonicMs()
     const logFd = openSync(this.#logFile, 'a', 0o600)
     const program = payload.path('bin/containerd')
-    const child = withUsualPriority(() =>
-      spawn(program, ['--config', this.#configFile], {
+    let child: Bun.Subprocess
+    try {
+      child = startProgram([program, '--config', this.#configFile], {
         detached: true,
         stdio: ['ignore', logFd, logFd],
         cwd: '/',
@@ -214,20 +214,18 @@ export class Containerd {
           LD_LIBRARY_PATH: payload.path('lib'),
           ...(this.#proxyUrl ? pacedEnvironment(this.#proxyUrl) : pullEnvironment()),
         },
-      }),
-    )
-    closeSync(logFd)
-    let failure: Error | undefined
-    child.on('error', (error) => {
-      failure = error
-    })
-    child.on('exit', () => this.#wake?.())
+        onExit: () => this.#wake?.(),
+      })
+    } catch (error) {
+      throw new Error(`cannot start containerd: ${(error as Error).message}`)
+    } finally {
+      closeSync(logFd)
+    }
     child.unref()
-    this.#pid = child.pid ?? 0
+    this.#pid = child.pid
     while (!(await this.#answers(1000))) {
       if (this.#stopped) return
       signal?.throwIfAborted()
-      if (failure) throw new Error(`cannot start containerd: ${failure.message}`)
       if (child.exitCode !== null || child.signalCode !== null) {
         throw new Error(`containerd exited immediately:\n${this.#logTail()}`)
       }

@@ -1,3 +1,4 @@
+import { tryProgram } from '../../../mesh/program/program.ts'
 import type { CpuAndMemory } from '../model/resources.ts'
 import { cpuWeight } from '../model/resources.ts'
 
@@ -52,12 +53,7 @@ const array = (entries: string[][]) => [String(entries.length), ...entries.flat(
 
 /** What busctl complains of; '' when it does not. */
 async function call(method: string, signature: string, ...args: string[]): Promise<string> {
-  const child = Bun.spawn(['busctl', '--system', 'call', ...manager, method, signature, ...args], {
-    stdin: 'ignore',
-    stdout: 'ignore',
-    stderr: 'pipe',
-    timeout: 30_000,
-  })
-  const said = await child.stderr.text()
-  return (await child.exited) === 0 ? '' : said.trim() || `busctl exited with ${child.exitCode ?? child.signalCode}`
+  const command = ['busctl', '--system', 'call', ...manager, method, signature, ...args]
+  const { exitCode, outcome, stderr } = await tryProgram(command, { timeoutMs: 30_000 })
+  return exitCode === 0 ? '' : stderr.trim() || `busctl ${outcome}`
 }

@@ -1,17 +1,13 @@
 /** Uses systemd-logind's inhibitor locks, which delay a shutdown and notify their holders when it begins. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { runProgram, streamProgram } from '../../../mesh/program/program.ts'
 
 const manager = 'org.freedesktop.login1.Manager'
 /** Removed by a reboot. The name sorts after the file of unattended-upgrades, which sets the same option. */
 const settingFile = '/run/systemd/logind.conf.d/zz-skein.conf'
 
-async function run(...command: string[]): Promise<string> {
-  const child = Bun.spawn(command, { stdin: 'ignore', stderr: 'pipe', timeout: 30_000 })
-  const [said, complaint] = await Promise.all([child.stdout.text(), child.stderr.text()])
-  if ((await child.exited) !== 0) throw new Error(`${command[0]}: ${complaint.trim() || 'no answer'}`)
-  return said.trim()
-}
+const run = async (...command: string[]): Promise<string> => (await runProgram(command, { timeoutMs: 30_000 })).trim()
 
 async function property(name: string): Promise<string | undefined> {
   return (
@@ -49,12 +45,7 @@ export async function inhibitShutdown(prepare: () => Promise<void>, signal: Abor
     'monitor',
     `--match=type='signal',interface='${manager}',member='PrepareForShutdown'`,
   ]
-  const child = Bun.spawn(command, { stdin: 'ignore', stderr: 'pipe', signal })
-  try {
-    // Any user can send this D-Bus signal, so confirm it with logind.
-    for await (const _ of child.stdout) if (await isShuttingDown()) return await prepare()
-    throw new Error((await child.stderr.text()).trim() || 'systemd-inhibit exited')
-  } finally {
-    child.kill()
-  }
+  // Any user can send this D-Bus signal, so confirm it with logind.
+  for await (const _ of streamProgram(command, signal)) if (await isShuttingDown()) return await prepare()
+  throw new Error('systemd-inhibit exited')
 }

@@ -1,3 +1,5 @@
+import { tryProgram } from '../../../../mesh/program/program.ts'
+
 /** The fields that are used from `smartctl --json`. */
 export interface SmartReport {
   smart_status?: { passed?: boolean }
@@ -15,8 +17,7 @@ export async function querySmart(smartctl: string, disk: string): Promise<SmartR
   const command = [smartctl, '--json', '--health', '--attributes', '--nocheck=standby', `/dev/${disk}`]
   try {
     // The exit status is ignored, because it is non-zero for exactly the disks that are failing.
-    const { stdout } = Bun.spawn(command, { stderr: 'ignore', timeout: 60_000, killSignal: 'SIGKILL' })
-    const report = (await new Response(stdout).json()) as SmartReport
+    const report = JSON.parse((await tryProgram(command, { timeoutMs: 60_000 })).stdout) as SmartReport
     return report.smart_status === undefined ? undefined : report
   } catch {
     // smartctl before version 7 has no JSON output.

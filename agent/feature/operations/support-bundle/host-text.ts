@@ -1,7 +1,7 @@
 /** Reads logs and the output of programs, with limits. Text is cut between lines, since half a secret may not be recognized. */
 
 import { stat } from 'node:fs/promises'
-import { within } from '../../../../mesh/clock/deadline.ts'
+import { programEnv, tryProgram } from '../../../../mesh/program/program.ts'
 import type { LogLimits } from './report.ts'
 
 const timeoutMs = 15_000
@@ -9,27 +9,11 @@ const cutMark = '[cut at the size limit]\n'
 
 /** The beginning of a program's output. Rejects if the program hangs, or fails without output. */
 export async function programOutput(command: string[], maxBytes = 256 * 1024, variables = {}): Promise<string> {
-  const env = { PATH: `${process.env.PATH ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C', TZ: 'UTC', ...variables }
-  const child = Bun.spawn(command, { env, stdio: ['ignore', 'pipe', 'ignore'] })
-  const read = async () => {
-    const chunks: Uint8Array[] = []
-    let sizeBytes = 0
-    for await (const chunk of child.stdout) {
-      chunks.push(chunk)
-      sizeBytes += chunk.length
-      if (sizeBytes <= maxBytes) continue
-      const text = Buffer.concat(chunks, maxBytes).toString()
-      return text.slice(0, text.lastIndexOf('\n') + 1) + cutMark
-    }
-    const status = await child.exited
-    if (status !== 0 && sizeBytes === 0) throw new Error(`${command[0]} exited with status ${status}`)
-    return Buffer.concat(chunks).toString()
-  }
-  try {
-    return await within(timeoutMs, read(), () => new Error(`${command[0]} did not finish in ${timeoutMs / 1000} s`))
-  } finally {
-    child.kill('SIGKILL')
-  }
+  const options = { env: { ...programEnv(), ...variables }, timeoutMs, maxOutputBytes: maxBytes }
+  const { exitCode, exceeded, outcome, stdout } = await tryProgram(command, options)
+  if (exceeded === 'output') return stdout.slice(0, stdout.lastIndexOf('\n') + 1) + cutMark
+  if (exitCode !== 0 && stdout === '') throw new Error(`${command[0]} ${outcome}`)
+  return stdout
 }
 
 /** The newest entries of systemd's journal that match the filter, oldest first. */

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { chmod, chown, open, realpath, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { tryProgram } from '../../../../mesh/program/program.ts'
 import { startThread } from '../../../../mesh/thread/thread.ts'
 import type { Layer } from '../image-mounts.ts'
 import type { LayerFile, LayerTask } from './layer-task.ts'
@@ -85,8 +86,7 @@ export async function replaceFile(folder: string, file: LayerFile, content: Asyn
     await chown(fresh, file.uid, file.gid)
     await chmod(fresh, file.mode)
     // Its capabilities. Where the file is gone, they are too.
-    await Bun.spawn(['cp', '--attributes-only', '--preserve=xattr,timestamps', path, fresh], { stderr: 'ignore' })
-      .exited
+    await tryProgram(['cp', '--attributes-only', '--preserve=xattr,timestamps', path, fresh])
     await handle.sync()
     await rename(fresh, path)
   } finally {

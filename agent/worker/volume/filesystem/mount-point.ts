@@ -5,7 +5,7 @@
 
 import { existsSync, lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { withUsualPriority } from '../../../../mesh/thread/priority.ts'
+import { ProgramError, tryProgram } from '../../../../mesh/program/program.ts'
 import { mountsBelow } from '../../host/mount.ts'
 
 /** @param path resolved */
@@ -47,18 +47,9 @@ export async function unmountAllIn(folder: string, top: string): Promise<void> {
 
 /** Runs a host program that may block on a server or disk. Throws with the program's output. */
 export async function runHostCommand(command: string[], timeoutMs: number): Promise<void> {
-  // In its own process group, because mount(8) delegates to a child process.
-  const child = withUsualPriority(() =>
-    Bun.spawn(command, { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe', detached: true }),
-  )
-  const late = Promise.withResolvers<undefined>()
-  const timer = setTimeout(late.resolve, timeoutMs)
-  const exitCode = await Promise.race([child.exited, late.promise])
-  clearTimeout(timer)
-  if (exitCode === 0) return
-  if (exitCode !== undefined) throw new Error((await child.stderr.text()).trim().replace(/\s+/g, ' '))
-  process.kill(-child.pid, 'SIGKILL')
-  throw new Error(`the volume's server or disk did not answer within ${timeoutMs / 1000} s`)
+  const result = await tryProgram(command, { timeoutMs, forks: true })
+  if (result.exceeded) throw new Error(`the volume's server or disk did not answer within ${timeoutMs / 1000} s`)
+  if (result.exitCode !== 0) throw new ProgramError(command[0]!, result)
 }
 
 /** Checks from a child process that a volume responds, before this process opens a file in it and risks blocking. */

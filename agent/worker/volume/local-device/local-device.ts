@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { EventType } from '../../../../api/client/event/event-sink.ts'
 import type { PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
+import { findProgram, tryProgram } from '../../../../mesh/program/program.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
 import { isMounted, runHostCommand } from '../filesystem/mount-point.ts'
@@ -118,20 +119,16 @@ export class LocalDevices {
 
 /** Whether it has a file system, partition table, RAID, LVM or LUKS. Throws where that cannot be told. */
 async function hasSignature(device: string): Promise<boolean> {
-  const blkid = Bun.spawn([program('blkid'), '--probe', '--output', 'export', device], {
-    stderr: 'pipe',
-    timeout: mountTimeoutMs,
-  })
-  const [found, problem, exitCode] = await Promise.all([blkid.stdout.text(), blkid.stderr.text(), blkid.exited])
+  const command = [program('blkid'), '--probe', '--output', 'export', device]
+  const { exitCode, outcome, stdout, stderr } = await tryProgram(command, { timeoutMs: mountTimeoutMs })
   if (exitCode === nothingFound) return false
-  if (exitCode !== 0)
-    throw new Error(`blkid cannot identify the contents of ${device}: ${problem.trim() || `exit ${exitCode}`}`)
+  if (exitCode !== 0) throw new Error(`blkid cannot identify the contents of ${device}: ${stderr.trim() || outcome}`)
   // It also succeeds for an empty partition, for which it prints only the entry in the partition table.
-  return /^(PT)?TYPE=/m.test(found)
+  return /^(PT)?TYPE=/m.test(stdout)
 }
 
 function program(name: string): string {
-  const path = Bun.which(name, { PATH: `${process.env.PATH}:/usr/sbin:/sbin` })
+  const path = findProgram(name)
   if (path === null) throw new Error(`this node has no program ${name}: install it`)
   return path
 }

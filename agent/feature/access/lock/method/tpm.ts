@@ -1,5 +1,7 @@
 /** Seals the disk key with systemd-creds(1). PCR 7 is the Secure Boot state, which kernel updates do not change. */
 
+import { tryProgram } from '../../../../../mesh/program/program.ts'
+
 const timeoutMs = 120_000
 
 export const sealWithTpm = async (diskKey: Buffer): Promise<string> =>
@@ -11,9 +13,8 @@ export const unsealWithTpm = async (wrapped: string, signal: AbortSignal): Promi
 async function credentials(args: string[], input: string, signal?: AbortSignal): Promise<string> {
   if (Bun.which('systemd-creds') === null) throw new Error('systemd-creds is missing: install systemd 250 or later')
   const command = ['systemd-creds', ...args, '--name=skein-lock', '-', '-']
-  const child = Bun.spawn(command, { stdin: Buffer.from(input), stderr: 'pipe', timeout: timeoutMs, signal })
-  const [output, errors] = await Promise.all([new Response(child.stdout).text(), new Response(child.stderr).text()])
-  if ((await child.exited) === 0) return output
-  const reason = errors.trim().split('\n').at(-1) || 'no response'
+  const { exitCode, stdout, stderr } = await tryProgram(command, { input, timeoutMs, signal })
+  if (exitCode === 0) return stdout
+  const reason = stderr.trim().split('\n').at(-1) || 'no response'
   throw new Error(`the TPM failed (${reason}): check it with systemd-creds has-tpm2`)
 }

@@ -1,6 +1,7 @@
 import { mkdir, realpath, rename, statfs } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { flushFilesystem } from '../../../../../mesh/program/program.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { bytesText, TreeCopy } from '../../../data/volumes/index.ts'
 import { type Survey, survey } from './survey.ts'
@@ -52,8 +53,7 @@ export async function copyAtRest(
     throw new CommandError(`${path} changed during the copy: stop whatever writes to it`)
   if (survey(staging).fingerprint !== before.fingerprint)
     throw new CommandError(`the file system of ${target} does not keep owners, modes or times: use another disk`)
-  if ((await Bun.spawn(['sync', '-f', staging]).exited) !== 0)
-    throw new CommandError(`${staging} cannot be flushed: check its disk`)
+  await flushFilesystem(staging).catch((error: Error) => Promise.reject(new CommandError(error.message)))
   await rename(staging, target)
   await syncDirectory(dirname(target))
   return before

@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { tryProgram } from '../../../../../mesh/program/program.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import type { Exported } from '../export/commits.ts'
 import { commitText, fileText } from '../export/fast-import.ts'
@@ -42,20 +43,9 @@ export async function writeRepository(
   return counts
 }
 
-async function git(cwd: string, words: string[], input: AsyncIterable<string> | [] = []): Promise<void> {
+async function git(cwd: string, words: string[], input?: AsyncIterable<string>): Promise<void> {
   // Drops GIT_DIR and similar variables, which would point git at another repository.
   const env = { PATH: process.env.PATH }
-  await using child = Bun.spawn(['git', ...words], { cwd, env, stdin: 'pipe', stdout: 'ignore', stderr: 'pipe' })
-  const said = child.stderr.text()
-  try {
-    for await (const text of input) {
-      await child.stdin.write(text)
-      await child.stdin.flush()
-    }
-    await child.stdin.end()
-  } catch (error) {
-    // EPIPE means that git has exited. Its error is reported below.
-    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
-  }
-  if ((await child.exited) !== 0) throw new CommandError(`git ${words[0]} in ${cwd}: ${(await said).split('\n')[0]}`)
+  const { exitCode, stderr } = await tryProgram(['git', ...words], { cwd, env, input, timeoutMs: Infinity })
+  if (exitCode !== 0) throw new CommandError(`git ${words[0]} in ${cwd}: ${stderr.split('\n')[0]}`)
 }

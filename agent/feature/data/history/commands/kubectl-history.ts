@@ -1,3 +1,4 @@
+import { startProgram } from '../../../../../mesh/program/program.ts'
 import { linesOf } from '../../../../framework/admin-socket/client.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { isObstacleWarning } from '../api/obstacle-warning.ts'
@@ -130,7 +131,7 @@ export class KubectlHistory implements History {
     if (kubectl === null)
       throw new CommandError('kubectl is not on the PATH: this plugin needs it to reach the cluster')
     const stdin = input === undefined ? 'ignore' : new Blob([input])
-    await using child = Bun.spawn([kubectl, ...this.flags, ...words], { stdin, stdout: 'pipe', stderr: 'pipe' })
+    await using child = startProgram([kubectl, ...this.flags, ...words], { stdin, env: process.env, stderr: 'pipe' })
     const said = child.stderr.text()
     yield* linesOf(child.stdout)
     const lines = (await said).split('\n').filter(Boolean)

@@ -6,6 +6,7 @@ import { replaceVolumeSource } from '../../../../../api/kind/persistent-volume-s
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { flushFilesystem } from '../../../../../mesh/program/program.ts'
 import { openTreeWithoutLinks } from '../../../../worker/host/mount.ts'
 import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
 import { fenceOf } from '../../../../worker/volume/local-path/conversion.ts'
@@ -92,10 +93,10 @@ export class Conversion {
       const usedBytes = await diskUsage(folder)
       checkFit(usedBytes, this.held.volume.spec.sizeBytes)
       const settledBeforeMs = Date.now() - settleMs
-      await flush(folder)
+      await flushFilesystem(folder)
       await pass(step, settledBeforeMs, step === 'copying' ? usedBytes : undefined)
       // Otherwise the pods would wait for this.
-      await flush(directory)
+      await flushFilesystem(directory)
     }
     progress('stopping the pods')
     await writeFile(fenceOf(this.#folder), '', { flush: true })
@@ -112,8 +113,4 @@ export class Conversion {
     const { namespace, name } = this.held.volume.spec.claim
     this.context.node.volumeUsers.retryMounts(namespace, name)
   }
-}
-
-async function flush(path: string): Promise<void> {
-  if ((await Bun.spawn(['sync', '-f', path]).exited) !== 0) throw new Error(`${path} cannot be flushed: check its disk`)
 }

@@ -1,4 +1,6 @@
 /** Runs `btrfs send` and `btrfs receive`. Each function returns or throws only after its process has exited. */
+
+import { type ProgramOptions, streamProgram, tryProgram } from '../../../../../mesh/program/program.ts'
 import type { Image, ImageStore } from '../image/image.ts'
 import { snapshotPath } from './ledger.ts'
 import type { StreamId } from './peer-rpc.ts'
@@ -6,43 +8,19 @@ import type { StreamId } from './peer-rpc.ts'
 export type Programs = Pick<ImageStore, 'btrfsCommand'>
 
 /** The program failed, as opposed to the connection. */
-export class BtrfsError extends Error {
-  constructor(
-    message: string,
-    readonly exitCode: number,
-  ) {
-    super(message)
-  }
-}
+export class BtrfsError extends Error {}
 
-async function failureOf(
-  verb: string,
-  child: { stderr: ReadableStream<Uint8Array>; exited: Promise<number> },
-): Promise<BtrfsError | undefined> {
-  let tail = ''
-  for await (const chunk of child.stderr) tail = (tail + Buffer.from(chunk).toString()).slice(-1000)
-  const code = await child.exited
-  const reason = tail.split('\n').find((line) => line.startsWith('ERROR')) ?? `exit status ${code}`
-  return code === 0 ? undefined : new BtrfsError(`btrfs ${verb} failed: ${reason}`, code)
+async function run(programs: Programs, args: string[], options?: ProgramOptions): Promise<string> {
+  const result = await tryProgram(await programs.btrfsCommand(...args), { ...options, timeoutMs: Infinity })
+  if (result.exitCode === 0) return result.stdout
+  throw new BtrfsError(`btrfs ${args[0]} failed: ${/^ERROR.{0,1000}/m.exec(result.stderr)?.[0] ?? result.outcome}`)
 }
 
 async function* outputOf(programs: Programs, args: string[], signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-  const child = Bun.spawn(await programs.btrfsCommand(...args), { stdio: ['ignore', 'pipe', 'pipe'], signal })
-  const failed = failureOf(args[0]!, child)
-  try {
-    yield* child.stdout
-    const error = await failed
-    signal?.throwIfAborted()
-    if (error) throw error
-  } finally {
-    child.kill('SIGKILL')
-    await failed
-  }
+  yield* streamProgram(await programs.btrfsCommand(...args), signal)
 }
 
-export async function runBtrfs(programs: Programs, ...args: string[]): Promise<string> {
-  return Buffer.concat(await Array.fromAsync(outputOf(programs, args))).toString()
-}
+export const runBtrfs = (programs: Programs, ...args: string[]): Promise<string> => run(programs, args)
 
 const sendArguments = (image: Image, { name, parent }: StreamId): string[] => [
   ...(parent ? ['-p', snapshotPath(image, parent)] : []),
@@ -55,7 +33,7 @@ export function sendStream(
   id: StreamId,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  return outputOf(programs, ['send', ...sendArguments(image, id)], signal)
+  return outputOf(programs, ['-q', 'send', ...sendArguments(image, id)], signal)
 }
 
 /** Leaves the subvolume in `incoming/`. With `--chroot`, symlinks in the stream cannot lead out of that directory. */
@@ -65,27 +43,7 @@ export async function receiveStream(
   stream: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<void> {
-  const command = await programs.btrfsCommand('receive', '-e', '--chroot', image.incomingPath)
-  const child = Bun.spawn(command, { stdio: ['pipe', 'ignore', 'pipe'], signal })
-  const failed = failureOf('receive', child)
-  try {
-    for await (const chunk of stream) {
-      if (child.exitCode !== null) break
-      await child.stdin.write(chunk)
-      await child.stdin.flush()
-    }
-    await child.stdin.end()
-  } catch (error) {
-    // After a broken pipe, the program's own message says why.
-    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') {
-      child.kill('SIGKILL')
-      await failed
-      throw error
-    }
-  }
-  const error = await failed
-  signal.throwIfAborted()
-  if (error) throw error
+  await run(programs, ['receive', '-e', '--chroot', image.incomingPath], { input: stream, signal })
 }
 
 /** From the kernel's fs/btrfs/send.h. A command's header has its length (32 bits), its type (16) and a checksum. */
@@ -101,7 +59,7 @@ export async function measureStream(
   signal?: AbortSignal,
 ): Promise<{ sizeBytes: number; changes: number }> {
   let [rest, at, sizeBytes, commands] = [Buffer.alloc(0), streamHeaderBytes, 0, 0]
-  for await (const chunk of outputOf(programs, ['send', '--no-data', ...sendArguments(image, id)], signal)) {
+  for await (const chunk of outputOf(programs, ['-q', 'send', '--no-data', ...sendArguments(image, id)], signal)) {
     sizeBytes += chunk.byteLength
     rest = Buffer.concat([rest, chunk])
     while (at + commandHeaderBytes <= rest.length) {

@@ -2,9 +2,9 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { dataOnlyOn, unverifiedSuccessors } from '../control/node-removal.ts'
 import { confirmPrimary } from '../decision/promote.ts'
-import { runProgram } from '../image/program.ts'
 import type { SceneNode } from './test/copy-scene.ts'
 import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
@@ -21,7 +21,7 @@ async function rollBack(logId: string): Promise<void> {
   await scene.create()
   await copyWord('monday')
   const saved = `${s1.directory}.saved`
-  await s1.whileOff(() => runProgram(['cp', '-a', '--sparse=always', s1.directory, saved]))
+  await s1.whileOff(() => runDiskProgram(['cp', '-a', '--sparse=always', s1.directory, saved]))
   await s1.untilPrimary()
   await copyWord('tuesday')
   s2.cut()

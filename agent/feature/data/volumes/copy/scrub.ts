@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises'
 import type { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import { startProgram } from '../../../../../mesh/program/program.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
 import type { VolumeContext } from './volume-context.ts'
 
@@ -58,7 +59,7 @@ export class Scrubs {
 async function findsDamage({ held, holder }: VolumeContext, signal: AbortSignal): Promise<boolean> {
   const command = await holder.images.btrfsCommand('scrub', 'start', '-B', '-f', held.image.incomingPath)
   // Only SIGINT makes the program cancel the kernel's scrub.
-  const child = Bun.spawn(command, { stdio: ['ignore', 'pipe', 'pipe'], signal, killSignal: 'SIGINT' })
+  const child = startProgram(command, { stderr: 'pipe', signal, killSignal: 'SIGINT' })
   const [output, errors, status] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])
   // btrfs-progs 6.2 has no option to leave out its status file.
   const [, filesystem] = / for ([0-9a-f-]{36})/.exec(output) ?? []

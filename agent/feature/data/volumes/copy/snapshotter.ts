@@ -1,6 +1,6 @@
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { freeze } from '../../../../worker/pod-freeze.ts'
 import { namesOf, nextVersion } from '../decision/lineage.ts'
-import { runProgram } from '../image/program.ts'
 import type { Freshness } from './lag.ts'
 import type { Ledger } from './ledger.ts'
 import type { VolumeContext } from './volume-context.ts'
@@ -69,7 +69,7 @@ export class Snapshotter {
     // A single snapshot is atomic.
     const writers = set ? volumes.flatMap((held) => held.users().filter(({ isWriter }) => isWriter)) : []
     // Flushing first keeps the freeze short.
-    if (writers.length > 0) await runProgram(['sync', '-f', ...volumes.map(({ image }) => image.dataPath)])
+    if (writers.length > 0) await runDiskProgram(['sync', '-f', ...volumes.map(({ image }) => image.dataPath)])
     const thaw = await freeze([...new Map(writers.map((user) => [user.freezer, user])).values()], freezeLimitMs)
     const takenAtMs = Date.now()
     const results = await Promise.allSettled(

@@ -1,10 +1,11 @@
 import { chmod, lstat, mkdir, readdir, readFile, rename, statfs } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import type { Image, ImageUsage, Snapshot } from './image.ts'
 import { ImageFile } from './image-file.ts'
-import { runProgram, succeeds } from './program.ts'
+import { succeeds } from './program.ts'
 import { type Btrfs, limitSize } from './size-limit.ts'
 import {
   checkedName,
@@ -35,7 +36,7 @@ export class BtrfsImage extends ImageFile implements Image {
     const { btrfs } = await this.programs()
     // The command would otherwise act on the host's filesystem.
     if (!this.isMounted) throw new Error(`the image of ${this.record.volume} is not mounted`)
-    return runProgram([...btrfs, ...args])
+    return runDiskProgram([...btrfs, ...args])
   }
 
   mount(device?: string): Promise<void> {
@@ -170,6 +171,6 @@ export class BtrfsImage extends ImageFile implements Image {
   }
 
   async #sync(): Promise<void> {
-    await runProgram(['sync', '-f', this.incomingPath])
+    await runDiskProgram(['sync', '-f', this.incomingPath])
   }
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { runProgram, succeeds } from './program.ts'
+import { findProgram, runProgram } from '../../../../../mesh/program/program.ts'
+import { succeeds } from './program.ts'
 
 /** What this machine lacks for volume images, as text; undefined if nothing. Loads no module. */
 export async function imageObstacle(): Promise<string | undefined> {
@@ -13,8 +14,7 @@ export async function imageObstacle(): Promise<string | undefined> {
       missing.push(`the kernel module ${name}`)
   }
   if (!existsSync('/dev/loop-control')) missing.push('/dev/loop-control')
-  const PATH = `${process.env.PATH}:/usr/sbin:/sbin`
   for (const name of ['losetup', 'fallocate', 'mount'])
-    if (!Bun.which(name, { PATH })) missing.push(`the program ${name} (util-linux)`)
+    if (!findProgram(name)) missing.push(`the program ${name} (util-linux)`)
   return missing.length > 0 ? `this machine lacks ${missing.join(', ')}` : undefined
 }

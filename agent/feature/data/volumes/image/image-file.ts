@@ -3,11 +3,11 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
-import { runProgram } from './program.ts'
 import { writeRecord } from './record.ts'
 
 /** Every fsync writes several tree nodes, so they are small and stored once. Redundancy comes from the volume's copies. */
@@ -85,11 +85,11 @@ export class ImageFile {
       if (this.record.isLayered && !layer) throw new Error('an image below a mirror cannot be mounted directly')
       const device = layer ?? (await this.attach())
       if (!this.record.isFormatted) {
-        await runProgram([...(await this.programs()).mkfs, ...mkfsOptions, device])
+        await runDiskProgram([...(await this.programs()).mkfs, ...mkfsOptions, device])
         await this.note({ isFormatted: true })
       }
       await mkdir(this.top, { recursive: true, mode: 0o700 })
-      if (!this.isMounted) await runProgram(['mount', '-t', 'btrfs', '-o', mountOptions, device, this.top])
+      if (!this.isMounted) await runDiskProgram(['mount', '-t', 'btrfs', '-o', mountOptions, device, this.top])
       await prepare()
       this.device = device
     })
@@ -97,7 +97,7 @@ export class ImageFile {
 
   unmount(): Promise<void> {
     return this.#mutex.run('mount', async () => {
-      if (this.isMounted) await runProgram(['umount', '--no-canonicalize', this.top])
+      if (this.isMounted) await runDiskProgram(['umount', '--no-canonicalize', this.top])
       this.device = undefined
     })
   }

@@ -3,8 +3,8 @@ import { expect, test } from 'bun:test'
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { allocateFile, attachLoop, loopsBelow, releaseImages } from './loop.ts'
-import { runProgram } from './program.ts'
 
 test("the loop device of another mount namespace's file with the same path is left alone", async () => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'skein-loops-')))
@@ -17,11 +17,11 @@ test("the loop device of another mount namespace's file with the same path is le
     const own = await attachLoop(path)
     expect(loopsBelow(directory)).toEqual([own])
     await releaseImages(directory)
-    expect(await runProgram(['losetup', foreign])).toContain(path)
+    expect(await runDiskProgram(['losetup', foreign])).toContain(path)
     expect(loopsBelow(directory)).toEqual([])
   } finally {
     await releaseImages(directory)
-    await runProgram(['losetup', '--detach', foreign])
+    await runDiskProgram(['losetup', '--detach', foreign])
     await other.stdin.end()
     await other.exited
     rmSync(directory, { recursive: true })

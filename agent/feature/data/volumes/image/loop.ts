@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { open, readFile, statfs, writeFile } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
+import { runDiskProgram, tryProgramSync } from '../../../../../mesh/program/program.ts'
 import { unmountBelow } from '../../../../worker/host/mount.ts'
-import { programEnv, runProgram, succeeds } from './program.ts'
+import { succeeds } from './program.ts'
 
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
 
@@ -18,8 +19,8 @@ export async function allocateFile(path: string, sizeBytes: number): Promise<voi
       )
     }
     // On a btrfs host, overwriting needs new blocks unless copy-on-write is off. The image also works without that.
-    if (size === 0 && type >>> 0 === 0x9123683e) await succeeds(runProgram(['chattr', '+C', path]))
-    await runProgram(['fallocate', '--length', String(sizeBytes), path])
+    if (size === 0 && type >>> 0 === 0x9123683e) await succeeds(runDiskProgram(['chattr', '+C', path]))
+    await runDiskProgram(['fallocate', '--length', String(sizeBytes), path])
     await file.sync()
   } finally {
     await file.close()
@@ -28,7 +29,7 @@ export async function allocateFile(path: string, sizeBytes: number): Promise<voi
 
 /** Returns the file's loop device, at the file's current size. Two devices for one file would corrupt it. */
 export async function attachLoop(path: string): Promise<string> {
-  const losetup = async (...args: string[]) => (await runProgram(['losetup', ...args])).trim()
+  const losetup = async (...args: string[]) => (await runDiskProgram(['losetup', ...args])).trim()
   const [attached] = (await losetup('--noheadings', '--output', 'NAME', '--associated', path)).split('\n')
   const device = attached || (await losetup('--find', '--show', path))
   if (attached) await losetup('--set-capacity', device)
@@ -63,7 +64,7 @@ export function loopsBelow(directory: string): string[] {
 function isBackedBy(device: string, path: string, directory: string): boolean {
   const command = ['losetup', '--noheadings', '--output', 'BACK-MAJ:MIN,BACK-INO', device]
   // Prints nothing if the device has been detached meanwhile.
-  const [filesystem, inode] = Bun.spawnSync(command, { env: programEnv() }).stdout.toString().trim().split(/\s+/)
+  const [filesystem, inode] = tryProgramSync(command).stdout.toString().trim().split(/\s+/)
   const isDeleted = path.endsWith(' (deleted)')
   const own = statSync(isDeleted ? directory : path, { bigint: true, throwIfNoEntry: false })
   if (!own) return false
@@ -77,7 +78,7 @@ export async function detachLoopsBelow(directory: string): Promise<void> {
     // The limit would outlive the attachment and affect the device's next user.
     const limit = await readFile(queueFile(device, 'discard_max_hw_bytes'))
     await succeeds(writeFile(queueFile(device, 'discard_max_bytes'), limit))
-    if (loopsBelow(directory).includes(device)) await runProgram(['losetup', '--detach', device])
+    if (loopsBelow(directory).includes(device)) await runDiskProgram(['losetup', '--detach', device])
   }
 }
 

@@ -1,8 +1,8 @@
 /** A mirror's diverged version is a whole image that was set aside, because a resync overwrites every snapshot. */
 import { basename } from 'node:path'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { Image, ImageStore } from './image.ts'
 import { imageFileIn } from './image-file.ts'
-import { runProgram } from './program.ts'
 
 export interface SetAsideVersion {
   volume: string
@@ -39,7 +39,7 @@ export async function openSetAside(images: ImageStore, image: Image): Promise<Se
   } finally {
     await image.close()
   }
-  await runProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
+  await runDiskProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
   await image.note({ notes: { mirror: undefined, setAside: version } })
   return version
 }

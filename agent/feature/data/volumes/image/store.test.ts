@@ -2,10 +2,11 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import type { Image } from './image.ts'
 import { loopsBelow } from './loop.ts'
-import { runProgram, succeeds } from './program.ts'
+import { succeeds } from './program.ts'
 import { type RealImages, realImages } from './test/real-images.ts'
 
 const mib = 2 ** 20
@@ -23,7 +24,7 @@ test('a full volume can be snapshotted, emptied and grown, and stays allocated',
   const image = await images.mounted('a')
   await image.createData()
   await image.resize(32 * mib)
-  const fill = () => runProgram(['dd', 'if=/dev/zero', `of=${image.dataPath}/file`, 'bs=1M', 'count=48'])
+  const fill = () => runDiskProgram(['dd', 'if=/dev/zero', `of=${image.dataPath}/file`, 'bs=1M', 'count=48'])
   expect(await messageOf(fill())).toContain('quota exceeded')
   await image.snapshot('full')
   expect((await image.usage()).usedBytes).toBeWithin(32 * mib, 41 * mib)
@@ -31,7 +32,7 @@ test('a full volume can be snapshotted, emptied and grown, and stays allocated',
   await image.allocate(64 * mib)
   await image.resize(64 * mib)
   await fill()
-  await succeeds(runProgram(['fstrim', image.dataPath]))
+  await succeeds(runDiskProgram(['fstrim', image.dataPath]))
   expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(imageBytesFor(64 * mib))
 }, 60_000)
 
@@ -45,14 +46,14 @@ test('detects unflushed changes, and accepts only whole snapshots', async () => 
     write(primary, name)
     expect(await primary.hasChangedSince('one')).toBe(true)
     const { path, uuid } = await primary.snapshot(name)
-    await runProgram(['btrfs', 'send', '-f', stream, ...parent, path])
-    await runProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
+    await runDiskProgram(['btrfs', 'send', '-f', stream, ...parent, path])
+    await runDiskProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
     expect(await copy.acceptIncoming(name)).toMatchObject({ receivedUuid: uuid })
     expect(read(primary)).toBe(name)
     expect(await primary.hasChangedSince(name)).toBe(false)
     parent = ['-p', path]
   }
-  await runProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
+  await runDiskProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
   expect(await messageOf(copy.acceptIncoming('three'))).toContain('not received completely')
   expect(await messageOf(copy.deleteSnapshot('../data'))).toContain('not a valid name')
   await copy.createData('two')

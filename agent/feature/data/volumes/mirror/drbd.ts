@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { DrbdPrograms } from '../../../../payload/drbd-programs.ts'
 import { allocateFile, attachLoop } from '../image/loop.ts'
-import { runProgram } from '../image/program.ts'
 import type { Generations } from './decisions.ts'
 import type { Endpoints } from './endpoints.ts'
 import { readProcDrbd } from './host.ts'
@@ -134,7 +134,7 @@ export class Drbd {
 
   /** DRBD does not flush what a resync has written. */
   async flushImage(): Promise<void> {
-    await runProgram(['sync', this.loop])
+    await runDiskProgram(['sync', this.loop])
   }
 
   async down(): Promise<void> {
@@ -142,11 +142,11 @@ export class Drbd {
   }
 
   #setup(...args: (string | number)[]): Promise<string> {
-    return runProgram([this.programs.drbdsetup, ...args.map(String)])
+    return runDiskProgram([this.programs.drbdsetup, ...args.map(String)])
   }
 
   #meta(device: string, ...args: string[]): Promise<string> {
-    return runProgram([this.programs.drbdmeta, '--force', `${this.minor}`, 'v08', device, 'flex-external', ...args])
+    return runDiskProgram([this.programs.drbdmeta, '--force', `${this.minor}`, 'v08', device, 'flex-external', ...args])
   }
 }
 

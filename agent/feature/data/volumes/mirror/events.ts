@@ -1,6 +1,6 @@
 import type { Subprocess } from 'bun'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
+import { startProgram } from '../../../../../mesh/program/program.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 
 /**
@@ -11,7 +11,7 @@ export function followEvents(drbdsetup: string, changed: () => void, log: Logger
   let child: Subprocess<'ignore', 'pipe', 'ignore'> | undefined
   const follower = new Reconciler({
     async reconcile() {
-      child = withUsualPriority(() => Bun.spawn([drbdsetup, 'events2', 'all'], { stdio: ['ignore', 'pipe', 'ignore'] }))
+      child = startProgram([drbdsetup, 'events2', 'all'], { stderr: 'ignore' })
       for await (const _ of child.stdout) changed()
       throw new Error(`drbdsetup exited with status ${await child.exited}`)
     },

@@ -1,7 +1,8 @@
 /** The kernel's DRBD module, which all programs of a host share. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { runProgram, succeeds } from '../image/program.ts'
+import { runProgram } from '../../../../../mesh/program/program.ts'
+import { succeeds } from '../image/program.ts'
 
 const helperParameter = '/sys/module/drbd/parameters/usermode_helper'
 /**

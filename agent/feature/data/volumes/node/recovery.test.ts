@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test
 import { rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
+import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { dropTrashedImage } from '../holder/disk-pressure.ts'
 import { HolderScene } from '../holder/test/holder-scene.ts'
 import { imageFileIn } from '../image/image-file.ts'
-import { runProgram } from '../image/program.ts'
 import { reconcileSnapshots } from '../source/held-snapshots.ts'
 import { orphanData } from '../source/orphan.ts'
 
@@ -67,7 +67,7 @@ test('an image that cannot be mounted is replaced only on a copy whose primary h
 
 test('a mounted image that is read-only or deleted is reported', async () => {
   await scene.run()
-  await runProgram(['mount', '-o', 'remount,ro', dirname(image().dataPath)])
+  await runDiskProgram(['mount', '-o', 'remount,ro', dirname(image().dataPath)])
   expect((await scene.run())?.error).toContain('read-only')
   await rm(imageFileIn(image().directory))
   expect((await scene.run())?.error).toContain('was deleted')

@@ -4,6 +4,7 @@ import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { holdersOf, type VolumeSource } from '../../../../../api/object/volume-kind.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
+import { runDiskProgram, streamProgram } from '../../../../../mesh/program/program.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import { CopyNetwork } from '../copy/network.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
@@ -20,7 +21,7 @@ export async function* readVolume(context: HolderContext, source: Source): Async
   const held = context.held(source.volume)
   if (source.kind === 'clone') {
     await using snapshot = await temporarySnapshot(held, temporaryPrefix + crypto.randomUUID())
-    return yield* send(context, snapshot.path, snapshot.signal)
+    return yield* streamProgram(await context.images.btrfsCommand('-q', 'send', snapshot.path), snapshot.signal)
   }
   // An image that was set aside has the volume's name with a suffix, and is mounted only when it is needed.
   const setAside = context.images
@@ -32,16 +33,9 @@ export async function* readVolume(context: HolderContext, source: Source): Async
     const snapshot = image?.isMounted && (await image.snapshots()).find(({ name }) => name === source.snapshot)
     if (!snapshot) continue
     using reading = held && image.record.isLayered ? untilHandover(held) : undefined
-    return yield* send(context, snapshot.path, reading?.signal)
+    return yield* streamProgram(await context.images.btrfsCommand('-q', 'send', snapshot.path), reading?.signal)
   }
   throw new Error(`this node cannot read the snapshot ${source.snapshot}`)
-}
-
-async function* send({ images }: HolderContext, path: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-  await using child = Bun.spawn(await images.btrfsCommand('-q', 'send', path), { stderr: 'pipe', signal })
-  yield* child.stdout
-  signal?.throwIfAborted()
-  if ((await child.exited) !== 0) throw new Error(`btrfs send failed: ${(await child.stderr.text()).trim()}`)
 }
 
 /** Tries each node that may have the source, this one first. */
@@ -95,22 +89,15 @@ async function receive(
   await image.clearIncoming()
   await image.deleteSnapshot(received)
   const command = await images.btrfsCommand('-q', 'receive', '--chroot', image.incomingPath)
-  await using child = Bun.spawn(command, { stdio: ['pipe', 'ignore', 'pipe'], signal })
-  let bytes = 0
-  try {
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    let bytes = 0
     for await (const chunk of chunks) {
-      if (child.killed) break
-      await child.stdin.write(chunk)
-      await child.stdin.flush()
+      yield chunk
       bytes += chunk.byteLength
       progress(bytes)
     }
-    await child.stdin.end()
-  } catch (error) {
-    // After EPIPE, the program's own message says more.
-    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
   }
-  if ((await child.exited) !== 0) throw new Error(`btrfs receive failed: ${(await child.stderr.text()).trim()}`)
+  await runDiskProgram(command, { input: counted(), signal })
   // Under the source's name, it would count as a user's snapshot or a diverged version of the new volume.
   const [name = received] = await readdir(image.incomingPath)
   await rename(join(image.incomingPath, name), join(image.incomingPath, received))

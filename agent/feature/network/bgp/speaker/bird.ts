@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { startProgram, tryProgram } from '../../../../../mesh/program/program.ts'
 import { unpackBird } from '../../../../payload/bird-program.ts'
 import { processesOf } from '../../../../payload/processes.ts'
 import { type BirdPaths, configurationName, endBird, killBird, socketName } from './bird-process.ts'
@@ -80,20 +81,16 @@ export class Bird {
     const { paths } = this.#options
     const words = [...command, '-c', configurationName]
     const options = { cwd: paths.run, env: { OPENSSL_CONF: '/dev/null' } }
-    const check = Bun.spawn([...words, '-p'], {
-      ...options,
-      stdio: ['ignore', 'ignore', 'pipe'],
-      timeout: startWithinMs,
-    })
-    const [complaint, exitCode] = await Promise.all([check.stderr.text(), check.exited])
-    if (exitCode !== 0) throw new Error(`BIRD refused: ${complaint.trim().slice(0, 300)}`)
+    const { exitCode, stderr } = await tryProgram([...words, '-p'], { ...options, timeoutMs: startWithinMs })
+    if (exitCode !== 0) throw new Error(`BIRD refused: ${stderr.trim().slice(0, 300)}`)
     await killBird(paths, 'SIGKILL')
     if (existsSync(join(paths.run, socketName))) words.push('-R')
     // It inherits the agent's raised priority, so that busy pods do not delay BFD packets.
-    const child = Bun.spawn([...words, '-f', '-s', socketName, '-u', nobody, '-g', nobody], {
+    const child = startProgram([...words, '-f', '-s', socketName, '-u', nobody, '-g', nobody], {
       ...options,
       stdio: ['ignore', 'ignore', 'ignore'],
       detached: true,
+      isUrgent: true,
     })
     child.unref()
     for (

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { tryProgramSync } from '../../../../../mesh/program/program.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { type Cidr, familyOf, formatAddress, formatCidr } from '../../../../network/address/address.ts'
 import { bootProtocol, RouteNetlink } from '../../../../network/netlink/route.ts'
@@ -118,7 +119,7 @@ export class Capture {
       dns: server,
     }
     for (const [name, value] of Object.entries(settings)) {
-      const { success, stderr } = Bun.spawnSync([program, name, this.device, value], { timeout: 2000 })
+      const { success, stderr } = tryProgramSync([program, name, this.device, value], 2000)
       if (success) continue
       this.options.log.warn("systemd-resolved may not resolve the cluster's names", { error: stderr.toString().trim() })
       return

@@ -1,7 +1,7 @@
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
+import { tryProgram } from '../../../../../mesh/program/program.ts'
 import { processesOf, signal } from '../../../../payload/processes.ts'
 import { unpackProxy } from '../../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
@@ -130,16 +130,10 @@ export class Haproxy {
     // Each process has its own admin socket, so that no command reaches the previous one.
     const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
     const before = await this.#answeringSocket()
-    const child = withUsualPriority(() =>
-      Bun.spawn([...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])], {
-        cwd: directory,
-        env: { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' },
-        stdio: ['ignore', 'ignore', 'pipe'],
-        timeout: 120_000,
-      }),
-    )
-    const [complaints, exitCode] = await Promise.all([child.stderr.text(), child.exited])
-    if (exitCode !== 0) throw new NotLoaded(complaints, text)
+    const command = [...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])]
+    const env = { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' }
+    const { exitCode, stderr } = await tryProgram(command, { cwd: directory, env })
+    if (exitCode !== 0) throw new NotLoaded(stderr, text)
     const pid = Number(await readFile(join(directory, pidName), 'utf8'))
     await this.#retire()
     // The old process accepts connections until it has handled the signal.

@@ -4,6 +4,7 @@
  */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { tryProgram } from '../../../../../mesh/program/program.ts'
 import type { Certificate } from '../model/model.ts'
 import { type Haproxy, NotLoaded } from './haproxy.ts'
 import { hex, matchLimit, section } from './syntax.ts'
@@ -19,14 +20,9 @@ async function check(haproxy: Haproxy, files: Map<string, string>): Promise<{ ou
   const { directory } = haproxy
   try {
     for (const [name, text] of files) await writeFile(join(directory, name), text, { mode: 0o600 })
-    const child = Bun.spawn([...command, '-c', '-f', configurationName], {
-      cwd: directory,
-      env: { OPENSSL_CONF: '/dev/null' },
-      stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: 120_000,
-    })
-    const [output, complaints] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])
-    return { output, complaints }
+    const env = { OPENSSL_CONF: '/dev/null' }
+    const { stdout, stderr } = await tryProgram([...command, '-c', '-f', configurationName], { cwd: directory, env })
+    return { output: stdout, complaints: stderr }
   } finally {
     for (const name of files.keys()) await rm(join(directory, name), { force: true })
   }

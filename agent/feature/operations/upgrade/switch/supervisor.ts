@@ -3,6 +3,7 @@
 import { readdir, readlink, realpath, rm } from 'node:fs/promises'
 import type { Subprocess } from 'bun'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { startProgram } from '../../../../../mesh/program/program.ts'
 import { install, measureExecutable, stampOf, storedPath, unfinishedInstall, verifyOrDelete } from './executables.ts'
 import { type Health, healthProblem } from './health.ts'
 import { supervisorVariable } from './process.ts'
@@ -60,7 +61,7 @@ async function attempt(trial: Trial, options: SupervisorOptions): Promise<void> 
   if (!isVerified) await verifyOrDelete(candidate, trial.candidate)
   await changeState(folder, { trial: { ...trial, starts: trial.starts + 1 } })
   log.info('trying the new executable', { path: candidate })
-  const child = Bun.spawn([candidate, ...args], {
+  const child = startProgram([candidate, ...args], {
     // Only the supervisor notifies systemd. With NotifyAccess=all, the candidate's STOPPING=1 would stop the service.
     env: { ...process.env, NOTIFY_SOCKET: undefined, [supervisorVariable]: String(process.pid) },
     stdio: ['ignore', 'inherit', 'inherit'],

@@ -1,6 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { RateLimit } from '../../../../../../mesh/concurrency/rate-limit.ts'
+import { flushFilesystem } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import type { ReportProgress } from '../model/backup.ts'
 import { pacedReads, type RepositoryFiles } from '../restic/files.ts'
@@ -52,8 +53,7 @@ export async function download(
   const paths = await withHardLinks(target, [...damaged, ...failed])
   for (const path of paths) await removeDamaged(target, path, failed.has(path))
   // restic does not flush, and a power cut must not leave a volume with empty files.
-  if ((await Bun.spawn(['sync', '-f', target]).exited) !== 0)
-    throw new Error(`${target} cannot be flushed: check its disk`)
+  await flushFilesystem(target)
   const named = paths.slice(0, maxNamed).map((path) => path.replace(/^\/[^/]*\/?/, '') || '.')
   return { folder, leftOut: paths.length > 0 ? { count: paths.length, paths: named } : undefined }
 }

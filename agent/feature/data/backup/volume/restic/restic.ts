@@ -1,7 +1,7 @@
 import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { startProgram } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
-import { withUsualPriority } from '../../../../../../mesh/thread/priority.ts'
 import { linesOf } from '../../../../../framework/admin-socket/client.ts'
 import type { RepositoryFiles } from './files.ts'
 import { serveRest } from './rest-server.ts'
@@ -117,15 +117,9 @@ export class Restic {
       PWD: '/proc/self/cwd',
     }
     try {
-      const child = withUsualPriority(() =>
-        Bun.spawn([program, ...commonFlags, ...args], {
-          cwd: options.cwd ?? directory,
-          env,
-          signal,
-          killSignal: 'SIGKILL',
-          stderr: 'pipe',
-        }),
-      )
+      const command = [program, ...commonFlags, ...args]
+      const { cwd = directory } = options
+      const child = startProgram(command, { cwd, env, signal, killSignal: 'SIGKILL', stderr: 'pipe' })
       const [output, reason, code] = await Promise.all([
         readOutput(child.stdout, options),
         readReason(child.stderr, options),

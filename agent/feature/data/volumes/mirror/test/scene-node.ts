@@ -3,13 +3,13 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'nod
 import { ApiError } from '../../../../../../api/object/api-error.ts'
 import type { ReplicatedVolume } from '../../../../../../api/object/volume-kind.ts'
 import { type Logger, silentLogger } from '../../../../../../mesh/logger/logger.ts'
+import { runDiskProgram } from '../../../../../../mesh/program/program.ts'
 import { drbdProgramsIn } from '../../../../../payload/drbd-programs.ts'
 import type { VolumeUser } from '../../../../../worker/volume-users.ts'
 import { NodeHolders } from '../../holder/node-holders.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import type { ImageStore } from '../../image/image.ts'
 import { loopsBelow, releaseImages } from '../../image/loop.ts'
-import { runProgram } from '../../image/program.ts'
 import { DiskImageStore } from '../../image/store.ts'
 import { hostPrograms } from '../../image/test/real-images.ts'
 import { Drbd } from '../drbd.ts'
@@ -18,7 +18,7 @@ import type { MirrorNode } from '../side.ts'
 import type { MirrorScene } from './scene.ts'
 
 export const scenePrograms = drbdProgramsIn('/opt')
-export const shell = (script: string): Promise<string> => runProgram(['sh', '-ec', script])
+export const shell = (script: string): Promise<string> => runDiskProgram(['sh', '-ec', script])
 
 const libc = dlopen('libc.so.6', { ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' } }).symbols
 const [ext4Shutdown, withoutLogFlush, loopSetDirectIo] = [0x8004587d, new Uint32Array([2]), 0x4c08]
@@ -79,7 +79,7 @@ export class SceneNode {
   }
 
   async powerOn(): Promise<void> {
-    await runProgram(['mount', '-t', 'ext4', '-o', 'loop,noinit_itable', `/tmp/${this.name}.disk`, this.directory])
+    await runDiskProgram(['mount', '-t', 'ext4', '-o', 'loop,noinit_itable', `/tmp/${this.name}.disk`, this.directory])
     await this.setCable('plugged')
     await this.startAgent()
   }
@@ -87,7 +87,7 @@ export class SceneNode {
   async setCable(cable: 'plugged' | 'pulled'): Promise<void> {
     if (this.isCut === (cable === 'pulled')) return
     this.isCut = cable === 'pulled'
-    await runProgram(['nft', `${this.isCut ? 'add' : 'delete'} element ip cables pulled { ${this.address} }`])
+    await runDiskProgram(['nft', `${this.isCut ? 'add' : 'delete'} element ip cables pulled { ${this.address} }`])
     this.catchUp()
   }
 
@@ -115,7 +115,7 @@ export class SceneNode {
     // It removes the device, and then fails to note that on the disk.
     await layer?.down().catch(() => {})
     await releaseImages(this.directory)
-    await runProgram(['umount', this.directory])
+    await runDiskProgram(['umount', this.directory])
   }
 
   async killPod(): Promise<void> {
