@@ -4,13 +4,15 @@
  * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
  */
 
+import type { AdmissionPlugin } from '../../api/resource/admission.ts'
+import type { Registry } from '../../api/resource/registry.ts'
 import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
 import type { SettingsModule } from './settings-checks.ts'
-import type { ComponentName, NodeStatus } from './status.ts'
+import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
 
@@ -27,12 +29,27 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   settings?: () => Promise<SettingsModule>
   /** The `warnings.ts` files that define its health warnings. */
   warnings?: WarningModules
-  /** Loads the code that runs in a node. */
+  /** Loads its admission plugins. They are in force whether or not the feature runs. */
+  admission?(): Promise<{ admissionPlugins(registry: Registry): AdmissionPlugin[] }>
+  /** Loads the code that runs in a full peer. */
   load(): Promise<FeatureModule<Needs, Gives>>
+  edge: OnEdgeNode
 }
 
+/** What a feature does on an edge node: the same as on a full peer, or what `note` says. The manual prints the note. */
+export type OnEdgeNode =
+  | 'same'
+  | {
+      note: string
+      /** Absent if nothing of the feature runs there. */
+      load?(): Promise<FeatureModule<never, unknown>>
+    }
+
+/** For a feature that full peers provide to the whole cluster, so that an edge node lacks nothing. */
+export const servedByPeers = { note: 'Not needed: full peers provide it.' }
+
 export interface FeatureModule<Needs, Gives> {
-  /** Gets what the features before it provide. Rejects when it cannot start, and leaves nothing running then. */
+  /** Gets what the features before it provide. If it rejects, it leaves nothing running, because it may be called again. */
   start: (node: Needs) => Promise<Started<Gives>>
 }
 
@@ -60,30 +77,15 @@ export interface RunningNode {
   readonly warnings: WarningCollector
   metrics(): readonly MetricSample[]
   readonly admin: Pick<AdminRegistry, 'call'>
+  /** The optional features that do not run, in start order. */
+  readonly inactive: readonly InactiveFeature[]
+  /** Calls the listener when `inactive` may have changed. Returns the function that unsubscribes. */
+  onChange(listener: () => void): () => void
 }
 
 /** Declares a feature. What it needs and provides is inferred from its `start`. */
-export function defineFeature<Needs, Gives, Options extends object = object>(
-  feature: Feature<Needs, Gives, Options>,
-): Feature<Needs, Gives, Options> {
+export function defineFeature<Needs, Gives, const Edge extends OnEdgeNode, Options extends object = object>(
+  feature: Feature<Needs, Gives, Options> & { edge: Edge },
+): Omit<Feature<Needs, Gives, Options>, 'edge'> & { edge: Edge } {
   return feature
-}
-
-/** Features in start order. The compiler checks that each one needs only what those before it provide. */
-export class FeatureList<Initial, Provided> {
-  readonly features: readonly Feature[]
-
-  private constructor(features: readonly Feature[]) {
-    this.features = features
-  }
-
-  static of<Initial>(): FeatureList<Initial, Initial> {
-    return new FeatureList([])
-  }
-
-  with<Gives, Options extends object>(
-    next: Feature<Provided & { options: NoInfer<Options> }, Gives, Options>,
-  ): FeatureList<Initial, Provided & Gives> {
-    return new FeatureList([...this.features, next])
-  }
 }

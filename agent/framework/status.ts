@@ -15,6 +15,14 @@ export interface ComponentStatus {
   message: string
 }
 
+/** An optional feature that does not run. It is `blocked` while the failed feature `cause` does not run. */
+export interface InactiveFeature {
+  name: string
+  state: 'starting' | 'failed' | 'blocked'
+  message: string
+  cause?: string
+}
+
 /** What `skein status --output json` prints. A feature adds its own fields by `declare module`. */
 export interface NodeStatus {
   node: string
@@ -26,6 +34,8 @@ export interface NodeStatus {
   clusterTime?: string
   ready: boolean
   parts: ComponentStatus[]
+  /** Absent in older releases. */
+  inactiveFeatures?: InactiveFeature[]
   /**
    * Failing health checks, with the component that reports each. They are also in `remarks`. Absent in older releases.
    */
@@ -79,6 +89,7 @@ export class StatusBoard {
   }
 
   set(name: ComponentName, state: ComponentState, message = ''): void {
+    if (Bun.deepEquals(this.#parts.get(name), { name, state, message })) return
     this.#parts.set(name, { name, state, message })
     const fields = { part: name, ...(message === '' ? {} : { message }) }
     if (state === 'failed') this.#log.error('part failed', fields)

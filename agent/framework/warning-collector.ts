@@ -1,7 +1,7 @@
 import type { MetricSample } from '../../api/server/metrics.ts'
 import type { HealthFailure } from './health.ts'
 import { gauge } from './metrics.ts'
-import type { ComponentName, ComponentStatus, NodeStatus, NodeWarning } from './status.ts'
+import type { ComponentName, ComponentStatus, InactiveFeature, NodeStatus, NodeWarning } from './status.ts'
 import { type Acknowledgement, type Warning, warningIdOf, warningKey } from './warning.ts'
 import { componentFailed, componentStarting } from './warnings.ts'
 
@@ -34,11 +34,11 @@ const maxSeries = 100
 /** The warnings of all features of this node, in start order, and the forms that status, the Node and metrics need. */
 export class WarningCollector {
   readonly #entries: Entry[] = []
-  readonly #components: () => readonly ComponentStatus[]
+  readonly #components: () => readonly (ComponentStatus | InactiveFeature)[]
   #nodeName = ''
   #acknowledgements: () => Acknowledgement[] = () => []
 
-  constructor(components: () => readonly ComponentStatus[]) {
+  constructor(components: () => readonly (ComponentStatus | InactiveFeature)[]) {
     this.#components = components
   }
 
@@ -120,7 +120,7 @@ function withoutWaiting(entry: Entry): readonly Warning[] {
 }
 
 /** Components start one after the other, so only the first one that is starting matters. */
-function componentWarnings(components: readonly ComponentStatus[]): Warning[] {
+function componentWarnings(components: readonly (ComponentStatus | InactiveFeature)[]): Warning[] {
   const failed = components.filter(({ state }) => state === 'failed')
   const starting = components.find(({ state }) => state === 'starting')
   return [

@@ -21,3 +21,32 @@ export const componentStarting = defineWarning(
   },
   (name: string) => ({ subject: name, text: `this node is not ready: its ${name} is still starting` }),
 )
+
+export const featureFailed = defineWarning(
+  {
+    code: 'feature-failed',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'An optional feature cannot start. The node runs without it, and without the features that need it.',
+    remedy: 'Correct the cause that the warning names. The node tries again every minute.',
+  },
+  (name: string, message: string, blocked: readonly string[]) => ({
+    subject: name,
+    text: `the feature ${name} is not running: ${message}${blocked.length > 0 ? ` (waiting for it: ${blocked.join(', ')})` : ''}`,
+  }),
+)
+
+export const reportFailed = defineWarning(
+  {
+    code: 'report-failed',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A feature cannot report its status, warnings or metrics, so they are missing or out of date.',
+    remedy: "If this lasts, read the agent's log, and report it with skein support-bundle.",
+  },
+  (feature: string, report: string, message: string) => ({
+    subject: `${feature}/${report}`,
+    text: `the feature ${feature} cannot report its ${report}: ${message}`,
+  }),
+)

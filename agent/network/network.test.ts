@@ -188,7 +188,7 @@ describe('the host', () => {
     const overlapping = { ...options, instance: 'other', serviceCidr: '192.168.0.0/16' }
     const failure = (one: NetworkOptions) => startNetwork(one).catch((error: Error) => error.message)
     expect(await failure(overlapping)).toBe(
-      'the service range (--service-cidr) 192.168.0.0/16 overlaps the route 192.168.9.0/24 of this host (device eth0): choose another range',
+      'the service range (--service-cidr) 192.168.0.0/16 overlaps the route 192.168.9.0/24 of this host (device eth0): remove or renumber that network, or create the cluster with another range',
     )
     expect(await failure({ ...options, serviceCidr: '10.42.128.0/17' })).toContain('overlap: choose others')
   })

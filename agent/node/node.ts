@@ -3,11 +3,10 @@ import type { Role } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { startsAsEdge } from '../cluster/first-start.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
-import { RunningFeatures } from '../framework/running-features.ts'
-import { assertNoneRuns, StatusBoard } from '../framework/status.ts'
+import { RunningFeatures } from '../framework/lifecycle/running-features.ts'
+import { assertNoneRuns } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
-import { edgeFeatures } from './edge-features.ts'
-import { type NodeCalls, nodeFeatures } from './features.ts'
+import { type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
 import { nameInUse, rememberName } from './storage/data-directory-path.ts'
 import { DiskReserve } from './storage/disk-reserve.ts'
@@ -19,22 +18,18 @@ export interface Node {
   stop(): Promise<void>
 }
 
-/** Resolves when every feature has started. Rejects when one cannot start, or with the signal's reason. */
+/** Resolves when every feature has started or failed. Rejects when an essential one cannot start, or with the signal's reason. */
 export async function startNode(options: NodeOptions, log: Logger, calls: NodeCalls): Promise<Node> {
-  const running = new RunningFeatures(new StatusBoard(log), calls.signal)
+  const { signal } = calls
+  const directory = await openDirectory(options.dataDirectory, log)
+  const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
+  const running = new RunningFeatures({ role, signal, log })
   const aborted = new Promise<never>((_, reject) => {
-    calls.signal.addEventListener('abort', () => reject(calls.signal.reason))
+    signal.addEventListener('abort', () => reject(signal.reason))
   })
   try {
-    const directory = await openDirectory(options.dataDirectory, log)
-    const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
-    const context = { ...calls, options, directory, log, role, running, features: nodeFeatures.features }
-    const { firstSecrets } = await Promise.race([
-      role === 'edge'
-        ? running.start(edgeFeatures, context).then(() => ({ firstSecrets: undefined }))
-        : running.start(nodeFeatures, context),
-      aborted,
-    ])
+    const context: NodeContext = { ...calls, options, directory, log, role, running, features: nodeFeatures.features }
+    const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context), aborted])
     return { firstSecrets, stop: () => running.stop() }
   } catch (error) {
     await running.stop()

@@ -1,4 +1,5 @@
 import { cliPage } from './cli.ts'
+import { featuresPage } from './features.ts'
 import { flagsPage } from './flags.ts'
 import { ingressNginxPage } from './ingress-nginx.ts'
 import { labelProblems, labelsPage } from './labels.ts'
@@ -14,6 +15,7 @@ export async function referencePages(): Promise<Map<string, string>> {
   const pages: Record<string, string[]> = {
     cli: await cliPage(),
     flags: await flagsPage(),
+    features: featuresPage(),
     ports: portsPage(),
     'labels-and-annotations': labelsPage(),
     'ingress-nginx': ingressNginxPage(),

@@ -39,13 +39,15 @@ export function statusText(status: NodeStatus): string {
   return [head, ...lines.map((line) => line.trimEnd()), ...warningLines(status)].join('\n')
 }
 
-/** The rows already show these. */
+/** The rows already show these, if they are about a component. */
 const componentCodes = [componentFailed.kind.code, componentStarting.kind.code]
 
-function warningLines({ node, warnings, remarks = [], acknowledgements = [] }: NodeStatus): string[] {
+function warningLines({ node, parts, warnings, remarks = [], acknowledgements = [] }: NodeStatus): string[] {
   // An agent of an older release has no codes.
   if (warnings === undefined) return remarks.map((remark) => `! ${remark}`)
-  const listed = warnings.filter(({ code }) => !componentCodes.includes(code))
+  const listed = warnings.filter(
+    ({ code, subject }) => !componentCodes.includes(code) || !parts.some(({ name }) => name === subject),
+  )
   const keys = new Set(listed.map((warning) => warningKey(warningIdOf(warning, node))))
   return [
     ...listed.filter(({ acknowledged }) => !acknowledged).map((one) => `! ${one.line} [${warningName(one)}]`),

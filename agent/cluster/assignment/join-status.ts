@@ -4,7 +4,7 @@ import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { TokenError } from '../../../mesh/identity/token.ts'
 import { lastJoinRefusal } from '../../framework/command/no-node.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import type { RunningFeatures } from '../../framework/running-features.ts'
+import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 
 /** Runs a join, and shows in the status why it is waiting or was refused. */
 export async function explainingJoin<T>(

@@ -13,7 +13,7 @@ export function serveAdmin(
   path: string,
   registry: AdminRegistry,
   starting: () => readonly string[] = () => [],
-  unknownReason?: string,
+  unknownReason?: () => string | undefined,
 ): { stop(): Promise<void> } {
   rmSync(path, { force: true })
   let running = 0
@@ -29,7 +29,7 @@ export function serveAdmin(
       }
       running++
       try {
-        return await respond(request, registry, starting(), unknownReason)
+        return await respond(request, registry, starting(), unknownReason?.())
       } catch (error) {
         return errorResponse(error instanceof AdminRefusal ? 400 : 500, (error as Error).message)
       } finally {

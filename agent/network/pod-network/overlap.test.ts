@@ -27,7 +27,7 @@ describe('routes of the host', () => {
 
   test('a network inside a range is an error', () => {
     expect(find(route('10.43.7.0/24')).errors).toEqual([
-      'the service range (--service-cidr) 10.43.0.0/16 overlaps the route 10.43.7.0/24 of this host (device eth0): choose another range',
+      'the service range (--service-cidr) 10.43.0.0/16 overlaps the route 10.43.7.0/24 of this host (device eth0): remove or renumber that network, or create the cluster with another range',
     ])
     expect(find(route('10.43.0.0/16')).errors).toHaveLength(1)
     expect(find(route('10.42.0.7/32', { gateway: addressOf('192.168.1.1') })).errors).toHaveLength(1)

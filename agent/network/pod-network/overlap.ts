@@ -33,7 +33,10 @@ export function findOverlaps(ranges: NamedRange[], routes: Route[], links: Link[
       const device = links.find((link) => link.index === route.link)?.name ?? 'unknown'
       const where = `the route ${formatCidr(route.destination)} of this host (device ${device})`
       const isInside = route.destination.prefixLength >= one.cidr.prefixLength
-      if (isInside) found.errors.push(`${one.name} ${formatCidr(one.cidr)} overlaps ${where}: choose another range`)
+      if (isInside)
+        found.errors.push(
+          `${one.name} ${formatCidr(one.cidr)} overlaps ${where}: remove or renumber that network, or create the cluster with another range`,
+        )
       else
         found.warnings.push(
           `${one.name} ${formatCidr(one.cidr)} is within ${where}: hosts there with such addresses are unreachable`,

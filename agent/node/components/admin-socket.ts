@@ -3,7 +3,7 @@ import { needsFullPeer } from '../../framework/admin-rpc.ts'
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { RunningFeatures } from '../../framework/running-features.ts'
+import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 
 /** Serves the features' admin calls to root on this machine. */
 export async function start({
@@ -15,10 +15,10 @@ export async function start({
   running: RunningFeatures
   role: Role
 }): Promise<Started> {
-  return serveAdmin(
-    directory.adminSocket,
-    running.admin,
-    () => running.starting,
-    role === 'edge' ? needsFullPeer : undefined,
-  )
+  const unknownReason = () => {
+    const failed = running.inactive.filter(({ state }) => state === 'failed').map(({ name }) => name)
+    if (failed.length === 0) return role === 'edge' ? needsFullPeer : undefined
+    return `this command is not available here, and these features have failed on this node: ${failed.join(', ')}. See skein status, or use ${role === 'edge' ? 'a full peer' : 'another node'}`
+  }
+  return serveAdmin(directory.adminSocket, running.admin, () => running.starting, unknownReason)
 }

@@ -27,6 +27,7 @@ import type { ApiServers } from '../../feature/sites/autonomy/api/api-servers.ts
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
+import type { OverlayAddress } from '../../network/overlay-address.ts'
 import { auditPolicyInvalid } from '../status/warnings.ts'
 import { refusedAddress } from './refused-address.ts'
 
@@ -42,6 +43,7 @@ interface Needs {
   /** The address to which traffic for the API's ClusterIP is forwarded. */
   edgeApiEndpoint: { host: string; port: number }
   apiEndpoint: { host: string; port: number }
+  overlayAddress: OverlayAddress
   localApi: LocalApi
   revocations: Revocations
   externalAuthentication: ExternalAuthentication
@@ -77,7 +79,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     api: node.localApi,
     clock,
     log,
-    listen: [...options.listen, ...new Set([node.apiEndpoint, node.edgeApiEndpoint])],
+    listen: [...options.listen, node.edgeApiEndpoint],
     serving,
     clientAuthorities: clientCas(keyring),
     authority: () => liveKeyring.current.authority,
@@ -95,6 +97,8 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const server = await startApiServer({ ...settings, site: hints }).catch((error) => {
     throw refusedAddress(error, '--listen')
   })
+  if (node.apiEndpoint !== node.edgeApiEndpoint)
+    await node.overlayAddress.whenAssigned(() => server.listen(node.apiEndpoint))
   server.metrics.addSource(() => running.metrics())
   const servers = new Set<ApiServer>([server])
   const serve = (next: ApiServerOptions['serving']) => {

@@ -19,7 +19,7 @@ import { activateNextState } from '../../cluster/recovery/next-state.ts'
 import { recoverIfRequested } from '../../cluster/recovery/recover.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { RunningFeatures } from '../../framework/running-features.ts'
+import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 
 interface Needs {

@@ -50,5 +50,8 @@ export async function start({
     return { ...api, client: (user) => countedClient(api.client(user), user) }
   }
   const localApi = await startLocalApiOn(cluster.apiStore)
+  const { registry } = localApi
+  for (const module of await Promise.all(features.map((feature) => feature.admission?.())))
+    for (const plugin of module?.admissionPlugins(registry) ?? []) registry.admission.add(plugin)
   return { gives: { localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

@@ -1,47 +1,56 @@
 /** The manifests of the core components. Each one's code is the file of its name in this folder. */
-import { defineFeature } from '../../framework/feature.ts'
+import { edgeNode } from '../../feature/sites/edge/feature.ts'
+import { defineFeature, servedByPeers } from '../../framework/feature.ts'
 
 export const statusSocket = defineFeature({
   name: 'status-socket',
   load: () => import('./status-socket.ts'),
+  edge: 'same',
 })
 
 export const payloadSpace = defineFeature({
   name: 'payload-space',
   load: async () => ({ start: (await import('./payload.ts')).checkSpace }),
+  edge: 'same',
 })
 
 export const identity = defineFeature({
   name: 'identity',
   readiness: 'mesh',
   load: () => import('./identity.ts'),
+  edge: { note: 'Has a key of its own and a list of members, but no keyring.', load: edgeNode.identity },
 })
 
 export const upkeep = defineFeature({
   name: 'upkeep',
   load: () => import('./upkeep.ts'),
+  edge: { note: 'Warns only about disk space.', load: () => import('../edge/upkeep.ts') },
 })
 
 export const mesh = defineFeature({
   name: 'mesh',
   readiness: 'mesh',
   load: () => import('./mesh.ts'),
+  edge: { note: 'Links to one full peer, its uplink, and does not vote.', load: () => import('../edge/mesh.ts') },
 })
 
 export const podStreams = defineFeature({
   name: 'pod-streams',
   load: () => import('./pod-streams.ts'),
+  edge: 'same',
 })
 
 export const networkLinks = defineFeature({
   name: 'network-links',
   load: () => import('./network-links.ts'),
+  edge: 'same',
 })
 
 export const store = defineFeature({
   name: 'store',
   readiness: 'store',
   load: () => import('./store.ts'),
+  edge: { note: 'Stores only the list of members.', load: edgeNode.membership },
 })
 
 export const health = defineFeature({
@@ -53,47 +62,56 @@ export const health = defineFeature({
     import('../status/warnings.ts'),
   ],
   load: () => import('./health.ts'),
+  edge: servedByPeers,
 })
 
 export const recovery = defineFeature({
   name: 'recovery',
   load: () => import('./recovery.ts'),
+  edge: servedByPeers,
 })
 
 export const adminSocket = defineFeature({
   name: 'admin-socket',
   load: () => import('./admin-socket.ts'),
+  edge: 'same',
 })
 
 export const localApi = defineFeature({
   name: 'local-api',
   load: () => import('./local-api.ts'),
+  edge: servedByPeers,
 })
 
 export const siteClient = defineFeature({
   name: 'site-client',
   load: () => import('./site-client.ts'),
+  edge: { note: 'Caches the objects that the node may read.', load: edgeNode.client },
 })
 
 export const control = defineFeature({
   name: 'control',
   readiness: 'control',
   load: () => import('./control.ts'),
+  edge: servedByPeers,
 })
 
 export const bootstrap = defineFeature({
   name: 'bootstrap',
   load: () => import('./bootstrap.ts'),
+  edge: servedByPeers,
 })
 
 export const unpacking = defineFeature({
   name: 'unpacking',
   load: async () => ({ start: (await import('./payload.ts')).startUnpacking }),
+  edge: 'same',
 })
 
 export const networkAddress = defineFeature({
   name: 'network-address',
   load: () => import('./network-address.ts'),
+  edge: 'same',
 })
 
 export const api = defineFeature({
@@ -101,16 +119,19 @@ export const api = defineFeature({
   readiness: 'api',
   settings: () => import('./api-settings.ts'),
   load: () => import('./api.ts'),
+  edge: { note: 'Passes TLS connections on to its uplink.', load: edgeNode.passThrough },
 })
 
 export const payload = defineFeature({
   name: 'payload',
   load: () => import('./payload.ts'),
+  edge: 'same',
 })
 
 export const diskReserve = defineFeature({
   name: 'disk-reserve',
   load: () => import('./disk-reserve.ts'),
+  edge: 'same',
 })
 
 export const network = defineFeature({
@@ -127,11 +148,13 @@ export const network = defineFeature({
     import('../../network/services/warnings.ts'),
   ],
   load: () => import('./network.ts'),
+  edge: 'same',
 })
 
 export const loopDelay = defineFeature({
   name: 'loop-delay',
   load: () => import('./loop-delay.ts'),
+  edge: 'same',
 })
 
 export const runtime = defineFeature({
@@ -147,9 +170,11 @@ export const runtime = defineFeature({
     import('../../worker/volume/local-path/warnings.ts'),
   ],
   load: () => import('./runtime.ts'),
+  edge: 'same',
 })
 
 export const firstSecrets = defineFeature({
   name: 'first-secrets',
   load: () => import('./first-secrets.ts'),
+  edge: servedByPeers,
 })

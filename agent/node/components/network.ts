@@ -11,6 +11,7 @@ import type { NetworkLinks } from '../../network/inter-node/network-links.ts'
 import type { Network } from '../../network/network.ts'
 import { startNetwork } from '../../network/network.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
+import type { OverlayAddress } from '../../network/overlay-address.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { activatePodGateways } from '../../network/pod-network/pod-gateways.ts'
 import { PathProbes } from '../../network/probe/path-probes.ts'
@@ -30,6 +31,7 @@ interface Needs extends ComponentSources {
   routingSwitch: SiteSwitch
   networkLinks: NetworkLinks
   podStreams: NodePodStreams
+  overlayAddress: OverlayAddress
   ownPorts: AgentPorts
 }
 
@@ -43,6 +45,7 @@ type Gives = Pick<Network, 'podStatus' | 'policiesStand' | 'nftables'> & {
 export async function start(node: Needs): Promise<Started<Gives>> {
   const { options, assignment, mesh, routingSwitch, networkLinks } = node
   const { membership, store } = node.cluster
+  await node.overlayAddress.assign()
   const network = await startNetwork({
     ...networkOptions({ ...node, clock: mesh.clock }),
     client: routingSwitch.client(`system:node:${assignment.nodeName}`),

@@ -1,6 +1,6 @@
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { RunningFeatures } from '../../framework/running-features.ts'
+import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { serveStatus } from '../../framework/status.ts'
 
 /** Serves `skein status` from the beginning of the node's start. */

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 import { auditFlags } from './flags.ts'
 
 /** Writes this node's audit log, and reads the logs of all nodes as one. */
@@ -14,4 +14,5 @@ export const audit = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Rotates the cluster's keys, and locks out a stolen node. */
 export const keys = defineFeature({
@@ -8,4 +8,5 @@ export const keys = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

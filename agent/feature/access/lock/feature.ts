@@ -1,7 +1,11 @@
 import { defineFeature } from '../../../framework/feature.ts'
 
 /** Unlocks this node's neighbours. It starts first, because the rest of the node may wait for those neighbours. */
-export const lockShares = defineFeature({ name: 'lock-shares', load: () => import('./node/neighbour-shares.ts') })
+export const lockShares = defineFeature({
+  name: 'lock-shares',
+  load: () => import('./node/neighbour-shares.ts'),
+  edge: 'same',
+})
 
 /** Encrypts the data directory and the volumes, and keeps the unlock methods working. */
 export const lock = defineFeature({
@@ -20,4 +24,5 @@ export const lock = defineFeature({
   ],
   warnings: () => [import('./state/warnings.ts')],
   load: () => import('./node/start.ts'),
+  edge: 'same',
 })

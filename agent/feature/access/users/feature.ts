@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Records client certificates, and revokes users. */
 export const users = defineFeature({
@@ -8,4 +8,5 @@ export const users = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Runs Docker Compose projects. It has no background work, and starts after the API so that its writes pass admission. */
 export const compose = defineFeature({
@@ -16,4 +16,5 @@ export const compose = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

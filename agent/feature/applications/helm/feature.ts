@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Installs the charts that HelmChart objects describe, as k3s does. */
 export const helm = defineFeature({
@@ -7,4 +7,5 @@ export const helm = defineFeature({
   warnings: () => [import('./warnings.ts')],
   controllers: () => import('./controllers.ts'),
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -10,4 +10,5 @@ export const images = defineFeature({
   ],
   warnings: () => [import('../../../worker/image/sharing/warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Neither shares images nor gets them from other nodes.' },
 })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Moves a k3s or kubeadm cluster in. The command does the work; the node passes its requests on and reports progress. */
 export const clusterImport = defineFeature({
@@ -12,4 +12,5 @@ export const clusterImport = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -7,10 +7,8 @@ export const k3s = defineFeature({
   flags: k3sFlags,
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
-})
-
-export const edgeK3s = defineFeature({
-  name: 'edge-k3s',
-  flags: k3sFlags,
-  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  edge: {
+    note: 'Warns that labels, taints and kubeconfigs must be set on a full peer.',
+    load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  },
 })

@@ -12,10 +12,8 @@ export const manifests = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
-})
-
-/** Reports files that an edge node has no permission to apply. */
-export const edgeManifests = defineFeature({
-  name: 'edge-manifests',
-  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  edge: {
+    note: 'Applies no files, and warns if there are any.',
+    load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  },
 })

@@ -8,10 +8,8 @@ export const registries = defineFeature({
   settings: () => import('./settings.ts'),
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
-})
-
-export const edgeRegistries = defineFeature({
-  name: 'edge-registries',
-  flags: registryFlags,
-  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  edge: {
+    note: "Reads its own `registries.yaml`, but not the cluster's Secret.",
+    load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  },
 })

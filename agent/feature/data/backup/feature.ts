@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 import { backupFlags } from './flags.ts'
 
 /** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
@@ -16,12 +16,15 @@ export const backup = defineFeature({
   ],
   warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts')],
   load: () => import('./start.ts'),
+  admission: () => import('./settings/guard.ts'),
+  edge: { note: 'Stores no snapshots of the cluster.' },
 })
 
 /** Starts right after the store, so that a snapshot can be saved from a node that has no quorum. */
 export const snapshotSave = defineFeature({
   name: 'backup-save',
   load: () => import('./save.ts'),
+  edge: servedByPeers,
 })
 
 /** Backs up the data of volumes to the snapshots' destinations, and restores it. Starts after the worker. */
@@ -30,10 +33,5 @@ export const volumeBackup = defineFeature({
   settings: () => import('./volume/model/settings.ts'),
   warnings: () => [import('./volume/model/warnings.ts')],
   load: () => import('./volume/start.ts'),
-})
-
-/** On an edge node: reads and writes its volumes for the full peers. */
-export const edgeVolumeBackup = defineFeature({
-  name: 'edge-backup-volumes',
-  load: () => import('./volume/edge/start.ts'),
+  edge: { note: 'Full peers back up and restore its volumes.', load: () => import('./volume/edge/start.ts') },
 })

@@ -1,6 +1,4 @@
 import { existsSync } from 'node:fs'
-import { RbacAuthorizer } from '../../../../api/auth/rbac.ts'
-import { rbacSource } from '../../../../api/auth/rbac-source.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -23,7 +21,6 @@ import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
 import { changedSchedule, scheduleObject } from './scheduled/settings.ts'
 import { BackupSettings } from './settings/cluster-settings.ts'
-import { destinationGuard } from './settings/guard.ts'
 import type { Sources } from './settings/requests.ts'
 import { addDestinationCall, removeDestinationCall, showSettingsCall } from './settings/rpc.ts'
 import { earlierObjects } from './settings/schema.ts'
@@ -62,7 +59,6 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const hasMember = (key: string) => membership.member(key) !== undefined
   const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, hasMember, log })
   await settings.synced()
-  localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
   const schedule = () => settings.dataOf(scheduleObject)
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
   const { clock } = mesh.consensus

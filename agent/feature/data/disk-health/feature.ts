@@ -5,4 +5,5 @@ export const diskHealth = defineFeature({
   name: 'disk-health',
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: 'same',
 })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Shows who changed what in the cluster. */
 export const history = defineFeature({
@@ -36,10 +36,12 @@ export const history = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })
 
 /** Undo and restore. They start after the API server, so that their writes pass its admission. */
 export const reversal = defineFeature({
   name: 'history-reversal',
   load: async () => ({ start: (await import('./start.ts')).startReversal }),
+  edge: servedByPeers,
 })

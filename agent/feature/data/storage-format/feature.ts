@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Shows the storage format, and switches an upgraded cluster to the compact format. */
 export const storageFormat = defineFeature({
@@ -12,4 +12,5 @@ export const storageFormat = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

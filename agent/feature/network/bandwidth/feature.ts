@@ -13,9 +13,8 @@ export const bandwidth = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
-})
-
-export const edgeBandwidth = defineFeature({
-  name: 'edge-bandwidth',
-  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  edge: {
+    note: 'Follows the limits, but cannot change them.',
+    load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  },
 })

@@ -10,4 +10,5 @@ export const bgp = defineFeature({
   warnings: () => [import('./speaker/warnings.ts')],
   controllers: () => import('./controller/controllers.ts'),
   load: () => import('./start.ts'),
+  edge: { note: 'Announces no routes.' },
 })

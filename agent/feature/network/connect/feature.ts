@@ -12,4 +12,5 @@ export const connect = defineFeature({
   ],
   warnings: () => [import('./protocol/warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Laptops connect through full peers.' },
 })

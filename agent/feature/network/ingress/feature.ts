@@ -13,4 +13,5 @@ export const ingress = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: 'same',
 })

@@ -5,9 +5,8 @@ export const ipv6 = defineFeature({
   name: 'ipv6',
   commands: [{ name: 'ipv6', summary: 'make an IPv4 cluster dual stack', load: () => import('./command.ts') }],
   load: () => import('./start.ts'),
-})
-
-export const edgeIpv6 = defineFeature({
-  name: 'edge-ipv6',
-  load: async () => ({ start: (await import('./own-node.ts')).startOnEdge }),
+  edge: {
+    note: "Follows the cluster's ranges.",
+    load: async () => ({ start: (await import('./own-node.ts')).startOnEdge }),
+  },
 })

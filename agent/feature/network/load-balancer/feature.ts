@@ -16,4 +16,5 @@ export const loadBalancer = defineFeature({
   warnings: () => [import('./announce/warnings.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
   load: () => import('./start.ts'),
+  edge: { note: 'Announces no addresses.' },
 })

@@ -14,4 +14,5 @@ export const publish = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
+  edge: { note: 'Ends no tunnels of published applications.' },
 })

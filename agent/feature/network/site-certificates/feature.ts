@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Issues and renews TLS certificates for Ingresses and Gateways. */
 export const siteCertificates = defineFeature({
@@ -13,4 +13,5 @@ export const siteCertificates = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -9,4 +9,5 @@ export const siteDns = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Updates no DNS server, and does not answer mDNS.' },
 })

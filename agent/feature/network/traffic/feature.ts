@@ -7,4 +7,5 @@ export const traffic = defineFeature({
   flags: trafficFlags,
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: 'same',
 })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Sends alerts by webhook and email. */
 export const alerts = defineFeature({
@@ -13,4 +13,5 @@ export const alerts = defineFeature({
   ],
   warnings: () => [import('./warnings.ts'), import('./applications/warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

@@ -13,4 +13,5 @@ export const dashboard = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Does not serve the dashboard.' },
 })

@@ -11,9 +11,8 @@ export const monitoring = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
-})
-
-export const edgeMonitoring = defineFeature({
-  name: 'edge-monitoring',
-  load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  edge: {
+    note: 'Serves its own metrics with those of the kubelet.',
+    load: async () => ({ start: (await import('./start.ts')).startOnEdge }),
+  },
 })

@@ -13,6 +13,7 @@ import { clientMetrics } from '../../../framework/client-metrics.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { release } from '../../../framework/release.ts'
+import type { OverlayAddress } from '../../../network/overlay-address.ts'
 import type { AgentPorts } from '../../../network/ownership/agent-ports.ts'
 import { proxyMetrics } from '../../../network/services/metrics.ts'
 import { diskMetrics, processMetrics } from './process-metrics.ts'
@@ -24,6 +25,7 @@ interface Needs extends ComponentSources {
   localApi: LocalApi
   podStreams: NodePodStreams
   apiMonitoring: ApiMonitoring
+  overlayAddress: OverlayAddress
   ownPorts: AgentPorts
 }
 
@@ -49,12 +51,12 @@ export async function start(node: Needs): Promise<Started> {
     log.warn("another program uses the kubelet port 10250: this node's metrics are served only through the API")
     return { metrics, admin: adminOf(node) }
   }
-  const port = apiMonitoring.openKubeletPort({
-    host: addresses.node,
-    port: ownPorts.kubelet,
-    nodeName: assignment.nodeName,
+  const address = { host: addresses.node, port: ownPorts.kubelet, nodeName: assignment.nodeName }
+  let port: ReturnType<ApiMonitoring['openKubeletPort']> | undefined
+  await node.overlayAddress.whenAssigned(() => {
+    port = apiMonitoring.openKubeletPort(address)
   })
-  return { metrics, admin: adminOf(node), stop: () => port.stop() }
+  return { metrics, admin: adminOf(node), stop: async () => port?.stop() }
 }
 
 /** An edge node runs no control plane, so those endpoints are empty. Its own metrics are served with the kubelet's. */

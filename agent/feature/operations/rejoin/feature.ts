@@ -5,6 +5,5 @@ export const rejoin = defineFeature({
   name: 'rejoin',
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Rejoins a restored cluster, but admits no other node.', load: () => import('./edge.ts') },
 })
-
-export const edgeRejoin = defineFeature({ name: 'edge-rejoin', load: () => import('./edge.ts') })

@@ -5,4 +5,5 @@ export const sharedFlags = defineFeature({
   name: 'shared-flags',
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: 'same',
 })

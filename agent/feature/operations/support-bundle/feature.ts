@@ -11,4 +11,5 @@ export const supportBundle = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
+  edge: 'same',
 })

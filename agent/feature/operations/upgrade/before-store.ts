@@ -2,7 +2,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
-import type { RunningFeatures } from '../../../framework/running-features.ts'
+import type { RunningFeatures } from '../../../framework/lifecycle/running-features.ts'
 import { isOnTrial, RestartRequested } from './switch/process.ts'
 import { changeState, readState } from './switch/state.ts'
 

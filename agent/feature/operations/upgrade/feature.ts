@@ -1,7 +1,11 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Before the log is opened: holds the feature level back, and replaces an executable that is too old for the log. */
-export const upgradeCatchUp = defineFeature({ name: 'upgrade-catch-up', load: () => import('./before-store.ts') })
+export const upgradeCatchUp = defineFeature({
+  name: 'upgrade-catch-up',
+  load: () => import('./before-store.ts'),
+  edge: servedByPeers,
+})
 
 /** Rolls out signed releases and reboots hosts, one node at a time. */
 export const upgrade = defineFeature({
@@ -16,6 +20,5 @@ export const upgrade = defineFeature({
   ],
   warnings: () => [import('./model/warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Is upgraded after all full peers. Does not reboot its host.', load: () => import('./edge/start.ts') },
 })
-
-export const edgeUpgrade = defineFeature({ name: 'edge-upgrade', load: () => import('./edge/start.ts') })

@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Serves the last 24 hours of CPU, memory, disk and network usage, for the dashboard's graphs. */
 export const usage = defineFeature({
@@ -11,10 +11,12 @@ export const usage = defineFeature({
     },
   ],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })
 
 /** Starts after the worker, whose counters it reads. */
 export const usageRecorder = defineFeature({
   name: 'usage-recorder',
   load: async () => ({ start: (await import('./start.ts')).startRecording }),
+  edge: 'same',
 })

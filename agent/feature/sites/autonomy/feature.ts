@@ -8,4 +8,5 @@ export const autonomy = defineFeature({
   settings: () => import('./settings.ts'),
   warnings: () => [import('./node/warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Keeps its pods running while cut off, but accepts no changes.' },
 })

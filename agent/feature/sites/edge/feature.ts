@@ -1,30 +1,24 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 export const edgeLinks = defineFeature({
   name: 'edge-links',
   load: async () => ({ start: (await import('./peer/start.ts')).serveProtocol }),
+  edge: servedByPeers,
 })
 
-/** On a full peer: serves the edge nodes. The manifests below run on an edge node. */
+/** On a full peer: serves the edge nodes. */
 export const edge = defineFeature({
   name: 'edge',
   commands: [{ name: 'edge', summary: 'show what edge nodes can read', load: () => import('./command.ts') }],
   warnings: () => [import('./protocol/warnings.ts')],
   load: () => import('./peer/start.ts'),
+  edge: servedByPeers,
 })
 
-export const edgeIdentity = defineFeature({
-  name: 'edge-identity',
-  readiness: 'mesh',
-  load: () => import('./node/identity.ts'),
-})
-
-export const edgeMembership = defineFeature({ name: 'edge-membership', load: () => import('./node/membership.ts') })
-
-export const edgeClient = defineFeature({ name: 'edge-client', load: () => import('./node/client.ts') })
-
-export const edgePassThrough = defineFeature({
-  name: 'edge-pass-through',
-  readiness: 'api',
-  load: () => import('./node/pass-through.ts'),
-})
+/** What an edge node runs in place of the core components that need the keyring or the store. */
+export const edgeNode = {
+  identity: () => import('./node/identity.ts'),
+  membership: () => import('./node/membership.ts'),
+  client: () => import('./node/client.ts'),
+  passThrough: () => import('./node/pass-through.ts'),
+}

@@ -13,4 +13,5 @@ export const failover = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Its neighbours do not report it as dead, so its pods get no fast failover.' },
 })

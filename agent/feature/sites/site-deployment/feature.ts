@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Runs one workload in every selected site. */
 export const siteDeployment = defineFeature({
@@ -14,4 +14,5 @@ export const siteDeployment = defineFeature({
   warnings: () => [import('./warnings.ts')],
   controllers: () => import('./controllers.ts'),
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

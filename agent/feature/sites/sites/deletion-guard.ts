@@ -19,3 +19,5 @@ export const siteDeletionGuard: AdmissionPlugin = {
     )
   },
 }
+
+export const admissionPlugins = (): AdmissionPlugin[] => [siteDeletionGuard]

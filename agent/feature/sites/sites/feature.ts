@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
 /** Groups the nodes into sites. */
 export const sites = defineFeature({
@@ -11,6 +11,8 @@ export const sites = defineFeature({
     },
   ],
   warnings: () => [import('./warnings.ts')],
+  admission: () => import('./deletion-guard.ts'),
   controllers: () => import('./crd.ts'),
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

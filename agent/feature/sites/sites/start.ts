@@ -8,7 +8,6 @@ import { gauge } from '../../../framework/metrics.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { SiteController } from './controller.ts'
-import { siteDeletionGuard } from './deletion-guard.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
@@ -23,7 +22,6 @@ interface Needs {
 export async function start({ mesh, localApi, ...node }: Needs): Promise<Started> {
   const log = node.log.child('sites')
   const client = localApi.client('system:skein:sites')
-  localApi.registry.admission.add(siteDeletionGuard)
   const { consensus } = mesh
   const membership = mesh.membership!
   const voters = (): string[] => consensus.status.configuration.voters.map((key) => mesh.nameOf(key) ?? key)

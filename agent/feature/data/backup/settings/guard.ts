@@ -1,6 +1,9 @@
 import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
+import { RbacAuthorizer } from '../../../../../api/auth/rbac.ts'
+import { rbacSource } from '../../../../../api/auth/rbac-source.ts'
 import { forbidden } from '../../../../../api/object/status.ts'
 import type { AdmissionPlugin } from '../../../../../api/resource/admission.ts'
+import type { Registry } from '../../../../../api/resource/registry.ts'
 import { changesBackupDestinations } from '../../../../framework/settings.ts'
 
 const readingSecrets = {
@@ -31,3 +34,7 @@ export function destinationGuard(authorizer: Authorizer): AdmissionPlugin {
     },
   }
 }
+
+export const admissionPlugins = (registry: Registry): AdmissionPlugin[] => [
+  destinationGuard(new RbacAuthorizer(rbacSource(registry))),
+]

@@ -1,8 +1,9 @@
-import { defineFeature } from '../../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../../framework/feature.ts'
 
 /** The leader's part of `copied` and `mirrored` volumes: provisioning, placement, handover, failover and the trash. */
 export const volumeControl = defineFeature({
   name: 'volume-control',
   settings: () => import('./settings.ts'),
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

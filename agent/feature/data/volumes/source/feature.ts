@@ -6,4 +6,5 @@ export const volumeSources = defineFeature({
   controllers: () => import('../snapshot/controllers.ts'),
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: { note: 'Has no volume snapshots or clones.' },
 })

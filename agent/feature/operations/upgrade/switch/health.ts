@@ -3,7 +3,7 @@
 import type { HealthFailure } from '../../../../framework/health.ts'
 import type { NodeStatus } from '../../../../framework/status.ts'
 
-export type Health = Pick<NodeStatus, 'ready' | 'parts' | 'failures' | 'quorum' | 'edge' | 'lock'>
+export type Health = Pick<NodeStatus, 'ready' | 'parts' | 'inactiveFeatures' | 'failures' | 'quorum' | 'edge' | 'lock'>
 
 export interface HealthRules {
   /** The node must become healthy within this time... */
@@ -16,15 +16,23 @@ export interface HealthRules {
 
 const keyOf = ({ check, peer = '' }: HealthFailure): string => `${check}/${peer}`
 
-export const failingChecks = ({ failures = [] }: Health): string[] => failures.map(keyOf)
+export const failingChecks = ({ failures = [], inactiveFeatures = [] }: Health): string[] => [
+  ...failures.map(keyOf),
+  ...inactiveFeatures.filter(({ state }) => state !== 'starting').map(({ name }) => `feature/${name}`),
+]
 
 /** Returns undefined for a healthy node. */
 export function healthProblem(status: Health | undefined, tolerated: readonly string[]): string | undefined {
   if (status === undefined) return 'it does not respond'
-  if (!status.ready) {
-    const waiting = status.parts.filter(({ state }) => state !== 'ready').map(({ name }) => name)
-    return `these components are not ready: ${waiting.join(', ')}`
-  }
+  const { ready, parts, inactiveFeatures: inactive = [] } = status
+  const broken = inactive.find(
+    ({ name, state }) => state === 'starting' || !(tolerated.includes(`feature/${name}`) || tolerated.includes('*')),
+  )
+  if (broken) return `the feature ${broken.name} is not running: ${broken.message || 'it is still starting'}`
+  const unready = parts.filter(({ state }) => state !== 'ready').map(({ name }) => name)
+  // A node whose pod network was down before is not ready afterwards either, and must still take upgrades.
+  const wasUnready = unready.length > 0 && unready.every((part) => inactive.some(({ name }) => name === part))
+  if (!ready && !wasUnready) return `these components are not ready: ${unready.join(', ')}`
   const failure = status.failures?.find((each) => !tolerated.includes(keyOf(each)))
   if (failure && !tolerated.includes('*')) return `the health check ${failure.check} fails: ${failure.message}`
   return (status.quorum ?? status.edge)?.hasQuorum ? undefined : 'it does not reach a quorum'

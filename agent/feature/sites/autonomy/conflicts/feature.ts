@@ -1,4 +1,4 @@
-import { defineFeature } from '../../../../framework/feature.ts'
+import { defineFeature, servedByPeers } from '../../../../framework/feature.ts'
 
 /** Shows and resolves the changes that a merge has held. It starts after the API server, so that its writes pass admission. */
 export const conflicts = defineFeature({
@@ -17,4 +17,5 @@ export const conflicts = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
+  edge: servedByPeers,
 })

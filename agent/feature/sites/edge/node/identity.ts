@@ -11,7 +11,7 @@ import { activateNextState } from '../../../../cluster/recovery/next-state.ts'
 import { findToken, namedToken } from '../../../../cluster/token-source.ts'
 import { assertFreeSpace } from '../../../../framework/disk-space.ts'
 import type { Started } from '../../../../framework/feature.ts'
-import type { RunningFeatures } from '../../../../framework/running-features.ts'
+import type { RunningFeatures } from '../../../../framework/lifecycle/running-features.ts'
 import { ClusterRanges } from '../../../../network/address/cluster-ranges.ts'
 import { firstRoster, StoredRoster } from './stored-roster.ts'
 

@@ -42,8 +42,9 @@ export async function start(node: Needs): Promise<Started<{ cluster: ClusterView
   })
   const warningCodes = new Reconciler({
     async reconcile() {
-      const { ready, warnings = [] } = await running.status()
-      const codes = ready && uplink.hasQuorum ? warnings.map(({ code }) => code) : []
+      const { parts, warnings = [] } = await running.status()
+      const hasStarted = parts.every(({ state }) => state !== 'starting')
+      const codes = hasStarted && uplink.hasQuorum ? warnings.map(({ code }) => code) : []
       mesh.warningCodes = [...new Set(codes)].sort()
       return msUntilNextTick(4 * heartbeatMs)
     },

@@ -9,6 +9,7 @@ import type { ComponentSources } from '../../../../cluster/component-options.ts'
 import type { Started } from '../../../../framework/feature.ts'
 import { gauge } from '../../../../framework/metrics.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import type { OverlayAddress } from '../../../../network/overlay-address.ts'
 import type { AgentPorts } from '../../../../network/ownership/agent-ports.ts'
 import { socketSettings, splice } from '../../../../network/splice.ts'
 import { purposes } from '../protocol/messages.ts'
@@ -18,6 +19,7 @@ import type { Uplink } from './uplink.ts'
 interface Needs extends ComponentSources {
   mesh: EdgeMesh
   attribution: TrafficAttribution
+  overlayAddress: OverlayAddress
   ownPorts: AgentPorts
   apiEndpoint: { host: string; port: number }
 }
@@ -28,12 +30,22 @@ const [maxConnections, maxPerAddress] = [256, 128]
 const helloTimeoutMs = 10_000
 
 /** Listens on the ports of the API and the kubelet. TLS ends at the uplink, so this node sees no client's credentials. */
-export async function start({ options, mesh, attribution, apiEndpoint, ownPorts, log }: Needs): Promise<Started> {
+export async function start({
+  options,
+  mesh,
+  attribution,
+  apiEndpoint,
+  overlayAddress,
+  ownPorts,
+  log,
+}: Needs): Promise<Started> {
   const ports = new PassThrough(attribution.tunnels(mesh.tunnels, 'pods'), mesh.uplink, log.child('api'))
   try {
-    for (const address of [...options.listen, apiEndpoint]) await ports.listen(address, purposes.apiTls)
-    if (ownPorts.kubelet !== undefined)
-      await ports.listen({ ...apiEndpoint, port: ownPorts.kubelet }, purposes.kubeletTls)
+    for (const address of options.listen) await ports.listen(address, purposes.apiTls)
+    await overlayAddress.whenAssigned(() => ports.listen(apiEndpoint, purposes.apiTls))
+    const { kubelet: port } = ownPorts
+    if (port !== undefined)
+      await overlayAddress.whenAssigned(() => ports.listen({ ...apiEndpoint, port }, purposes.kubeletTls))
   } catch (error) {
     ports.close()
     throw new Error(`${(error as Error).message}; use --listen to choose another address and port`, { cause: error })

@@ -1,0 +1,208 @@
+import type { MetricSample } from '../../../api/server/metrics.ts'
+import { within } from '../../../mesh/clock/deadline.ts'
+import type { Role } from '../../../mesh/link/links.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { AdminRegistry } from '../admin-rpc.ts'
+import type { Feature, FeatureModule, RunningNode, Started } from '../feature.ts'
+import { release } from '../release.ts'
+import { type LeadershipSource, startRunnables } from '../runnable.ts'
+import { type ComponentName, type InactiveFeature, type NodeStatus, StatusBoard } from '../status.ts'
+import type { Warning } from '../warning.ts'
+import { WarningCollector } from '../warning-collector.ts'
+import { featureFailed } from '../warnings.ts'
+import { type FeatureList, type ListEntry, loaderOf } from './feature-list.ts'
+import { IsolatedReports } from './isolated-reports.ts'
+import { type OptionalFeature, OptionalFeatures } from './optional-features.ts'
+
+interface Context {
+  role: Role
+  /** Aborted before `stop` is called. A start that rejects after that does not count as a failure. */
+  signal: AbortSignal
+  log: Logger
+}
+
+/** How long `stop` waits for a feature that is starting. One that waits for peers ends when the earlier features stop. */
+const startPatienceMs = 3000
+/** How long it waits for an optional feature to stop. systemd kills the agent after 30 s. */
+const stopPatienceMs = 20_000
+
+/** Starts and stops a node's features, and combines their status, warnings, metrics and admin calls. */
+export class RunningFeatures implements RunningNode {
+  /** Each feature's handlers are added when it has started. */
+  readonly admin = new AdminRegistry()
+  /** The failure of an optional feature has a warning of its own. */
+  readonly warnings = new WarningCollector(() => [
+    ...this.inactive.filter(({ state }) => state === 'starting'),
+    ...this.#board.parts.filter(({ name }) => !this.#inactivePart(name)),
+  ])
+  readonly #context: Context
+  readonly #board: StatusBoard
+  readonly #optional: OptionalFeatures
+  readonly #reports = new IsolatedReports()
+  readonly #startedAt = new Date().toISOString()
+  readonly #running = new Map<ListEntry, Started>()
+  readonly #listeners = new Set<() => void>()
+  #entries: readonly ListEntry[] = []
+  #starting: Promise<unknown> = Promise.resolve()
+  #hasReachedEnd = false
+  #isStopped = false
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#board = new StatusBoard(context.log)
+    this.#optional = new OptionalFeatures(context.log, () => this.#changed())
+    this.warnings.add(undefined, { warnings: () => inactivityWarnings(this.inactive), hasHealthChecks: true })
+    this.warnings.add(undefined, { warnings: () => this.#reports.warnings })
+    context.signal.addEventListener('abort', () => {
+      this.#isStopped = true
+      void this.#optional.stop()
+    })
+  }
+
+  /**
+   * Resolves to what the features provide, once each has started or failed. Rejects when an essential feature cannot start.
+   * @param holdOf says which optional features must not start yet
+   */
+  async start<Peer, Edge>(
+    { entries }: FeatureList<Peer, Edge>,
+    initial: object,
+    holdOf?: (feature: Feature) => OptionalFeature['hold'],
+  ): Promise<Partial<Peer>> {
+    const { role, signal } = this.#context
+    this.#entries = entries.filter(({ feature }) => loaderOf(feature, role))
+    // Every line is shown from the start.
+    for (const { feature } of this.#entries) if (feature.readiness) this.#board.set(feature.readiness, 'starting')
+    // Loading a module blocks the event loop, so it is done before Raft and the API depend on that loop. `#start` reports errors.
+    await Promise.allSettled(this.#entries.map(async ({ feature }) => loaderOf(feature, role)!()))
+    const node = { ...initial }
+    for (const entry of this.#entries) {
+      const { name, readiness } = entry.feature
+      const start = (cancelled: AbortSignal) => this.#start(entry, node, AbortSignal.any([signal, cancelled]))
+      signal.throwIfAborted()
+      this.#starting = entry.isOptional
+        ? this.#optional.add({ name, needs: entry.needs.map(({ name }) => name), start, hold: holdOf?.(entry.feature) })
+        : this.#start(entry, node, signal)
+      await this.#starting.catch((error: Error) => {
+        if (readiness && !this.#isStopped) this.fail(readiness, error.message)
+        throw error
+      })
+    }
+    this.#hasReachedEnd = true
+    await new Promise<void>((resolve) => {
+      this.onChange(() => this.#isSettled && resolve())
+      this.#changed()
+    })
+    return node
+  }
+
+  async #start(
+    entry: ListEntry,
+    node: { mesh?: { leadership: LeadershipSource } },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { name, readiness } = entry.feature
+    const { start } = (await loaderOf(entry.feature, this.#context.role)!()) as FeatureModule<object, unknown>
+    let started = await start({ ...node, signal })
+    if (started.runnables)
+      started = { ...started, stop: await startRunnables(started.runnables, node.mesh?.leadership, started.stop) }
+    if (this.#isStopped || signal.aborted) {
+      await started.stop?.()
+      throw signal.reason ?? new Error('the node is stopping')
+    }
+    started = this.#reports.isolate(name, started)
+    this.#running.set(entry, started)
+    this.admin.add(started.admin ?? [])
+    this.warnings.add(readiness, started)
+    Object.assign(node, started.gives)
+    const isLast = this.#entries.every((other) => other.feature.readiness !== readiness || this.#running.has(other))
+    if (readiness && isLast) this.#board.set(readiness, 'ready')
+  }
+
+  get inactive(): InactiveFeature[] {
+    return this.#optional.inactive
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  #changed(): void {
+    for (const { name } of this.#board.parts) {
+      const part = this.#inactivePart(name)
+      if (part) this.#board.set(name, part.state === 'starting' ? 'starting' : 'failed', part.message)
+    }
+    for (const listener of this.#listeners) listener()
+  }
+
+  #inactivePart(part: ComponentName): InactiveFeature | undefined {
+    return this.inactive.find(({ name }) => name === part)
+  }
+
+  get #isSettled(): boolean {
+    return this.#hasReachedEnd && this.inactive.every(({ state }) => state !== 'starting')
+  }
+
+  /** The names of the components that are not ready yet, or else of the features that are starting. */
+  get starting(): string[] {
+    const lists = [this.#board.parts, this.inactive].map((list) => list.filter(({ state }) => state === 'starting'))
+    return (lists.find(({ length }) => length > 0) ?? []).map(({ name }) => name)
+  }
+
+  async status(): Promise<NodeStatus> {
+    const own = {
+      node: '',
+      cluster: '',
+      pid: process.pid,
+      version: release.version,
+      startedAt: this.#startedAt,
+      ready: this.#board.ready && this.#isSettled,
+      parts: this.#board.parts,
+      inactiveFeatures: this.inactive,
+    }
+    const fields = await Promise.all([...this.#running.values()].map(async (started) => started.status?.()))
+    return Object.assign(own, ...fields, await this.warnings.status())
+  }
+
+  /** Shows in the status why a component is still starting. */
+  explainWait(name: ComponentName, message: string): void {
+    this.#board.set(name, 'starting', message)
+  }
+
+  /** Marks a component as failed after its start. The node is not ready from then on. */
+  fail(name: ComponentName, message: string): void {
+    this.#board.set(name, 'failed', message)
+  }
+
+  metrics(): readonly MetricSample[] {
+    return [...[...this.#running.values()].flatMap((started) => started.metrics?.() ?? []), ...this.warnings.metrics()]
+  }
+
+  /** Stops the features in reverse order. First waits for those that are still starting, since they use the earlier ones. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    // `start` reports the error of a failed start.
+    await Promise.race([Promise.allSettled([this.#starting, this.#optional.stop()]), Bun.sleep(startPatienceMs)])
+    const running = new Map(this.#running)
+    this.#running.clear()
+    for (const entry of this.#entries.toReversed()) {
+      const { name, readiness } = entry.feature
+      const stop = running.get(entry)?.stop
+      if (stop === undefined) continue
+      if (entry.isOptional) {
+        await within(stopPatienceMs, Promise.try(stop), () => new Error('it takes too long')).catch((error) =>
+          this.#context.log.error('a feature did not stop', { feature: name, error: String(error) }),
+        )
+      } else await stop()
+      if (readiness) this.#board.set(readiness, 'stopped')
+    }
+  }
+}
+
+/** One warning for each cause, and none for the features that only wait for it. */
+function inactivityWarnings(inactive: readonly InactiveFeature[]): Warning[] {
+  const blockedBy = (failed: string) => inactive.filter(({ cause }) => cause === failed).map(({ name }) => name)
+  return inactive
+    .filter(({ state }) => state === 'failed')
+    .map((one) => featureFailed(one.name, one.message, blockedBy(one.name)))
+}
