@@ -143,3 +143,24 @@ test('roles add to the permissions of a kubelet, and the name alone makes no nod
   expect(await outcome(t, { ...kubelet, name: 'system:node:bound' }, 'GET', path)).toBe('ok')
   expect(await outcome(t, { ...kubelet, groups: ['system:authenticated'] }, 'GET', path)).toStartWith('403')
 })
+
+test.each([
+  ['shop', true],
+  ['office', false],
+])('an administrator asks whether an edge node may read the Secret %s', async (name, allowed) => {
+  const headers = {
+    'content-type': 'application/json',
+    'impersonate-user': edge.name,
+    'impersonate-group': edge.groups.join(', '),
+  }
+  const send = (path: string, init = {}) =>
+    t.server.handle(new Request(`https://localhost${path}`, { headers, ...init }), {
+      name: 'root',
+      groups: ['system:masters'],
+    })
+  const body = JSON.stringify({
+    spec: { resourceAttributes: { verb: 'get', resource: 'secrets', namespace: 'default', name } },
+  })
+  const review = await send('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', { method: 'POST', body })
+  expect([(await send('/api')).status, await review.json()]).toMatchObject([200, { status: { allowed } }])
+})

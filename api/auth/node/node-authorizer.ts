@@ -1,6 +1,6 @@
 import type { Attributes } from '../../object/access-attributes.ts'
 import { edgeIdentityOf, nodeNameOf } from '../../object/edge-node.ts'
-import type { UserInfo } from '../../object/user.ts'
+import { credentialOf, type UserInfo } from '../../object/user.ts'
 import type { ClusterView } from '../../resource/definition.ts'
 import type { Authorizer, Decision, PolicyRule } from '../authorizer.ts'
 import type { RbacAuthorizer } from '../rbac.ts'
@@ -20,7 +20,7 @@ export class NodeAuthorizer implements Authorizer {
 
   authorize(attributes: Attributes): Decision {
     const node = nodeNameOf(attributes.user)
-    if (!node) return this.rbac.authorize(attributes)
+    if (!node || isAccessCheck(attributes)) return this.rbac.authorize(attributes)
     const isEdge = edgeIdentityOf(attributes.user) !== undefined
     const conditions = conditionsOf(isEdge ? edgeRules : kubeletRules, attributes)
     const graph = new NodeGraph(this.view, node)
@@ -38,6 +38,14 @@ export class NodeAuthorizer implements Authorizer {
   rulesOfRole(kind: string, namespace: string, name: string): PolicyRule[] | undefined {
     return this.rbac.rulesOfRole(kind, namespace, name)
   }
+}
+
+/** The requests of `kubectl auth can-i --as NODE`: discovery and the review. An edge node itself may make neither. */
+function isAccessCheck({ user, isResource, path, group, resource }: Attributes): boolean {
+  if (credentialOf(user).name === user.name) return false
+  return isResource
+    ? group === 'authorization.k8s.io' && resource === 'selfsubjectaccessreviews'
+    : /^\/apis?(\/|$)/.test(path)
 }
 
 function conditionsOf(rules: NodeRules, { isResource, group, resource, subresource, verb }: Attributes): Condition[] {
