@@ -85,3 +85,9 @@ test('with a damaged log, messages are omitted and the values that can be found 
   expect(notes.join()).toContain('pods.json is incomplete')
   expect(existsSync(node.directory.stateCopy)).toBe(false)
 })
+
+test('an edge node says that it has no cluster state', async () => {
+  await node.close()
+  for (const file of [node.directory.view, node.directory.keyring]) rmSync(file)
+  expect((await collect()).notes[0]).toContain('this node has no cluster state')
+})

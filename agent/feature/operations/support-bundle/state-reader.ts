@@ -1,6 +1,7 @@
 /** Reads the cluster state for a bundle: through the agent if it responds, and otherwise from this node's files. */
 
 import { Database } from 'bun:sqlite'
+import { existsSync } from 'node:fs'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import type { Decrypt } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Entry } from '../../../../mesh/store/store.ts'
@@ -51,6 +52,10 @@ export class StateReader {
     try {
       yield* (await this.#copied).filter(({ key }) => key.startsWith(prefix))
     } catch (error) {
+      if (!existsSync(this.#directory.view))
+        throw new Error(
+          'this node has no cluster state, as is normal for an edge node: run skein support-bundle on a full peer',
+        )
       yield* entriesInView(this.#directory.view, prefix)
       throw error
     }
