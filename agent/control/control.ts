@@ -32,6 +32,7 @@ export interface ControlOptions {
   allowsCustomObjects?: ControlContext['allowsCustomObjects']
   omitsNodeLoadBalancer?: boolean
   omitsHelmController?: boolean
+  checkCredential?: ControlContext['checkCredential']
   /** The controllers that features add. They share the informers of the built-in ones. */
   featureControllers?: readonly ControllerFactory[]
   /** How often autoscalers look. Default 15 s. */
@@ -83,6 +84,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
   const events = new EventRecorder(client.as('system:kube-controller-manager'), clock, log)
   const context: ControlContext = { client, informers, events, clock, log, random, heard, readyForCustomObjects }
   context.allowsCustomObjects = options.allowsCustomObjects
+  context.checkCredential = options.checkCredential
   context.omitsHelmController = options.omitsHelmController
   context.omitsNodeLoadBalancer = options.omitsNodeLoadBalancer
   const controllers = controllerDefinitions(context, { clusterCaPem, authority, autoscalerSyncMs, liveness }).map(

@@ -1,6 +1,7 @@
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { Registry } from '../resource/registry.ts'
+import { chartAuthor } from './chart-author.ts'
 import { defaultClass } from './default-class.ts'
 import { defaultTolerations } from './default-tolerations.ts'
 import { limitRange } from './limit-range.ts'
@@ -56,6 +57,7 @@ export function admissionPlugins(
     permissions(authorizer),
     policies(registry, authorizer, log),
     webhooks(registry, authorizer, log),
+    chartAuthor,
     portClaims(authorizer),
     resourceQuota(registry),
   ]

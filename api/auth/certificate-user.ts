@@ -37,12 +37,9 @@ function certificateUser(certificate: PeerCertificate | undefined): CertificateU
 export function clientCertificateOf(fields: PeerCertificate): (ClientCertificate & { id: string }) | undefined {
   const user = certificateUser(fields)
   if (!user) return undefined
-  return {
-    user,
-    fromMs: Date.parse(fields.valid_from),
-    toMs: Date.parse(fields.valid_to),
-    id: certificateId(fields.raw),
-  }
+  const [id, toMs] = [certificateId(fields.raw), Date.parse(fields.valid_to)]
+  user.credential = { name: user.name, id, expiresMs: toMs }
+  return { user, fromMs: Date.parse(fields.valid_from), toMs, id }
 }
 
 /**

@@ -27,7 +27,7 @@ const early = { isTrusted: false, code: 'CERT_NOT_YET_VALID' }
 
 test('valid by cluster time, whatever the clock of this machine says', async () => {
   const valid = await peer(ours, nowMs - 5 * dayMs)
-  for (const verdict of [trusted, expired, early]) expect(userOf(valid, verdict)).toEqual(alice)
+  for (const verdict of [trusted, expired, early]) expect(userOf(valid, verdict)).toMatchObject(alice)
 })
 
 test('not valid by cluster time, whatever the clock of this machine says', async () => {

@@ -74,3 +74,7 @@ test('what is refused is named with its group; nobody but a user has groups, uid
     expect(() => ask([line])).toThrow('without impersonating a user')
   }
 })
+
+test('deferred work is checked against the credential of the real caller', () => {
+  expect(ask([['User', 'somebody-else']]).user.credential?.name).toBe(ask([]).user.name)
+})

@@ -1,5 +1,5 @@
 import { badRequest } from '../object/status.ts'
-import type { UserInfo } from '../object/user.ts'
+import { credentialOf, type UserInfo } from '../object/user.ts'
 import { dnsLabel, dnsSubdomain } from '../schema/validation/rule/format.ts'
 import { type Authorizer, notAllowed } from './authorizer.ts'
 
@@ -45,11 +45,11 @@ export function impersonated(caller: UserInfo, headers: Headers, authorizer: Aut
     groups.length > 0 || !account ? groups : ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`]
   const isUnauthenticated = name === 'system:anonymous' || groups.includes('system:unauthenticated')
   const last = isUnauthenticated ? 'system:unauthenticated' : 'system:authenticated'
-  return { name, uid: uid ?? undefined, groups: [...new Set([...own, last])], extra }
+  return { name, uid: uid ?? undefined, groups: [...new Set([...own, last])], extra, credential: credentialOf(caller) }
 }
 
 /** Upstream: serviceaccount.SplitUsername. */
-function accountOf(user: string): { namespace: string; name: string } | undefined {
+export function accountOf(user: string): { namespace: string; name: string } | undefined {
   const [, namespace, name] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? []
   if (!namespace || !name) return undefined
   return dnsLabel(namespace).length + dnsSubdomain(name).length === 0 ? { namespace, name } : undefined

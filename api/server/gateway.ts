@@ -51,7 +51,8 @@ export class Gateway {
   /** Credentials for a user that root on this node signs in. Like a new kubeconfig, they hold until the next revocation of the name. */
   vouchFor(user: UserInfo): ClientCertificate {
     const exemptFromMs = this.#handler.serving.authenticator.revocations.revokedAtMs(user.name)
-    return { user, fromMs: 0, toMs: Number.POSITIVE_INFINITY, exemptFromMs }
+    const credential = { name: user.name, exemptFromMs }
+    return { user: { ...user, credential }, fromMs: 0, toMs: Number.POSITIVE_INFINITY, exemptFromMs }
   }
 
   /** Throws unless this stream could be begun now. Does nothing else, and leaves no trace. */

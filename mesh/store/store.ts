@@ -44,7 +44,7 @@ export interface Transaction {
    * The rest of the author's identity, if a client requested the write. A branch records it, so that the merge can authorize the
    * write again. It is not part of the encoded transaction.
    */
-  requester?: { groups: string[]; uid?: string; extra?: Record<string, string[]> }
+  requester?: { groups: string[]; uid?: string; extra?: Record<string, string[]>; credential?: { name: string } }
   message?: string
   /** The revision whose event made a loop act, so that one can walk from an effect to its cause. */
   cause?: Revision

@@ -46,6 +46,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-deployment', 'Deployment, Pod', 'The [SiteDeployment](../tasks/site-deployments.md) that it belongs to.'],
   ],
   'Annotations that Skein sets': [
+    ['skein.local/author', 'HelmChart, HelmChartConfig', 'The user and certificate ID of the [last change](../tasks/helm.md#revoked-authors).'],
     ['skein.local/compose-order', 'Deployment, Job', 'The position of a Compose service in the start order. `skein down` reverses it.'],
     ['skein.local/compose-origin', 'Namespace', 'The node and the directory of a Compose project.'],
     ['skein.local/compose-revision', 'Pod', 'A hash of the settings, secrets and configs of a Compose service.'],

@@ -1,5 +1,6 @@
 import type { Client } from '../../../api/client/client.ts'
 import type { EventSink } from '../../../api/client/event/event-sink.ts'
+import type { Credential } from '../../../api/object/user.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Informers } from './informers.ts'
@@ -29,6 +30,8 @@ export interface ControlContext {
   omitsNodeLoadBalancer?: boolean
   /** HelmCharts are left to another controller. */
   omitsHelmController?: boolean
+  /** Returns the reason if a credential has been revoked. Absent: none is. */
+  checkCredential?: (credential: Credential) => Promise<string | undefined>
 }
 
 /** A controller or scheduler that the leader runs. */

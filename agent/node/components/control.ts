@@ -1,3 +1,4 @@
+import { credentialCheck, type Revocations } from '../../../api/auth/revocations.ts'
 import { ensureServiceCidr } from '../../../api/kind/service/service-cidr.ts'
 import { LivenessWriter } from '../../../api/local/liveness-writer.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
@@ -26,6 +27,7 @@ interface Needs {
   mesh: Mesh
   localApi: LocalApi
   userCertificates: UserCertificates
+  revocations: Revocations
   podStreams: NodePodStreams
   features: readonly Feature[]
   volumeControllers: readonly ControllerFactory[]
@@ -71,6 +73,7 @@ export async function start(node: Needs): Promise<Started> {
         readyForCustomObjects,
         allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,
         featureControllers,
+        checkCredential: credentialCheck(node.revocations, localApi.registry.view()),
         omitsHelmController: node.options.disabled?.includes('helm-controller'),
         omitsNodeLoadBalancer: node.options.disabled?.includes('servicelb'),
       }),

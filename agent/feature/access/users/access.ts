@@ -26,8 +26,12 @@ export function stateOf(tables: Tables, id: string, name: string): CertificateSt
 }
 
 /** Does not check the validity period. */
-export function accepts(tables: Tables, { id, user, exemptFromMs }: ClientCertificate): boolean {
-  return id === undefined ? !isNameRevoked(tables, user.name, exemptFromMs) : hasAccess(stateOf(tables, id, user.name))
+export function accepts(
+  tables: Tables,
+  name: string,
+  { id, exemptFromMs }: Pick<ClientCertificate, 'id' | 'exemptFromMs'>,
+): boolean {
+  return id === undefined ? !isNameRevoked(tables, name, exemptFromMs) : hasAccess(stateOf(tables, id, name))
 }
 
 export function overviewOf(tables: Tables, nowMs: number): UserOverview {

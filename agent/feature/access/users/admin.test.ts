@@ -3,6 +3,8 @@ import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { credentialCheck } from '../../../../api/auth/revocations.ts'
+import { credentialOf } from '../../../../api/object/user.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { createCa, issueCertificate } from '../../../../mesh/identity/certificate.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
@@ -173,4 +175,20 @@ test('revoking a name shows the users with a similar name', async () => {
   await kubeconfig('ann')
   await kubeconfig('joanna')
   expect(revokedText({ name: 'Ann' }, await node.admin.revoke({ name: 'Ann' }))).toContain('still have access: "ann".')
+})
+
+test('deferred work sees a revocation by name or ID before the mirror does, and a deleted ServiceAccount', async () => {
+  const lagging = node.revocations
+  await restart()
+  const pems = [await kubeconfig('ann'), await kubeconfig('bob'), await kubeconfig('bob')]
+  await node.admin.revoke({ name: 'ann' })
+  await node.admin.revoke({ id: idOf(pems[1]!) })
+  pems.push(await kubeconfig('ann'), await kubeconfig('expired', Date.now() - 50 * dayMs))
+  const check = credentialCheck(lagging, { get: () => undefined })
+  const refusals = await Promise.all(pems.map((pem) => check(credentialOf(parsed(pem).user))))
+  expect(refusals.map(Boolean)).toEqual([true, true, false, false, false])
+  expect(await check({ name: 'ann' })).toBe('the credential of "ann" was revoked')
+  expect(await check({ name: 'system:serviceaccount:shop:ci', uid: '1' })).toBe(
+    'the ServiceAccount shop/ci was deleted',
+  )
 })

@@ -18,7 +18,7 @@ export interface LedgerOptions {
 /** Further changes are refused until quorum returns. */
 const maxPending = 10_000
 const batchSize = 200
-const keepExpiredMs = 30 * 24 * 3600_000
+export const keepExpiredMs = 30 * 24 * 3600_000
 
 const decode = (bytes: Uint8Array): UserChange['value'] => JSON.parse(Buffer.from(bytes).toString())
 
@@ -74,6 +74,12 @@ export class Ledger {
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
+  }
+
+  /** Reads these records from the store, without waiting for the mirror. */
+  async refresh(records: readonly Omit<UserChange, 'value'>[]): Promise<void> {
+    const entries = await Promise.all(records.map((record) => this.options.store.get(keyOf(record))))
+    this.#apply(this.#decoded(entries.filter((entry) => entry !== undefined)))
   }
 
   /** The time is later than that of the record that it replaces, even if the clock was set back. */

@@ -1,7 +1,7 @@
 import type { Revocations } from '../../../../api/auth/revocations.ts'
-import { accepts, revokedAtMs } from './access.ts'
-import type { Ledger } from './ledger.ts'
-import { recordOf } from './records.ts'
+import { accepts, revokedAtMs, stateOf } from './access.ts'
+import { keepExpiredMs, type Ledger } from './ledger.ts'
+import { recordedOnlyPolicy, recordOf } from './records.ts'
 
 /** The use of an unrecorded certificate is written at most this often. */
 export const useResolutionMs = 3600_000
@@ -11,7 +11,18 @@ const maxSeen = 1000
 /** The ledger as the API server consults it. */
 export function revocationsOf(ledger: Ledger): Revocations {
   return {
-    accepts: (certificate) => accepts(ledger.tables, certificate),
+    accepts: (certificate) => accepts(ledger.tables, certificate.user.name, certificate),
+    async stillAccepts(credential) {
+      const { name, id = '', expiresMs = Number.POSITIVE_INFINITY } = credential
+      await ledger.refresh([
+        { kind: 'revokedName', subject: name },
+        { kind: 'policy', subject: recordedOnlyPolicy },
+        ...(['certificate', 'revoked', 'suspended'] as const).map((kind) => ({ kind, subject: id })),
+      ])
+      // Its record has been deleted since, which must not count as unrecorded.
+      const isForgotten = expiresMs < ledger.options.nowMs() - keepExpiredMs
+      return isForgotten ? stateOf(ledger.tables, id, name) !== 'revoked' : accepts(ledger.tables, name, credential)
+    },
     revokedAtMs: (name) => revokedAtMs(ledger.tables, name),
     subscribe: (listener) => ledger.subscribe(listener),
     used(certificate, nowMs) {

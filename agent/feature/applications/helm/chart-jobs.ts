@@ -20,6 +20,7 @@ import {
   splitKey,
 } from '../../../control/object/meta.ts'
 import type { KubernetesObject, ResourceRef } from '../../../control/object/types.ts'
+import { authorRefusal } from './authors.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
 import {
   accountName,
@@ -35,6 +36,9 @@ import { hasCondition, type Progress, progressOf, workingPhase } from './progres
 import { ChartError, installInputs, type JobInputs, uninstallInputs } from './request.ts'
 import { chartLabel, type HelmChart, helmChartConfigs, trustedNamespace } from './shared/kind.ts'
 import { problemsOf } from './validation.ts'
+
+/** A revocation is no API event, so the authors of an unfinished installation are checked at this interval. */
+const authorCheckMs = 10_000
 
 /** The key of the HelmChart for which an object was created, if any. */
 export function chartKeysOf({ metadata }: KubernetesObject): string[] {
@@ -59,7 +63,22 @@ export class ChartJobs {
 
   /** Takes the next step. `Deployed` means that the Job has succeeded, also for a deleted HelmChart. */
   async advance(chart: HelmChart): Promise<Progress> {
+    const refusal = await this.#authorRefusal(chart)
+    // Before the inputs are read, because a missing Secret leaves a running Job alone.
+    if (refusal && this.isRunning) {
+      await this.revoke()
+      await this.deleteJobs()
+    }
     const inputs = isDeleting(chart) ? uninstallInputs(chart) : this.#installInputs(chart)
+    const { installedInputs, jobName } = chart.status ?? {}
+    if (installedInputs) {
+      // Users who may only edit the namespace can delete or imitate the Job. That must not grant its role again.
+      await this.revoke()
+      // The record is cleared before another Job starts, so that a return to the recorded inputs is installed too.
+      return installedInputs === inputs.request.hash
+        ? { phase: 'Deployed', jobName, installedInputs }
+        : { phase: workingPhase(chart) }
+    }
     // New credentials or time limits are a reason to repeat a failing Job, but not a finished one.
     const isCurrent = (job: Job) =>
       isControlledBy(job, chart) &&
@@ -67,11 +86,19 @@ export class ChartJobs {
       job.metadata?.labels?.[inputsLabel] === inputs.request.hash &&
       (hasCondition(job, 'Complete') || job.metadata.labels[requestLabel] === inputs.fullHash)
     const job = this.#labelled(jobs).find(isCurrent)
+    if (job && hasCondition(job, 'Complete')) {
+      await this.revoke()
+      return { phase: 'Deployed', jobName: nameOf(job), installedInputs: inputs.request.hash }
+    }
+    if (refusal) throw new ChartError(refusal)
     if (job) {
-      if (hasCondition(job, 'Complete') || hasCondition(job, 'Failed')) await this.revoke()
+      if (hasCondition(job, 'Failed')) await this.revoke()
       else await this.#grant(chart, inputs)
       if (job.spec?.suspend) await this.writer.update(jobs, { ...job, spec: { ...job.spec, suspend: false } })
-      return progressOf(chart, job, this.#labelled(pods), this.context.clock.nowMs())
+      const progress = progressOf(chart, job, this.#labelled(pods), this.context.clock.nowMs())
+      return hasCondition(job, 'Failed')
+        ? progress
+        : { ...progress, recheckMs: Math.min(authorCheckMs, progress.recheckMs ?? authorCheckMs) }
     }
     const phase = workingPhase(chart)
     if (await this.deleteJobs()) return { phase }
@@ -108,6 +135,14 @@ export class ChartJobs {
   async revokeImported(): Promise<void> {
     const binding = this.context.informers.of(clusterrolebindings).get(`helm-${this.#namespace}-${this.#name}`)
     if (binding && chartOfK3sBinding(binding) === this.key) await this.writer.delete(clusterrolebindings, binding)
+  }
+
+  /** Whoever deleted a HelmChart has asked for the uninstall, so its author no longer matters. */
+  async #authorRefusal(chart: HelmChart): Promise<string | undefined> {
+    if (isDeleting(chart)) return undefined
+    return (
+      (await authorRefusal(this.context, chart)) ?? authorRefusal(this.context, this.#get(helmChartConfigs, this.#name))
+    )
   }
 
   async #grant(chart: HelmChart, inputs: JobInputs): Promise<void> {

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { chartAuthor } from '../../../../api/admission/chart-author.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import { authorAnnotation } from '../../../../api/object/user.ts'
+import { updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
   customresourcedefinitions,
@@ -12,6 +15,7 @@ import {
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { helmChart } from '../../../../test/fixtures/helm-chart.ts'
 import { k3sBinding } from '../../../../test/fixtures/k3s-helm.ts'
+import type { ControllerFactory } from '../../../control/controller-runtime/context.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
@@ -30,6 +34,7 @@ const merge = { type: 'merge' } as const
 let time: VirtualTime
 let cluster: SimulatedCluster
 let fate: Fate
+let revokedId: string
 /** The Job's name for each pod that has started. */
 let started: Map<string, string>
 
@@ -46,12 +51,19 @@ const ready = () => settle().then(async () => readyConditionOf(await of(helmChar
 beforeEach(async () => {
   time = new VirtualTime(1)
   fate = 'succeed'
+  revokedId = ''
   started = new Map()
   const fateOf = ({ metadata }: Pod) => {
     started.set(metadata!.uid!, metadata!.labels!['job-name']!)
     return fate
   }
-  cluster = await SimulatedCluster.start({ nodes: 0, clock: time, fateOf, featureControllers: controllers })
+  const featureControllers = controllers.map(
+    (factory): ControllerFactory =>
+      (context) =>
+        factory({ ...context, checkCredential: async ({ id }) => (id === revokedId ? 'revoked' : undefined) }),
+  )
+  cluster = await SimulatedCluster.start({ nodes: 0, clock: time, fateOf, featureControllers })
+  cluster.api.registry.admission.add(chartAuthor)
   const node = fakeNode('one')
   node.metadata!.labels![helmNodeLabel] = 'true'
   await addNodes(cluster.client, [node])
@@ -186,3 +198,56 @@ test('deleting a HelmChart keeps the bindings of an administrator and of another
     expect(await bindingNames()).toContain(`helm-shop-${name}`)
   }
 })
+
+test('deleting or imitating a finished Job grants nothing, but a return to the installed values runs one', async () => {
+  await create()
+  await settle()
+  const { name, labels, ownerReferences } = (await created(jobs))[0]!.metadata!
+  fate = 'run'
+  await of(jobs).delete(name!, { propagationPolicy: 'Background' })
+  expect([(await ready())?.status, await created(jobs)]).toEqual(['True', []])
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'c' }] } }
+  await of(jobs).create({ metadata: { name, labels, ownerReferences }, spec: { suspend: true, template } })
+  expect([(await ready())?.status, await created(rolebindings)]).toEqual(['True', []])
+  for (const valuesContent of ['a: 1', null]) {
+    await of(helmCharts).patch('till', { spec: { valuesContent } }, merge)
+    expect((await ready())?.reason).toBe('Installing')
+  }
+})
+
+test.each([helmCharts, helmChartConfigs])(
+  "revoking a $kind's author stops its Job until somebody takes over",
+  async (ref) => {
+    const annotateAs = async (id: string) => {
+      const { registry } = cluster.api
+      const context = { user: { name: 'ann', groups: [], credential: { name: 'ann', id } }, warn() {} }
+      const { object } = await updateObject(
+        registry,
+        { definition: registry.definitionOf(ref), namespace: 'shop', name: 'till', context },
+        {
+          subresource: '',
+          verb: 'update',
+          compute: (one) => ({ ...one, metadata: { ...one.metadata, annotations: { [authorAnnotation]: 'forged' } } }),
+        },
+      )
+      return object.metadata.annotations?.[authorAnnotation]
+    }
+    fate = 'run'
+    await of(helmChartConfigs).create({ ...helmChart('shop', 'till'), kind: 'HelmChartConfig', spec: {} })
+    await create()
+    expect(await annotateAs('a1')).toBe('{"name":"ann","id":"a1"}')
+    await settle(200_000)
+    revokedId = 'a1'
+    expect((await ready())?.message).toStartWith(`revoked: review the ${ref.kind},`)
+    expect([await created(jobs), await created(rolebindings)]).toEqual([[], []])
+    fate = 'succeed'
+    await annotateAs('a2')
+    await settle()
+    revokedId = 'a2'
+    await cluster.changeLeader()
+    expect((await ready())?.status).toBe('True')
+    await of(helmCharts).delete('till')
+    await settle()
+    expect([...started.values()].at(-1)).toBe('helm-delete-till')
+  },
+)

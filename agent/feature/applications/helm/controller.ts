@@ -112,7 +112,8 @@ async function reconcileChart(chart: HelmChart, chartJobs: ChartJobs, writer: Wr
     const isRefusal = error instanceof ApiError && [400, 403, 413, 422].includes(error.code)
     if (!isRefusal && !(error instanceof ChartError)) throw error
     if (!chartJobs.isRunning) await chartJobs.revoke()
-    return { phase: 'Failed', message: (error as Error).message, recheckMs: retryMs }
+    const { installedInputs } = chart.status ?? {}
+    return { phase: 'Failed', message: (error as Error).message, installedInputs, recheckMs: retryMs }
   })
   const status = statusOf(chart, progress)
   if (isDeleting(chart) && progress.phase === 'Deployed') {

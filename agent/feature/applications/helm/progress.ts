@@ -8,6 +8,8 @@ export interface Progress {
   phase: ChartPhase
   message?: string
   jobName?: string
+  /** The hash of the inputs whose Job has succeeded. */
+  installedInputs?: string
   /** When the phase may change without an event. */
   recheckMs?: number
 }
@@ -20,10 +22,10 @@ export const hasCondition = (job: Job, wanted: 'Complete' | 'Failed'): boolean =
 
 export const workingPhase = (chart: HelmChart): ChartPhase => (isDeleting(chart) ? 'Uninstalling' : 'Installing')
 
+/** Of a Job that has not succeeded. */
 export function progressOf(chart: HelmChart, job: Job, pods: readonly Pod[], nowMs: number): Progress {
   const jobName = nameOf(job)
   const failed = (message: string): Progress => ({ phase: 'Failed', message, jobName })
-  if (hasCondition(job, 'Complete')) return { phase: 'Deployed', jobName }
   const { status } = pods.find((pod) => isControlledBy(pod, job) && !isDeleting(pod)) ?? {}
   const { state, lastState } = status?.containerStatuses?.[0] ?? {}
   const exit = state?.terminated ?? lastState?.terminated
@@ -40,11 +42,15 @@ export function progressOf(chart: HelmChart, job: Job, pods: readonly Pod[], now
 }
 
 /** k3s has the conditions JobCreated and Failed. Ready is for `kubectl wait`. */
-export function statusOf(chart: HelmChart, { phase, message, jobName }: Progress): HelmChart['status'] {
+export function statusOf(
+  chart: HelmChart,
+  { phase, message, jobName, installedInputs }: Progress,
+): HelmChart['status'] {
   const condition = (type: string, isTrue: boolean) => ({ type, status: isTrue ? 'True' : 'False' })
   const detail = { reason: phase, ...(message && { message: shortened(message, 1024) }) }
   return {
     ...(jobName && { jobName }),
+    ...(installedInputs && { installedInputs }),
     observedGeneration: chart.metadata.generation,
     conditions: [
       condition('JobCreated', jobName !== undefined),

@@ -56,7 +56,7 @@ export interface HelmChartConfig {
 
 export interface HelmChart extends HelmChartConfig {
   spec?: HelmChartSpec
-  status?: { jobName?: string; observedGeneration?: number; conditions?: ChartCondition[] }
+  status?: { jobName?: string; installedInputs?: string; observedGeneration?: number; conditions?: ChartCondition[] }
 }
 
 const api = { group: 'helm.cattle.io', version: 'v1', namespaced: true }

@@ -1,8 +1,10 @@
 /** Main's current authorization and admission, applied to a change from a branch. */
+
 import { notAllowed } from '../../../../../api/auth/authorizer.ts'
 import { ApiError } from '../../../../../api/object/api-error.ts'
 import { copyJson } from '../../../../../api/object/json-value.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
+import { credentialOf } from '../../../../../api/object/user.ts'
 import { storedBytes } from '../../../../../api/resource/cache/item.ts'
 import { parseKey } from '../../../../../api/resource/cache/key.ts'
 import type { TransactionDraft } from '../../../../../api/resource/definition.ts'
@@ -14,16 +16,18 @@ import { changeableKindOf } from '../record/changeable-kinds.ts'
 import type { BranchRulesOptions } from './options.ts'
 import type { Refusal, SiteChange } from './site-change.ts'
 
-export function authorizationRefusal(
-  { authorizer, isMember }: BranchRulesOptions,
+export async function authorizationRefusal(
+  { authorizer, checkCredential, isMember }: BranchRulesOptions,
   change: SiteChange,
-): Refusal | undefined {
+): Promise<Refusal | undefined> {
   const { group, version, resource } = changeableKindOf(change.key)!
   const { namespace, name } = parseKey(change.key)!
   for (const { primary, user, before, subresource } of change.records) {
     if (!isMember(primary)) {
       return { reason: 'Forbidden', message: 'the node that recorded it was removed from the cluster' }
     }
+    const message = await checkCredential?.(credentialOf(user))
+    if (message) return { reason: 'Forbidden', message }
     const target = { user, isResource: true, path: '', group, version, resource, subresource, namespace, name }
     const requests = (before ? ['update', 'patch'] : ['create']).map((verb) => ({ ...target, verb }))
     if (!requests.some((request) => authorizer.authorize(request).allowed)) {

@@ -58,7 +58,7 @@ export async function decide(attempt: Attempt): Promise<Decision> {
     if (object && object === decision.object) continue
     let refusal =
       namespaceRefusal(change, namespace) ??
-      authorizationRefusal(options, change) ??
+      (await authorizationRefusal(options, change)) ??
       conflict ??
       otherRefusal(attempt, change, object!)
     try {

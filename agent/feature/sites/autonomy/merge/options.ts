@@ -1,4 +1,5 @@
 import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
+import type { CredentialCheck } from '../../../../../api/auth/revocations.ts'
 import type { Registry } from '../../../../../api/resource/registry.ts'
 
 export interface BranchRulesOptions {
@@ -6,6 +7,8 @@ export interface BranchRulesOptions {
   registry: Registry
   /** Main's authorizer. */
   authorizer: Pick<Authorizer, 'authorize'>
+  /** Default: nothing is revoked. */
+  checkCredential?: CredentialCheck
   siteName(): string
   /** False for a node that was removed from the cluster. */
   isMember(nodeKey: string): boolean

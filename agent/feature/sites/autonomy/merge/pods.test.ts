@@ -104,6 +104,7 @@ test("the pods of a conflicting change are adopted, and roll to main's version",
 
 const revocations: [string, (sides: TwoSides) => unknown][] = [
   ['a revoked permission', (sides) => Object.assign(sides, { allows: () => false })],
+  ['a revoked certificate', ({ revoked }) => revoked.add('a1')],
   ['a removed node', ({ removed }) => removed.add('primary')],
 ]
 

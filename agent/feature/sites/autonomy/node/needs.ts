@@ -1,3 +1,4 @@
+import type { Revocations } from '../../../../../api/auth/revocations.ts'
 import type { SiteSwitch } from '../../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
@@ -18,6 +19,7 @@ export interface Needs {
   cluster: OpenCluster
   localApi: LocalApi
   startLocalApiOn(store: Store): Promise<LocalApi>
+  revocations: Revocations
   apiServers: ApiServers
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch

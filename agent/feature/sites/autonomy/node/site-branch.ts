@@ -1,3 +1,4 @@
+import { credentialCheck } from '../../../../../api/auth/revocations.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { ApiServer } from '../../../../../api/server/server.ts'
 import { consensusMain } from '../../../../../mesh/branch/adapter/consensus-main.ts'
@@ -54,6 +55,7 @@ export class SiteBranch {
     const rules = branchRules({
       registry: node.localApi.registry,
       authorizer: node.apiServers.main.authorizer,
+      checkCredential: credentialCheck(node.revocations, node.localApi.registry.view()),
       siteName,
       // After a restore, a node may rejoin before the neighbour whose journal it holds.
       isMember: (key) => cluster.membership.member(key) !== undefined || isTrustedFormer(cluster.membership, key),

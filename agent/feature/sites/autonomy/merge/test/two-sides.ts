@@ -33,6 +33,8 @@ export class TwoSides {
   /** Every commit of a merge goes through it. */
   line = (_: Transaction, commit: () => Promise<Committed>): Promise<Committed> => commit()
   readonly removed = new Set<string>()
+  /** Certificate IDs. */
+  readonly revoked = new Set<string | undefined>()
   readonly dead = new Set<string>()
   readonly reachable = new Set<string>()
   readonly running: { stop(): Promise<void> }[] = []
@@ -58,6 +60,7 @@ export class TwoSides {
     sides.rules = branchRules({
       registry: sides.api.registry,
       authorizer: { authorize: (request) => ({ allowed: sides.allows(request), reason: '' }) },
+      checkCredential: async ({ id }) => (sides.revoked.has(id) ? 'revoked' : undefined),
       siteName: () => 'leeds',
       isMember: (key) => !sides.removed.has(key),
       isDead: (name) => sides.dead.has(name),
@@ -85,7 +88,7 @@ export class TwoSides {
       return committed
     }
     const api = await this.#serve(store)
-    const client = personClient(api, { name: 'alice', groups: ['staff'] })
+    const client = personClient(api, { name: 'alice', groups: ['staff'], credential: { name: 'alice', id: 'a1' } })
     return { api, client, journal: { id: `journal-${number}`, primary: 'primary', records } }
   }
 

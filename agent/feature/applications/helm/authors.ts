@@ -1,0 +1,28 @@
+import { authorAnnotation, type Credential } from '../../../../api/object/user.ts'
+import type { ControlContext } from '../../../control/controller-runtime/context.ts'
+import type { HelmChartConfig } from './shared/kind.ts'
+
+/** Why no Job may run for this HelmChart or HelmChartConfig. Objects from manifests and earlier releases have no author. */
+export async function authorRefusal(
+  { checkCredential }: ControlContext,
+  object: HelmChartConfig | undefined,
+): Promise<string | undefined> {
+  const text = object?.metadata.annotations?.[authorAnnotation]
+  if (text === undefined) return undefined
+  const credential = parseAuthor(text)
+  const reason = credential ? await checkCredential?.(credential) : 'the author is unknown'
+  return (
+    reason &&
+    `${reason}: review the ${object!.kind}, and remove its annotation ${authorAnnotation} to become its author`
+  )
+}
+
+function parseAuthor(text: string): Credential | undefined {
+  try {
+    const credential = JSON.parse(text)
+    return typeof credential.name === 'string' ? credential : undefined
+  } catch {
+    // A node of an earlier release stores any text.
+    return undefined
+  }
+}
