@@ -51,7 +51,7 @@ export const compiledPackages = [
 ]
 
 /** The utilities in mesh/ that all code may use. They know nothing of consensus or storage. */
-const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/concurrency']
+const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/concurrency', 'mesh/outbound']
 
 /** All that control, worker and network may use of api/: the kinds' types, the client and metrics. */
 const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/metrics.ts']

@@ -1,42 +1,19 @@
 /** Requests to a provider. */
-import { getCACertificates } from 'node:tls'
+import { buffer } from 'node:stream/consumers'
 import type { JWK } from 'jose'
 import type { AuthorizationServer } from 'oauth4webapi'
 import { shortened } from '../../../../api/object/short-text.ts'
+import { request } from '../../../../mesh/outbound/request.ts'
 import type { IssuerSource } from './config/configuration.ts'
 
-const timeoutMs = 5000
-const maxResponseBytes = 512 * 1024
-const maxRedirects = 3
+const limits = { timeoutMs: 5000, maxBytes: 512 * 1024, keepalive: false }
 
 /** `fetch` over HTTPS only, with the issuer's CAs and with limits on time and size. Only a GET follows redirects. */
-export async function providerFetch(
-  source: IssuerSource,
-  url: string,
-  init: RequestInit = {},
-  redirects = 0,
-): Promise<Response> {
+export async function providerFetch(source: IssuerSource, url: string, init: RequestInit = {}): Promise<Response> {
   if (URL.parse(url)?.protocol !== 'https:') throw new Error('expected an https:// URL')
-  const ca = source.certificateAuthority || [...getCACertificates('default'), ...getCACertificates('system')]
-  const signal = init.signal ?? AbortSignal.timeout(timeoutMs)
-  const { status, headers, body } = await fetch(url, {
-    ...init,
-    signal,
-    tls: { ca },
-    redirect: 'manual',
-    keepalive: false,
-  })
-  const chunks: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const chunk of body ?? []) {
-    sizeBytes += chunk.length
-    if (sizeBytes > maxResponseBytes) throw new Error(`the response is larger than ${maxResponseBytes} bytes`)
-    chunks.push(chunk)
-  }
-  const location = status >= 300 && status < 400 && headers.get('location')
-  if (location && !init.method && redirects < maxRedirects)
-    return providerFetch(source, new URL(location, url).href, { signal }, redirects + 1)
-  return new Response(Buffer.concat(chunks), { status, headers })
+  const tls = { ca: source.certificateAuthority }
+  const { status, headers, body } = await request(url, { ...init, ...limits, tls, maxRedirects: init.method ? 0 : 3 })
+  return new Response(await buffer(body), { status, headers })
 }
 
 async function fetchJson(source: IssuerSource, url: string): Promise<Record<string, unknown>> {

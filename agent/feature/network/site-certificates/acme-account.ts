@@ -1,5 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { text as readText } from 'node:stream/consumers'
 import { calculateJwkThumbprint, FlattenedSign, type JWK } from 'jose'
+import { request } from '../../../../mesh/outbound/request.ts'
 import type { Issuer } from './settings.ts'
 
 interface Directory {
@@ -43,12 +45,9 @@ export class AcmeError extends Error {
   }
 }
 
-const timeoutMs = 30_000
-const maxAnswerBytes = 1024 * 1024
+const limits = { timeoutMs: 30_000, maxBytes: 1024 * 1024 }
 /** A server may refuse any nonce, and gives another with the refusal. */
 const maxBadNonces = 20
-/** The TLS error codes for a certificate that no trusted CA has signed. */
-const unknownCaCodes = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF_SIGNATURE)/
 
 /** Signed requests to an ACME server (RFC 8555, sections 6 and 7.3), one at a time. */
 export class Account {
@@ -132,25 +131,20 @@ export class Account {
     }
   }
 
-  async #fetch(url: string, request: { method?: string; body?: string }): Promise<AcmeResponse> {
+  async #fetch(url: string, init: { method?: string; body?: string }): Promise<AcmeResponse> {
     const { protocol, host } = URL.parse(url) ?? {}
     if (protocol !== 'https:') throw new Error(`${url}: expected an address that begins with https://`)
-    const { caPem } = this.#issuer
-    const response = await fetch(url, {
-      ...request,
-      headers: { 'user-agent': 'skein', ...(request.body && { 'content-type': 'application/jose+json' }) },
-      redirect: 'manual',
-      signal: AbortSignal.any([this.#signal, AbortSignal.timeout(timeoutMs)]),
-      ...(caPem !== undefined && { tls: { ca: caPem } }),
-    }).catch(({ code, name }) => {
-      const reason = typeof code === 'string' ? code : name
-      if (unknownCaCodes.test(reason))
-        throw new Error(`the certificate of ${host} is not trusted (${reason}): add the issuer with --ca-file`)
-      throw new Error(`${host} is unreachable (${reason})`)
+    const { headers, ok, status, body } = await request(url, {
+      ...init,
+      ...limits,
+      headers: { 'user-agent': 'skein', ...(init.body && { 'content-type': 'application/jose+json' }) },
+      signal: this.#signal,
+      tls: { ca: this.#issuer.caPem },
+    }).catch((error) => {
+      throw error.code === 'untrusted' ? new Error(`${error.message}, or add the issuer with --ca-file`) : error
     })
-    const { headers, ok, status } = response
     this.#nonce = headers.get('replay-nonce') ?? undefined
-    const text = await boundedText(response)
+    const text = await readText(body)
     const after = headers.get('retry-after') ?? '0'
     const retryAfterMs = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now() || 0
     if (ok) return { text, location: headers.get('location') ?? '', retryAfterMs }
@@ -166,13 +160,4 @@ export function parsed<T>(text: string): Partial<T> {
   } catch {
     return {}
   }
-}
-
-async function boundedText({ body }: Response): Promise<string> {
-  let bytes = Buffer.alloc(0)
-  for await (const chunk of body ?? []) {
-    bytes = Buffer.concat([bytes, chunk])
-    if (bytes.byteLength > maxAnswerBytes) throw new Error('the response is too large for an ACME server')
-  }
-  return bytes.toString()
 }

@@ -1,6 +1,7 @@
-import { get } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { request } from '../../../../mesh/outbound/request.ts'
 import { settingsNamespace as namespace } from '../../../framework/settings.ts'
 import { challengesName as name } from '../ingress/index.ts'
 import type { Publish } from './acme-order.ts'
@@ -47,17 +48,10 @@ export function publisher({ client, linkedAddresses }: CertificateOptions, signa
 }
 
 async function untilAnswered(host: string, [token, answer]: [string, string], signal: AbortSignal): Promise<void> {
-  const path = `/.well-known/acme-challenge/${token}`
+  const url = `http://${host.includes(':') ? `[${host}]` : host}/.well-known/acme-challenge/${token}`
   for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
     await sleep(500, undefined, { signal })
-    const { promise, resolve } = Promise.withResolvers<unknown>()
-    // Avoids fetch, which obeys HTTP_PROXY. The response is short and arrives in one chunk.
-    const request = get({ host, path, agent: false }, (response) =>
-      response.once('data', resolve).on('end', resolve).on('error', resolve),
-    )
-    request.on('error', resolve)
-    const said = await Promise.race([promise, sleep(2000)])
-    request.destroy()
-    if (String(said).trim() === answer) return
+    const response = request(url, { timeoutMs: 2000, maxBytes: 4096, isDirect: true, keepalive: false })
+    if ((await response.then(({ body }) => text(body)).catch(() => '')).trim() === answer) return
   }
 }

@@ -2,6 +2,8 @@ import { hostname } from 'node:os'
 import { unescape as percentDecoded } from 'node:querystring'
 import { domainToASCII } from 'node:url'
 import { within } from '../../../../mesh/clock/deadline.ts'
+import { unreachable } from '../../../../mesh/outbound/failure.ts'
+import { type OutboundResponse, request } from '../../../../mesh/outbound/request.ts'
 import { mailText, type Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
 import { webhookRequest } from './webhook-formats.ts'
@@ -37,28 +39,24 @@ async function callWebhook({ kind, format, url, token, caPem }: Webhook, message
       (url.username || url.password) &&
       `Basic ${Buffer.from(percentDecoded(`${url.username}:${url.password}`)).toString('base64')}`
     const authorization = token ? `Bearer ${token}` : login
-    const response = await fetch(target, {
+    using response = await request(target, {
       ...(kind === 'webhook' && { method: 'POST', body: content }),
       headers: {
         ...(kind === 'webhook' && { 'content-type': type }),
         'user-agent': 'skein',
         ...(authorization && { authorization }),
       },
-      // A redirect would turn it into a GET that passes for a success.
-      redirect: 'manual',
       keepalive: false,
-      signal: AbortSignal.timeout(connectMs),
-      ...(caPem !== undefined && { tls: { ca: caPem } }),
+      timeoutMs: connectMs,
+      maxBytes: 1 << 20,
+      tls: { ca: caPem },
     })
     if (response.ok && kind === 'heartbeat') {
       // Healthchecks.io responds with status 200 to a mistyped or deleted UUID.
       const isUnknown = (await reasonOf(response, '')) === 'OK (not found)'
       return isUnknown ? { problem: `${url.host} has no check with this URL`, isRefused: true } : {}
     }
-    if (response.ok) {
-      await response.body?.cancel()
-      return {}
-    }
+    if (response.ok) return {}
     const reason = await reasonOf(
       response,
       [url.pathname, url.search, url.username, url.password, authorization].join(' '),
@@ -68,18 +66,15 @@ async function callWebhook({ kind, format, url, token, caPem }: Webhook, message
       isRefused: true,
     }
   } catch (error) {
-    // Its message may have the URL in it.
-    const { code, name } = error as NodeJS.ErrnoException
-    return { problem: `${url.host} is unreachable (${typeof code === 'string' ? code : name})` }
+    return { problem: unreachable(url.host, error).message }
   }
 }
 
 /** The start of a response, unless it is a web page. Servers often repeat the request, so every word of `secrets` is removed. */
-async function reasonOf({ body, headers }: Response, secrets: string): Promise<string> {
-  const reader = body?.getReader()
+async function reasonOf({ body, headers }: OutboundResponse, secrets: string): Promise<string> {
+  const reader = body[Symbol.asyncIterator]()
   // The status is reported even if the body breaks off.
-  const first = await reader?.read().catch(() => undefined)
-  await reader?.cancel().catch(() => {})
+  const first = await reader.next().catch(() => undefined)
   if (!first?.value || (headers.get('content-type')?.includes('html') && Buffer.from(first.value).includes('<')))
     return ''
   const word = /[\p{L}\p{N}]+/gu

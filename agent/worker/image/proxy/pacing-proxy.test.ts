@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'bun:test'
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { upstreamProxy } from '../../../../mesh/outbound/proxy.ts'
 import type { BulkPolicy, BulkTransfers } from '../../../framework/bulk/bulk-transfers.ts'
 import { PacingProxy } from './pacing-proxy.ts'
-import { upstreamProxy } from './upstream-proxy.ts'
 
 const filler = 'x'.repeat(1e6)
 const server = Bun.serve({

@@ -2,10 +2,10 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
+import { dial, secure } from '../../../../mesh/outbound/dial.ts'
+import { hostOf, portOf, upstreamProxy } from '../../../../mesh/outbound/proxy.ts'
 import type { BulkTransfers } from '../../../framework/bulk/bulk-transfers.ts'
-import { dial, secure } from './dial.ts'
 import { ReceiveWindow, readBuffered } from './receive-window.ts'
-import { hostOf, portOf, upstreamProxy } from './upstream-proxy.ts'
 
 const maxHeadBytes = 64 * 1024
 const maxConnections = 256

@@ -48,7 +48,7 @@ function lock(directory: string): Disposable {
 }
 
 export const save: Action = async (flags, directory, context) => {
-  using source = openSource(flags.kubeconfig, flags.context)
+  const source = openSource(flags.kubeconfig, flags.context)
   const saved = await readCluster(source)
   await writeSaved(directory, saved)
   using _lock = lock(directory)

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { Agent, get } from 'node:https'
 import { dirname, resolve } from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import { parseDocument } from 'yaml'
+import { request } from '../../../../../mesh/outbound/request.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { Api, type Reply } from '../model/api.ts'
 import { at } from '../model/item.ts'
@@ -10,7 +10,7 @@ import { at } from '../model/item.ts'
 type Section = Record<string, string | undefined>
 
 const usualPaths = ['/etc/rancher/k3s/k3s.yaml', '/etc/kubernetes/admin.conf']
-const timeoutMs = 120_000
+const limits = { timeoutMs: 120_000, maxBytes: 1 << 30, isDirect: true }
 
 function readContext(path: string, name: string | undefined): { cluster: Section; user: Section } {
   if (!existsSync(path)) throw new CommandError(`${path}: no such file: name the source's kubeconfig with --kubeconfig`)
@@ -29,7 +29,7 @@ function readContext(path: string, name: string | undefined): { cluster: Section
 }
 
 /** The source's API. The transport can only send GET, so nothing can change the source through it. */
-export function openSource(path = usualPaths.find(existsSync) ?? usualPaths[0]!, context?: string): Api & Disposable {
+export function openSource(path = usualPaths.find(existsSync) ?? usualPaths[0]!, context?: string): Api {
   const { cluster, user } = readContext(path, context)
   if (user.exec || user['auth-provider'])
     throw new CommandError(`${path} uses a credential plugin: use a kubeconfig with a client certificate or a token`)
@@ -40,26 +40,23 @@ export function openSource(path = usualPaths.find(existsSync) ?? usualPaths[0]!,
     return data ? Buffer.from(data, 'base64').toString() : file && readFileSync(resolve(dirname(path), file), 'utf8')
   }
   const token = user.token ?? content(user, 'tokenFile')?.trim()
-  const options = {
-    agent: new Agent({ keepAlive: true }),
+  const tls = {
     ca: content(cluster, 'certificate-authority'),
     cert: content(user, 'client-certificate'),
     key: content(user, 'client-key'),
-    servername: cluster['tls-server-name'],
+    serverName: cluster['tls-server-name'],
     rejectUnauthorized: String(cluster['insecure-skip-tls-verify']) !== 'true',
-    headers: {
-      accept: 'application/json',
-      'user-agent': 'skein-import',
-      ...(token && { authorization: `Bearer ${token}` }),
-    },
   }
-  const read = (target: string) =>
-    new Promise<Reply>((resolve, reject) => {
-      get(server + target, { ...options, signal: AbortSignal.timeout(timeoutMs) }, (response) =>
-        readText(response).then((text) => resolve({ code: response.statusCode!, text }), reject),
-      ).on('error', reject)
-    })
-  const api = new Api(async (_method, target) => {
+  const headers = {
+    accept: 'application/json',
+    'user-agent': 'skein-import',
+    ...(token && { authorization: `Bearer ${token}` }),
+  }
+  const read = async (target: string): Promise<Reply> => {
+    const { status, body } = await request(server + target, { ...limits, tls, headers })
+    return { code: status, text: await readText(body) }
+  }
+  return new Api(async (_method, target) => {
     const reply = await read(target).catch(({ message }: Error) => {
       throw new CommandError(
         `cannot read from ${server} (${message}): the source cluster must be running at that address`,
@@ -69,5 +66,4 @@ export function openSource(path = usualPaths.find(existsSync) ?? usualPaths[0]!,
       throw new CommandError(`the source refuses access to ${target.split('?')[0]}: use an administrator's kubeconfig`)
     return reply
   })
-  return Object.assign(api, { [Symbol.dispose]: () => options.agent.destroy() })
 }

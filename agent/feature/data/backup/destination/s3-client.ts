@@ -1,4 +1,6 @@
 import { backoffMs } from '../../../../../mesh/clock/backoff.ts'
+import type { OutboundError } from '../../../../../mesh/outbound/failure.ts'
+import { request as requestHttp } from '../../../../../mesh/outbound/request.ts'
 import { destinationTimeoutMs } from './destination.ts'
 import { type S3Access, type S3Request, signRequest } from './s3-signature.ts'
 
@@ -20,6 +22,7 @@ export class S3Error extends Error {
 
 /** Enough for one part at 64 kbit/s. */
 const transferTimeoutMs = 15 * 60_000
+const maxResponseBytes = 64 << 20
 const maxAttempts = 4
 const retryBackoff = { firstMs: 200, maxMs: 2000 }
 const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
@@ -55,13 +58,11 @@ async function sendOnce(access: S3Access, request: S3Request): Promise<S3Respons
   const { method } = request
   const { url, headers } = signRequest(access, request, Date.now())
   const timeoutMs = request.body || headers.range ? transferTimeoutMs : destinationTimeoutMs
-  const signal = AbortSignal.timeout(timeoutMs)
-  const unreachable = ({ code, name }: NodeJS.ErrnoException): never => {
-    if (signal.aborted) throw new S3Error(`the server did not respond within ${timeoutMs / 60_000} minutes`, 0, false)
-    throw new S3Error(`${url.host} is unreachable (${code ?? name})`, 0, true)
+  const unreachable = ({ code, message }: OutboundError): never => {
+    throw new S3Error(message, 0, code !== 'TimeoutError' && code !== 'too-large')
   }
   const { pace } = access
-  // Bun's own timeout would end a slow upload after five minutes, and compression would hide an object's size.
+  // Compression would hide an object's size.
   const options = {
     method,
     headers: {
@@ -70,13 +71,13 @@ async function sendOnce(access: S3Access, request: S3Request): Promise<S3Respons
       ...(request.body && { 'content-length': String(request.body.byteLength) }),
     },
     body: pace && request.body?.byteLength ? pace('upload', [request.body]) : request.body,
-    signal,
-    redirect: 'manual' as const,
-    timeout: false,
+    timeoutMs,
+    maxBytes: maxResponseBytes,
   }
-  const response = await fetch(url, options).catch(unreachable)
-  const chunks = (response.body ?? []) as AsyncIterable<Uint8Array>
-  const body = Buffer.concat(await Array.fromAsync(pace?.('download', chunks) ?? chunks).catch(unreachable))
+  const response = await requestHttp(url, options).catch(unreachable)
+  const body = Buffer.concat(
+    await Array.fromAsync(pace?.('download', response.body) ?? response.body).catch(unreachable),
+  )
   const { ok, status } = response
   // The completion of a multipart upload can fail after the status 200 was sent.
   if (ok && !(method === 'POST' && body.includes('<Error'))) return { headers: response.headers, body }

@@ -1,4 +1,7 @@
 /** DNS providers with a JSON API. Tenants see these errors in events, so they never quote a response's text. */
+
+import { json } from 'node:stream/consumers'
+import { request as requestHttp } from '../../../../../mesh/outbound/request.ts'
 import { plainName } from '../../../../network/address/host-name.ts'
 import { type AddRecord, challengeName, type DnsSettings, enclosingZones, requestTimeoutMs } from './provider.ts'
 
@@ -75,17 +78,17 @@ function apiAt(server: string) {
   if (protocol !== 'https:' && protocol !== 'http:')
     throw new Error("expected the URL of the provider's API as the DNS server (--dns-server)")
   return async <T>(method: string, path: string, headers: Record<string, string>, body?: object): Promise<T> => {
-    const response = await fetch(server.replace(/\/$/, '') + path, {
+    const response = await requestHttp(server.replace(/\/$/, '') + path, {
       method,
       headers: { ...headers, 'content-type': 'application/json', 'user-agent': 'skein' },
       body: body && JSON.stringify(body),
-      redirect: 'manual',
-      signal: AbortSignal.timeout(requestTimeoutMs),
-    }).catch(({ code, name }) => {
-      throw new Error(`${host} is unreachable (${typeof code === 'string' ? code : name})`)
+      timeoutMs: requestTimeoutMs,
+      maxBytes: 1 << 20,
     })
     // A response that is not JSON is reported by its status.
-    const answer = (await response.json().catch(() => undefined)) as (T & { errors?: { code: number }[] }) | undefined
+    const answer = (await json(response.body).catch(() => undefined)) as
+      | (T & { errors?: { code: number }[] })
+      | undefined
     if (response.ok && answer) return answer
     const code = Number(answer?.errors?.[0]?.code)
     const Failure = response.status === 403 ? Forbidden : Error

@@ -1,18 +1,21 @@
 import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { request } from '../../../../../mesh/outbound/request.ts'
 import { CommandError, usageStatus } from '../../../../framework/command.ts'
 import { manifestName, maxManifestBytes, signatureName } from '../../../../release/manifest.ts'
 import { urlProblem } from '../model/settings.ts'
 import type { SignedManifest } from '../shared/kind.ts'
 import { urlOf } from '../transfer/download.ts'
 
+const limits = { timeoutMs: 60_000, maxBytes: maxManifestBytes, maxRedirects: 10 }
+
 /** Reads a small text file or URL. */
 export async function readText(place: string, isUrl = false): Promise<string> {
   try {
-    const response = isUrl ? await fetch(place, { signal: AbortSignal.timeout(60_000) }) : undefined
+    const response = isUrl ? await request(place, limits) : undefined
     if (response?.ok === false) throw new Error(`HTTP status ${response.status}`)
     let bytes = Buffer.alloc(0)
-    for await (const part of response ? response.body! : Bun.file(place).stream()) {
+    for await (const part of response ? response.body : Bun.file(place).stream()) {
       bytes = Buffer.concat([bytes, part])
       if (bytes.length > maxManifestBytes) throw new Error(`it is larger than ${maxManifestBytes} bytes`)
     }

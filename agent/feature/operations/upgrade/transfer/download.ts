@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises'
-import { within } from '../../../../../mesh/clock/deadline.ts'
+import { request } from '../../../../../mesh/outbound/request.ts'
 import type { PaceFor } from '../../../../framework/bulk/bulk-transfers.ts'
 import type { RunTransfer } from '../../../../framework/traffic-attribution.ts'
 import type { ReleaseFile } from '../../../../release/manifest.ts'
@@ -21,7 +21,7 @@ export interface DownloadOptions {
   received(sizeBytes: number, peer?: string): void | Promise<void>
 }
 
-const silenceMs = 120_000
+const limits = { timeoutMs: 120_000, isDownload: true, maxRedirects: 10 }
 
 /** Stores the verified file from the first source that delivers it. Wrong content rejects at once, with a ReleaseError. */
 export async function download(file: ReleaseFile, options: DownloadOptions): Promise<void> {
@@ -67,29 +67,22 @@ async function fetchUrl(
   await using file = await open(partial, 'a', 0o600)
   let { size } = await file.stat()
   if (size >= sizeBytes) return
-  const ended = new AbortController()
-  const inTime = <T>(step: Promise<T>) => within(silenceMs, step, () => new Error('the server stopped responding'))
-  try {
-    const headers: Record<string, string> = size > 0 ? { range: `bytes=${size}-`, 'accept-encoding': 'identity' } : {}
-    const signal = AbortSignal.any([options.signal, ended.signal])
-    const response = await inTime(fetch(urlOf(options.url!, name), { headers, signal }))
-    if (!response.ok || !response.body) throw new Error(`HTTP status ${response.status} for ${name}`)
-    if (response.status !== 206) size = 0
-    await file.truncate(size)
-    const pace = paceFor?.(new URL(response.url).hostname)
-    const reader = response.body.getReader()
-    for (let part = await inTime(reader.read()); !part.done; part = await inTime(reader.read())) {
-      size += part.value.length
-      if (size > sizeBytes)
-        throw new ReleaseError('wrong-content', `${name} is larger than the release's manifest says`)
-      for await (const piece of pace?.('download', [part.value]) ?? [part.value]) {
-        signal.throwIfAborted()
-        await file.appendFile(piece)
-        await options.received(piece.length)
-      }
+  const headers: Record<string, string> = size > 0 ? { range: `bytes=${size}-`, 'accept-encoding': 'identity' } : {}
+  const { signal } = options
+  // The limit is checked below, because a resumed download may start again from zero.
+  using response = await request(urlOf(options.url!, name), { ...limits, headers, signal, maxBytes: Infinity })
+  if (!response.ok) throw new Error(`HTTP status ${response.status} for ${name}`)
+  if (response.status !== 206) size = 0
+  await file.truncate(size)
+  const pace = paceFor?.(new URL(response.url).hostname)
+  for await (const part of response.body) {
+    size += part.length
+    if (size > sizeBytes) throw new ReleaseError('wrong-content', `${name} is larger than the release's manifest says`)
+    for await (const piece of pace?.('download', [part]) ?? [part]) {
+      signal.throwIfAborted()
+      await file.appendFile(piece)
+      await options.received(piece.length)
     }
-    if (size < sizeBytes) throw new Error(`${name} ended after ${size} of ${sizeBytes} bytes`)
-  } finally {
-    ended.abort()
   }
+  if (size < sizeBytes) throw new Error(`${name} ended after ${size} of ${sizeBytes} bytes`)
 }

@@ -4,13 +4,19 @@ export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80))
 
 /** The administrator's proxy for a URL, chosen by the rules of Go's HTTP client, which containerd uses. Pure. */
-export function upstreamProxy(target: URL, environment: Record<string, string>): URL | undefined {
+export function upstreamProxy(target: URL, environment: NodeJS.ProcessEnv): URL | undefined {
   const variable = (name: string) => environment[name] || environment[name.toLowerCase()] || ''
-  const proxy = variable(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY')
+  const proxy =
+    variable(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY') ||
+    (/^socks/.test(variable('ALL_PROXY')) ? '' : variable('ALL_PROXY'))
   const exceptions = variable('NO_PROXY').toLowerCase().split(',')
   if (proxy === '' || exceptions.some((entry) => matches(entry.trim(), target))) return undefined
   return URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`) ?? undefined
 }
+
+/** This process's proxy for a URL. Loopback never has one. */
+export const hostProxy = (target: URL): URL | undefined =>
+  /^(localhost|127\.[\d.]+|::1)$/.test(hostOf(target)) ? undefined : upstreamProxy(target, process.env)
 
 function matches(entry: string, target: URL): boolean {
   const host = hostOf(target)

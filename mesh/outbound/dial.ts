@@ -2,7 +2,8 @@ import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, isIP, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect as connectTls, getCACertificates } from 'node:tls'
+import { connect as connectTls } from 'node:tls'
+import { hostCas } from './host-cas.ts'
 
 const attemptDelayMs = 300
 
@@ -48,8 +49,10 @@ export async function raceConnections(
 
 /** Starts TLS on a connection. Like containerd, it trusts the CAs of the operating system. */
 export async function secure(socket: Socket, host: string, signal: AbortSignal): Promise<Socket> {
-  const ca = [...getCACertificates('default'), ...getCACertificates('system')]
-  const secured = connectTls({ socket, host, ca, servername: isIP(host) ? undefined : host }).on('error', () => {})
+  const secured = connectTls({ socket, host, ca: hostCas(), servername: isIP(host) ? undefined : host }).on(
+    'error',
+    () => {},
+  )
   await once(secured, 'secureConnect', { signal })
   return secured
 }
