@@ -1,6 +1,8 @@
 import { isIP } from 'node:net'
 import { Duplex } from 'node:stream'
 import { connect, type TLSSocket } from 'node:tls'
+import { connectTo } from '../../mesh/outbound/connect.ts'
+import { hostCas } from '../../mesh/outbound/host-cas.ts'
 import { headText } from '../codec/http-head.ts'
 import { ByteReader, finalHead, framedBody } from '../codec/http-response.ts'
 import type { Destination } from './destination.ts'
@@ -33,14 +35,17 @@ export class KeepAliveConnection {
 
   /** Rejects when there is nobody, or one whose certificate is not what it should be. */
   static async open(destination: Destination, late: AbortSignal): Promise<KeepAliveConnection> {
-    const { host, port, serverName, authorities: ca, dial } = destination
+    const { host, port, serverName, authorities: ca = hostCas(), dial } = destination
     const name = isIP(serverName) ? {} : { servername: serverName }
     // As for Go, a certificate is trusted that is in the bundle itself, without those above it.
     const common = { ca, allowPartialTrustChain: true, ALPNProtocols: ['http/1.1'], ...name }
+    const refuse = (error: Error): never => {
+      throw new Error(late.aborted ? 'context deadline exceeded' : connectionFault(error, destination))
+    }
     const stream = await dial?.()
     const socket = stream
       ? connect({ ...common, socket: Duplex.fromWeb(stream as unknown as Parameters<typeof Duplex.fromWeb>[0]) })
-      : connect({ ...common, host, port })
+      : connect({ ...common, host, socket: await connectTo(host, port, late).catch(refuse) })
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const end = () => reject(new Error('context deadline exceeded'))
     socket.once('secureConnect', resolve)

@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises'
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { connect, isIP, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
@@ -9,7 +9,10 @@ const attemptDelayMs = 300
 
 /** Connects to any address of a host. */
 export async function dial(host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const addresses = (await lookup(host, { all: true })).map(({ address }) => address)
+  // A lookup cannot be cancelled.
+  const aborted = Promise.withResolvers<never>()
+  using _ = addAbortListener(signal, () => aborted.reject(signal.reason))
+  const addresses = (await Promise.race([lookup(host, { all: true }), aborted.promise])).map(({ address }) => address)
   return raceConnections(addresses, (address) => connect({ host: address, port }), signal)
 }
 

@@ -1,22 +1,43 @@
 import { BlockList, isIP } from 'node:net'
+import { unescape as percentDecoded } from 'node:querystring'
+import { OutboundError } from './failure.ts'
 
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80))
+export const loginOf = ({ username, password }: URL): string =>
+  `Proxy-Authorization: Basic ${Buffer.from(percentDecoded(`${username}:${password}`)).toString('base64')}`
+
+/** The variables to pass on to another program. They may contain a password. */
+export const proxyVariables = (environment: NodeJS.ProcessEnv): Record<string, string> =>
+  Object.fromEntries(
+    ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'].flatMap((name) =>
+      environment[name] === undefined ? [] : [[name, environment[name]]],
+    ),
+  )
 
 /** The administrator's proxy for a URL, chosen by the rules of Go's HTTP client, which containerd uses. Pure. */
-export function upstreamProxy(target: URL, environment: NodeJS.ProcessEnv): URL | undefined {
+export function upstreamProxy(target: URL, environment: NodeJS.ProcessEnv): string | undefined {
   const variable = (name: string) => environment[name] || environment[name.toLowerCase()] || ''
   const proxy =
     variable(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY') ||
     (/^socks/.test(variable('ALL_PROXY')) ? '' : variable('ALL_PROXY'))
   const exceptions = variable('NO_PROXY').toLowerCase().split(',')
   if (proxy === '' || exceptions.some((entry) => matches(entry.trim(), target))) return undefined
-  return URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`) ?? undefined
+  return proxy.includes('://') ? proxy : `http://${proxy}`
 }
 
 /** This process's proxy for a URL. Loopback never has one. */
-export const hostProxy = (target: URL): URL | undefined =>
+export const hostProxy = (target: URL): string | undefined =>
   /^(localhost|127\.[\d.]+|::1)$/.test(hostOf(target)) ? undefined : upstreamProxy(target, process.env)
+
+/** Throws OutboundError for a malformed setting, so that no request bypasses the proxy by mistake. */
+export function usableProxy(text: string | undefined): URL | undefined {
+  if (text === undefined) return undefined
+  const url = URL.parse(text)
+  if (url && /^https?:$/.test(url.protocol) && !(url.pathname + url.search + url.hash).includes('@')) return url
+  const expected = 'expected http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded'
+  throw new OutboundError(`HTTPS_PROXY or HTTP_PROXY is invalid: ${expected}`, 'proxy')
+}
 
 function matches(entry: string, target: URL): boolean {
   const host = hostOf(target)

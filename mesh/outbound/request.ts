@@ -1,7 +1,7 @@
 import { within } from '../clock/deadline.ts'
-import { OutboundError, unreachable } from './failure.ts'
+import { OutboundError, proxyRefusal, unreachable } from './failure.ts'
 import { hostCas } from './host-cas.ts'
-import { hostProxy } from './proxy.ts'
+import { hostProxy, usableProxy } from './proxy.ts'
 
 export interface OutboundRequest extends Omit<BunFetchRequestInit, 'redirect' | 'proxy'> {
   /** For the whole exchange. With `isDownload`, for each wait for data. */
@@ -24,7 +24,7 @@ export interface OutboundResponse extends Disposable, Pick<Response, 'ok' | 'sta
 export async function request(address: string | URL, options: OutboundRequest): Promise<OutboundResponse> {
   const { timeoutMs, isDownload, maxBytes, maxRedirects = 0, isDirect, ...init } = options
   const url = new URL(address)
-  const proxy = isDirect ? undefined : hostProxy(url)
+  const proxy = isDirect ? undefined : usableProxy(hostProxy(url))
   const ended = new AbortController()
   const deadline = AbortSignal.any([init.signal ?? [], isDownload ? [] : AbortSignal.timeout(timeoutMs)].flat())
   const step = <T>(work: Promise<T>): Promise<T> =>
@@ -37,6 +37,10 @@ export async function request(address: string | URL, options: OutboundRequest): 
   // Bun's own timeout would end a slow upload after five minutes.
   const policy = { tls, signal, proxy: proxy ?? false, redirect: 'manual', timeout: false } as const
   const { ok, status, headers, body } = await step(fetch(url, { ...init, ...policy }))
+  if (proxy && status === 407) {
+    ended.abort()
+    throw proxyRefusal(url.host, status)
+  }
   const location = maxRedirects > 0 && status >= 300 && status < 400 && headers.get('location')
   if (location) {
     ended.abort()

@@ -1,5 +1,6 @@
 import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
 import { within } from '../clock/deadline.ts'
+import { directOrProxied, openWebSocket } from '../outbound/connect.ts'
 import { WebSocketStream } from './websocket-stream.ts'
 
 /** More than this in the client's socket and writing waits; less than the low mark and it goes on. */
@@ -24,33 +25,60 @@ export async function dialWebSocket(
   timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<NoiseSecretStream> {
-  const raw = connect(url)
-  const noise = new NoiseSecretStream(true, raw, { pattern: 'IK', keyPair, remotePublicKey })
+  const { hostname, port, protocol } = new URL(url)
+  const open = (given: AbortSignal, proxy?: URL) => {
+    const name = proxy ? `${url} through the proxy` : url
+    return handshake(
+      name,
+      connect(name, openWebSocket(url, proxy), proxy !== undefined),
+      { keyPair, remotePublicKey },
+      timeoutMs,
+      given,
+    )
+  }
+  return directOrProxied(
+    `${hostname}:${port || (protocol === 'wss:' ? 443 : 80)}`,
+    open,
+    signal,
+    (error) => error instanceof HandshakeClosed,
+  )
+}
+
+/** Whether a stream of `dialWebSocket` passes through the host's HTTP proxy. */
+export const isProxied = ({ rawStream }: NoiseSecretStream): boolean =>
+  rawStream instanceof OpeningStream && rawStream.isProxied
+
+async function handshake(
+  url: string,
+  raw: OpeningStream,
+  keys: { keyPair: NoiseKeyPair; remotePublicKey: Buffer },
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<NoiseSecretStream> {
+  const noise = new NoiseSecretStream(true, raw, { pattern: 'IK', ...keys })
   let failure: Error | undefined
   const onError = (error: Error) => {
     failure = error
   }
+  // It stays, because the stream can fail before the caller has it.
   noise.on('error', onError)
   const abort = () => noise.destroy(new Error(`dialling ${url} was cancelled`))
-  signal?.addEventListener('abort', abort)
+  signal.addEventListener('abort', abort)
   try {
     const opened = await within(timeoutMs, noise.opened, () => new Error(`${url} did not answer in ${timeoutMs} ms`))
     if (opened) return noise
-    signal?.throwIfAborted()
+    signal.throwIfAborted()
     if (raw.isOpen) throw new HandshakeClosed(`${url} closed the connection during the handshake`)
     throw failure ?? new Error(`${url} cannot be reached`)
   } catch (error) {
     noise.destroy()
     throw error
   } finally {
-    signal?.removeEventListener('abort', abort)
-    // A listener has to stay until the caller has its own, which it adds in the same turn.
-    queueMicrotask(() => noise.off('error', onError))
+    signal.removeEventListener('abort', abort)
   }
 }
 
-function connect(url: string): OpeningStream {
-  const socket = new WebSocket(url, { tls: { rejectUnauthorized: false } } as object as string[])
+function connect(url: string, socket: WebSocket, isProxied: boolean): OpeningStream {
   socket.binaryType = 'nodebuffer'
   let poll: ReturnType<typeof setInterval> | undefined
   const opened = Promise.withResolvers<void>()
@@ -72,6 +100,11 @@ function connect(url: string): OpeningStream {
       socket.close(1000)
     },
   })
+  stream.isProxied = isProxied
+  // Only this event has the proxy's response.
+  if (isProxied)
+    socket.onerror = (event) =>
+      opened.reject(new Error(`${url} cannot be reached (${(event as ErrorEvent).message.split(' failed: ').at(-1)})`))
   socket.onopen = () => {
     stream.isOpen = true
     opened.resolve()
@@ -89,6 +122,7 @@ function connect(url: string): OpeningStream {
 class OpeningStream extends WebSocketStream {
   /** The other end speaks WebSocket at least. */
   isOpen = false
+  isProxied = false
   readonly #opened: Promise<void>
 
   constructor(opened: Promise<void>, socket: ConstructorParameters<typeof WebSocketStream>[0]) {

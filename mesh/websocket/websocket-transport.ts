@@ -6,7 +6,7 @@ import type { PeerAddresses, PeerKey } from '../link/links.ts'
 import type { Connection, LinkTransport, LinkTransportOwner } from '../link/transport.ts'
 import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
-import { dialWebSocket } from './dial.ts'
+import { dialWebSocket, isProxied } from './dial.ts'
 import { type PathHandler, WebSocketListener } from './listener.ts'
 
 const dialTimeoutMs = 10_000
@@ -89,7 +89,7 @@ export class WebSocketTransport implements LinkTransport {
 
   async #dial(url: string, peer: Buffer, signal: AbortSignal): Promise<Connection> {
     const stream = await dialWebSocket(url, this.#options.keyPair, peer, dialTimeoutMs, signal)
-    if (!this.#isClosed) return this.#connection(stream, url, addressIn(url))
+    if (!this.#isClosed) return this.#connection(stream, url, isProxied(stream) ? undefined : addressIn(url))
     closeQuietly(stream)
     throw new Error('the transport is closed')
   }

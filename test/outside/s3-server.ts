@@ -18,10 +18,11 @@ async function s3Program(): Promise<string> {
 }
 
 /** Serves the empty bucket `backups` on port 8333. */
-export async function serveS3(outside: OutsideHost): Promise<Destination> {
-  await outside.serve(8333, [await s3Program(), `${outside.address}:8333`, 'shop', 'hush-s3'])
+export async function serveS3(outside: OutsideHost, scheme: 'http' | 'https' = 'http'): Promise<Destination> {
+  const tls = scheme === 'https' ? [outside.path('tls.crt'), outside.path('tls.key')] : []
+  await outside.serve(8333, [await s3Program(), `${outside.address}:8333`, 'shop', 'hush-s3', ...tls])
   return {
     url: 's3://backups/shop',
-    credentials: `AWS_ENDPOINT_URL=http://${outside.address}:8333\nAWS_ACCESS_KEY_ID=shop\nAWS_SECRET_ACCESS_KEY=hush-s3\n`,
+    credentials: `AWS_ENDPOINT_URL=${scheme}://${outside.address}:8333\nAWS_ACCESS_KEY_ID=shop\nAWS_SECRET_ACCESS_KEY=hush-s3\n`,
   }
 }

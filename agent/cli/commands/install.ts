@@ -28,6 +28,7 @@ import { nearestKey } from '../../framework/nearest-key.ts'
 import { linkClients } from '../../host/systemd/client-links.ts'
 import { assertSystemdRuns, installUnit } from '../../host/systemd/install.ts'
 import { otherWriters } from '../../host/systemd/other-writers.ts'
+import { saveProxy } from '../../host/systemd/proxy-file.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { embeddedClients } from '../../payload/embedded.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
@@ -112,6 +113,7 @@ export const command: CommandModule<InstallFlags> = {
     await recordMember(directory.root, file, log)
     warnOfOtherWriters([process.execPath, file].filter(existsSync), log)
     if (context.output === 'text') context.print(changesText(file, plan))
+    await saveProxy(entry !== 'resumes', log)
     const unitFlags = namesFile ? ['--config', file] : []
     const unitFile = await installUnit({
       executable: process.execPath,

@@ -20,6 +20,9 @@ export const ownUnit = `/etc/systemd/system/${unitName}`
 /** Where Skein's package installs its unit. The unit that `skein install` writes to /etc takes precedence. */
 export const packagedUnit = `/usr/lib/systemd/system/${unitName}`
 
+/** The service's proxy variables. They are not in the unit, where every user could read the password. */
+export const proxyFile = '/etc/skein/proxy.env'
+
 /** The exit status for a failure that a restart cannot fix (EX_CONFIG of sysexits.h). */
 export const permanentFailure = 78
 
@@ -46,6 +49,7 @@ ${linesOf('Unit')}
 [Service]
 Type=notify
 ExecStart=${command}
+EnvironmentFile=-${proxyFile}
 KillMode=process
 Delegate=yes
 Restart=always

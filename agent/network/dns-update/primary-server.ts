@@ -1,5 +1,7 @@
 import { randomInt } from 'node:crypto'
-import { connect } from 'node:net'
+import type { Socket } from 'node:net'
+import { addAbortSignal } from 'node:stream'
+import { connectTo } from '../../../mesh/outbound/connect.ts'
 import {
   type DnsRecord,
   type DnsResponse,
@@ -90,13 +92,12 @@ export class PrimaryServer {
   async *#messages(request: Buffer): AsyncGenerator<Buffer> {
     const { host, port, signal } = this.#options
     signal?.throwIfAborted()
-    const socket = connect({ host, port })
-    const abort = () => socket.destroy(new Error('timeout'))
-    const timer = setTimeout(abort, timeoutMs)
-    signal?.addEventListener('abort', abort)
+    const deadline = AbortSignal.any([signal ?? [], AbortSignal.timeout(timeoutMs)].flat())
+    let socket: Socket | undefined
     let pending = Buffer.alloc(0)
     let sizeBytes = 0
     try {
+      socket = addAbortSignal(deadline, await connectTo(host, port, deadline))
       socket.write(Buffer.concat([shorts(request.length), request]))
       for await (const chunk of socket as AsyncIterable<Buffer>) {
         sizeBytes += chunk.length
@@ -109,11 +110,11 @@ export class PrimaryServer {
         }
       }
     } catch (error) {
-      throw this.#noResponse((error as NodeJS.ErrnoException).code ?? (error as Error).message)
+      throw this.#noResponse(
+        deadline.aborted ? 'timeout' : ((error as NodeJS.ErrnoException).code ?? (error as Error).message),
+      )
     } finally {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', abort)
-      socket.destroy()
+      socket?.destroy()
     }
     if (sizeBytes > maxResponseMb * 1e6)
       throw new Error(

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { proxyVariables } from '../../../mesh/outbound/proxy.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { registrySettingsInvalid } from './warnings.ts'
 
@@ -10,9 +11,11 @@ const namesIn = (directory: string): string[] => (existsSync(directory) ? readdi
 
 /** The variables that containerd's HTTP client reads: proxies, and the location of trusted CAs. */
 export function pullEnvironment(): Record<string, string> {
-  const names = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy']
-  const given = [...names, 'SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const)
-  return Object.fromEntries(given.filter((entry): entry is [string, string] => entry[1] !== undefined))
+  const given = ['SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const)
+  return {
+    ...proxyVariables(process.env),
+    ...Object.fromEntries(given.filter((entry): entry is [string, string] => entry[1] !== undefined)),
+  }
 }
 
 const pacingVariable = 'SKEIN_PACING_PROXY'

@@ -1,4 +1,4 @@
-// Serves the bucket "backups" from memory with the library behind "rclone serve s3": s3 ADDRESS KEY SECRET
+// Serves the bucket "backups" from memory with the library behind "rclone serve s3": s3 ADDRESS KEY SECRET [TLS_CERTIFICATE TLS_KEY]
 package main
 
 import (
@@ -17,5 +17,8 @@ func main() {
 		log.Fatal(err)
 	}
 	server := gofakes3.New(backend, gofakes3.WithV4Auth(map[string]string{os.Args[2]: os.Args[3]}))
+	if len(os.Args) > 4 {
+		log.Fatal(http.ListenAndServeTLS(os.Args[1], os.Args[4], os.Args[5], server.Server()))
+	}
 	log.Fatal(http.ListenAndServe(os.Args[1], server.Server()))
 }

@@ -1,8 +1,12 @@
+import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { unescape as percentDecoded } from 'node:querystring'
 import { domainToASCII } from 'node:url'
 import { within } from '../../../../mesh/clock/deadline.ts'
+import { connectTo } from '../../../../mesh/outbound/connect.ts'
 import { unreachable } from '../../../../mesh/outbound/failure.ts'
+import { hostCas } from '../../../../mesh/outbound/host-cas.ts'
+import { hostOf } from '../../../../mesh/outbound/proxy.ts'
 import { type OutboundResponse, request } from '../../../../mesh/outbound/request.ts'
 import { mailText, type Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
@@ -101,16 +105,18 @@ async function mail({ to, from, server, login, caPem }: Mail, message: Notificat
   const secure = server.protocol === 'smtps:' || server.port === '465'
   // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.
   const isStrict = secure || login !== undefined || caPem !== undefined
+  const [host, port] = [hostOf(server), Number(server.port) || (secure ? 465 : login ? 587 : 25)]
   const transport = createTransport({
-    host: server.hostname.replace(/[[\]]/g, ''),
-    port: Number(server.port) || (secure ? 465 : login ? 587 : 25),
+    host,
+    port,
+    getSocket: (_options: unknown, done: (error: Error | null, opened?: { connection: Socket }) => void) =>
+      void connectTo(host, port, AbortSignal.timeout(connectMs)).then((connection) => done(null, { connection }), done),
     secure,
     name: greetingName(hostname(), from),
     auth: login,
     requireTLS: isStrict,
-    tls: { ca: caPem, rejectUnauthorized: isStrict },
-    dnsTimeout: connectMs,
-    connectionTimeout: connectMs,
+    tls: { ca: caPem ?? hostCas(), rejectUnauthorized: isStrict },
+    connectionTimeout: 2 * connectMs,
     greetingTimeout: connectMs,
     socketTimeout: 2 * connectMs,
   })

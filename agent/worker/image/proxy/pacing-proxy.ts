@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { dial, secure } from '../../../../mesh/outbound/dial.ts'
-import { hostOf, portOf, upstreamProxy } from '../../../../mesh/outbound/proxy.ts'
+import { readHead } from '../../../../mesh/outbound/http-head.ts'
+import { hostOf, loginOf, portOf, upstreamProxy, usableProxy } from '../../../../mesh/outbound/proxy.ts'
 import type { BulkTransfers } from '../../../framework/bulk/bulk-transfers.ts'
 import { ReceiveWindow, readBuffered } from './receive-window.ts'
 
-const maxHeadBytes = 64 * 1024
 const maxConnections = 256
 /** For the request's head and the connection to the server. Shorter than containerd's wait for a response. */
 const setupMs = 25_000
@@ -15,8 +15,6 @@ const keepAliveMs = 30_000
 const idleMs = 2000
 
 const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest()
-const loginOf = ({ username, password }: URL): string =>
-  `Proxy-Authorization: Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}`
 
 /**
  * An HTTP proxy on loopback that reads responses at the site's download rate. TLS passes through it, so certificates,
@@ -70,7 +68,7 @@ export class PacingProxy {
     } catch (error) {
       // Go quotes the reason phrase in its error, which reaches the pod's events.
       const { name, code = 'failed' } = error as NodeJS.ErrnoException
-      refuse(`502 Bad Gateway (dial tcp: ${name === 'AbortError' ? 'timed out' : code})`)
+      refuse(`502 Bad Gateway (dial tcp: ${name === 'AbortError' || name === 'TimeoutError' ? 'timed out' : code})`)
     }
   }
 
@@ -78,7 +76,7 @@ export class PacingProxy {
     const [method, address = ''] = request.split(' ')
     const isTunnel = method === 'CONNECT'
     const target = new URL(isTunnel ? `https://${address}` : address)
-    const upstream = upstreamProxy(target, this.#environment)
+    const upstream = usableProxy(upstreamProxy(target, this.#environment))
     const [host, port] = [hostOf(upstream ?? target), portOf(upstream ?? target)]
     const socket = await dial(host, port, signal)
     if (client.destroyed) return void socket.destroy()
@@ -112,19 +110,4 @@ export class PacingProxy {
       }
     }
   }
-}
-
-/** Reads the lines of a request's head, and leaves its body in the socket. */
-async function readHead(socket: Socket, signal: AbortSignal): Promise<string[]> {
-  let received = Buffer.alloc(0)
-  while (received.length < maxHeadBytes && !socket.readableEnded) {
-    const chunk = socket.read() as Buffer | null
-    if (chunk === null) await once(socket, 'readable', { signal })
-    else received = Buffer.concat([received, chunk])
-    const end = received.indexOf('\r\n\r\n')
-    if (end < 0) continue
-    if (received.length > end + 4) socket.unshift(received.subarray(end + 4))
-    return received.toString('latin1', 0, end).split('\r\n')
-  }
-  throw new Error('the request has no valid head')
 }

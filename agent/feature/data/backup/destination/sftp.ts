@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { Client, type FileEntryWithStats, type SFTPWrapper, type Stats } from 'ssh2'
+import { Client, type ConnectConfig, type FileEntryWithStats, type SFTPWrapper, type Stats } from 'ssh2'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { connectTo } from '../../../../../mesh/outbound/connect.ts'
 import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
 import { type Destination, destinationTimeoutMs, parentsOf, partialName } from './destination.ts'
@@ -10,28 +11,35 @@ type SftpAddress = Address & { kind: 'sftp' }
 
 /** SSH_FX_NO_SUCH_FILE. */
 const noSuchFile = 2
+const connectMs = 30_000
 const readBytes = 128 * 1024
 
 /** Logs in if the server's host key matches the credentials. The folder must exist. */
 export async function sftpAt(address: SftpAddress, credentials: Credentials): Promise<Destination> {
   const client = new Client()
+  if (!credentials.SFTP_KEY_FILE && !credentials.SFTP_KEY && !credentials.SFTP_PASSWORD)
+    throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
+  const privateKey = credentials.SFTP_KEY_FILE ? await readFile(credentials.SFTP_KEY_FILE) : credentials.SFTP_KEY
+  const sock = await connectTo(address.host, address.port, AbortSignal.timeout(connectMs))
   try {
-    await logIn(client, address, credentials)
+    await logIn(client, { sock, privateKey }, address, credentials)
     const sftp = await call<SFTPWrapper>((done) => client.sftp(done))
     // Each pending call gets the error too.
     sftp.on('error', () => {})
     return { ...filesOf(sftp, address.path), close: () => void client.end() }
   } catch (error) {
-    client.destroy()
+    sock.destroy()
     throw error
   }
 }
 
-async function logIn(client: Client, { host, port, user }: SftpAddress, credentials: Credentials): Promise<void> {
-  const { SFTP_KEY_FILE: keyFile, SFTP_KEY_PASSPHRASE: passphrase, SFTP_PASSWORD: password } = credentials
-  if (!keyFile && !credentials.SFTP_KEY && !password)
-    throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
-  const privateKey = keyFile ? await readFile(keyFile) : credentials.SFTP_KEY
+async function logIn(
+  client: Client,
+  { sock, privateKey }: ConnectConfig,
+  { user }: SftpAddress,
+  credentials: Credentials,
+): Promise<void> {
+  const { SFTP_KEY_PASSPHRASE: passphrase, SFTP_PASSWORD: password } = credentials
   const trusted = credentials.SFTP_HOST_KEY?.split(/[\s,]/) ?? []
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const hostVerifier = (key: Buffer) => {
@@ -63,15 +71,14 @@ async function logIn(client: Client, { host, port, user }: SftpAddress, credenti
     }
   })
   client.connect({
-    host,
-    port,
+    sock,
     username: user,
     privateKey,
     passphrase,
     password,
     tryKeyboard: Boolean(password),
     hostVerifier,
-    readyTimeout: 30_000,
+    readyTimeout: connectMs,
   })
   client.setNoDelay(true)
   await promise
