@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { writeAtomicallySync } from '../../mesh/file/atomic-file.ts'
 import { openPrivateDirectory } from '../payload/private-directory.ts'
 import { embeddedAddons } from './embedded.ts'
 
@@ -48,13 +49,8 @@ export function placeAddon(directory: string, name: string, embedded: { path: st
     throw new Error(`the addon ${name} inside this executable is damaged: copy the executable here again`)
   }
   if (existsSync(file) && readFileSync(file).equals(bytes)) return file
-  const fresh = `${file}.${process.pid}`
-  try {
-    writeFileSync(fresh, bytes, { mode: 0o600, flag: 'wx' })
-    renameSync(fresh, file)
-  } finally {
-    rmSync(fresh, { force: true })
-  }
+  // A damaged copy fails the comparison above.
+  writeAtomicallySync(file, bytes, { sync: 'none', temporary: `${file}.${process.pid}` })
   removeOlder(directory, name, file)
   return file
 }

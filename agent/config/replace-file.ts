@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory } from '../../mesh/identity/private-file.ts'
+import { writeAtomically } from '../../mesh/file/atomic-file.ts'
 
 /**
  * Writes a file that holds no secret, so that a crash leaves either the old or the new text. An existing file keeps its mode and
@@ -12,17 +12,5 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   if (old?.isFile() === false) throw new Error(`${path} is not a regular file, so it cannot be written`)
   const file = old === undefined ? path : realpathSync(path)
   await mkdir(dirname(file), { recursive: true, mode: 0o755 })
-  const temporary = `${file}.new`
-  await rm(temporary, { force: true })
-  const handle = await open(temporary, 'wx', 0o600)
-  try {
-    await handle.writeFile(text)
-    if (old !== undefined) await handle.chown(old.uid, old.gid)
-    await handle.chmod((old?.mode ?? 0o644) & 0o777)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
-  await rename(temporary, file)
-  await syncDirectory(dirname(file))
+  await writeAtomically(file, text, { mode: (old?.mode ?? 0o644) & 0o777, owner: old })
 }

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs'
-import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { syncDirectory, writeAtomically } from '../file/atomic-file.ts'
 
 /** The file is there but may not be trusted: another user owns it or may read or write it. */
 export class UnsafeFileError extends Error {
@@ -35,31 +36,14 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
 
 /** Writes a secret so that after a crash either the old or the new one is there, whole, and only its owner reads it. */
 export async function writePrivateFile(path: string, text: string | Uint8Array): Promise<void> {
-  const directory = dirname(path)
-  await createPrivateDirectory(directory)
-  const temporary = `${path}.new`
-  const handle = await open(temporary, 'w', 0o600)
-  try {
-    await handle.chmod(0o600)
-    await handle.writeFile(text)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
-  await rename(temporary, path)
-  await syncDirectory(directory)
+  await createPrivateDirectory(dirname(path))
+  await writeAtomically(path, text, { mode: 0o600, reusesTemporary: true })
 }
 
 /** Removes a file, if it exists, so that it stays removed after a power cut. */
 export async function removeDurably(path: string): Promise<void> {
   await rm(path, { force: true })
   await syncDirectory(dirname(path))
-}
-
-/** What was renamed, made or removed in it survives a power cut from then on. */
-export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r')
-  await directory.sync().finally(() => directory.close())
 }
 
 /**

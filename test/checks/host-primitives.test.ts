@@ -12,6 +12,14 @@ interface Primitive {
   allowed: string[]
 }
 
+/** Whether a path that is renamed is also opened, written or the target of a copy. */
+function writesAndRenames(source: string): boolean {
+  const renamed = [...source.matchAll(/(?<!sftp\.)\brename(?:Sync)?\(\s*(\w+\([^)]*\)|[^,]+),/g)]
+  const writes =
+    /\b(?:(?:open|write\w*|appendFile|createWriteStream)(?:Sync)?\(|copyFile(?:Sync)?\([^,]+,)\s*(\w+\([^)]*\)|[^,)]+)/g
+  return renamed.some(([, path]) => [...source.matchAll(writes)].some(([, written]) => written === path))
+}
+
 const primitives: Record<string, Primitive> = {
   'child processes': {
     file: 'mesh/program/program.ts',
@@ -19,6 +27,24 @@ const primitives: Record<string, Primitive> = {
     exceptions: { 'agent/network/benchmark/dns.ts': 'a benchmark, which is not in the executable' },
     refused: ["Bun.spawnSync(['ip'])", 'Bun.$`ip`', "import { $ } from 'bun'", "await import('node:child_process')"],
     allowed: ["import type { Subprocess } from 'bun'"],
+  },
+  'atomic files': {
+    file: 'mesh/file/atomic-file.ts',
+    pattern: { test: writesAndRenames },
+    exceptions: {
+      'agent/feature/operations/upgrade/switch/executables.ts':
+        'keeps a partial download, and clones executables by path',
+      'agent/feature/access/audit/audit-files.ts': 'rotates a log',
+      'agent/feature/network/ingress/haproxy/access-log.ts': 'rotates a log',
+      'mesh/hypercore-store/table/table.worker.ts': "the storage engine's Workers call libc directly",
+      'mesh/removal/removal.ts': 'moves a directory',
+    },
+    refused: [
+      'writeFileSync(next, text); renameSync(next, path)',
+      "open(join(a, b), 'w'); rename(join(a, b), path)",
+      'copyFile(source, next); rename(next, path)',
+    ],
+    allowed: ['writeFile(record, text); rename(folder, trash)'],
   },
 }
 

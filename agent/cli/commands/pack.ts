@@ -1,5 +1,6 @@
-import { chmod, copyFile, open, rename, rm, truncate } from 'node:fs/promises'
+import { appendFile, copyFile, type FileHandle } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { packedToken, tokenTail } from '../../payload/packed-token.ts'
@@ -26,16 +27,7 @@ export const command: CommandModule<Flags> = {
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
     const { token, warning } = await askNode(flags, tokenCall(flags), tokenRequest(flags))
     if (warning) context.log.warn(warning)
-    const unfinished = `${out}.new`
-    try {
-      await copyFile(process.execPath, unfinished)
-      await chmod(unfinished, 0o700)
-      await replaceTail(unfinished, tokenTail(token))
-      await rename(unfinished, out)
-    } catch (error) {
-      await rm(unfinished, { force: true })
-      throw error
-    }
+    await writeAtomically(out, (file, path) => copyWithToken(file, path, token), { sync: 'content' })
     context.print(
       context.output === 'json'
         ? JSON.stringify({ file: out })
@@ -46,16 +38,10 @@ export const command: CommandModule<Flags> = {
 }
 
 /** A copy of a packed executable gets the new token instead of the old one. */
-async function replaceTail(file: string, tail: Uint8Array): Promise<void> {
-  const old = packedToken(file)
-  const handle = await open(file, 'r+')
-  try {
-    const { size } = await handle.stat()
-    const endBytes = size - (old?.sizeBytes ?? 0)
-    await truncate(file, endBytes)
-    await handle.write(tail, 0, tail.byteLength, endBytes)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+async function copyWithToken(file: FileHandle, path: string, token: string): Promise<void> {
+  await copyFile(process.execPath, path)
+  await file.chmod(0o700)
+  const endBytes = (await file.stat()).size - (packedToken(path)?.sizeBytes ?? 0)
+  await file.truncate(endBytes)
+  await appendFile(path, tokenTail(token))
 }

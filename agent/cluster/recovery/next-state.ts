@@ -1,14 +1,10 @@
 import { existsSync } from 'node:fs'
 import { copyFile, cp, lstat, readdir, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { syncDirectory } from '../../../mesh/file/atomic-file.ts'
 import { type Keyring, writeKeyring } from '../../../mesh/identity/keyring.ts'
 import { retireExposedKeys } from '../../../mesh/identity/keys/next-keyring.ts'
-import {
-  createPrivateDirectory,
-  readPrivateFile,
-  syncDirectory,
-  writePrivateFile,
-} from '../../../mesh/identity/private-file.ts'
+import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
 import { keyManagementLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { findProgram, ProgramError, tryProgram } from '../../../mesh/program/program.ts'
 import { type AllowRule, type Hook, type HostChain, hooks, textOf } from './chain.ts'
 import { policyFile, policyName, richRule, settingsIn, zoneFile, zoneName } from './firewalld-policy.ts'
@@ -110,8 +111,7 @@ async function writeChanged(file: string, text: string): Promise<void> {
   if (existsSync(file) && (await readFile(file, 'utf8')) === text) return
   await mkdir(dirname(file), { recursive: true, mode: 0o750 })
   // Flushed, because firewalld falls back to its stock configuration if a file is damaged.
-  await writeFile(`${file}.new`, text, { flush: true })
-  await rename(`${file}.new`, file)
+  await writeAtomically(file, text, { mode: 0o644, sync: 'content' })
 }
 
 /** A source can be in one zone only, and k3s has its users put the same range into `trusted`. */

@@ -1,5 +1,6 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomicallySync } from '../../../mesh/file/atomic-file.ts'
 import {
   addressAt,
   anyNetwork,
@@ -76,8 +77,7 @@ export function writeCniConfiguration(options: CniConfigurationOptions): void {
   const path = join(options.directory, fileName)
   const own = cniConfiguration(options)
   const configuration = { ...own, plugins: [...own.plugins, ...chainedPlugins(path, own.plugins)] }
-  writeFileSync(`${path}.tmp`, `${JSON.stringify(configuration, null, 2)}\n`, { mode: 0o600, flush: true })
-  renameSync(`${path}.tmp`, path)
+  writeAtomicallySync(path, `${JSON.stringify(configuration, null, 2)}\n`, { sync: 'content' })
 }
 
 export function removeCniConfiguration(directory: string): void {

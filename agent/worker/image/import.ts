@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
+import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ServedImage } from '../oci/registry.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
@@ -115,8 +115,7 @@ export class ImageImports {
       const text = JSON.stringify(this.#outdated)
       if (text === before) return
       try {
-        await writeFile(`${this.#file}.new`, text, { flush: true })
-        await rename(`${this.#file}.new`, this.#file)
+        await writeAtomically(this.#file, text, { sync: 'content' })
       } catch (error) {
         this.#dependencies.log.warn('could not record which image archives were loaded', {
           error: (error as Error).message,

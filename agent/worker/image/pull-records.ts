@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { formatReference, parseReference } from '../oci/reference.ts'
 import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
@@ -179,8 +179,7 @@ export class PullRecords {
     const text = JSON.stringify({ salt: this.#salt, ...state } satisfies Saved)
     const save = async () => {
       try {
-        await writeFile(`${this.#file}.new`, text, { mode: 0o600, flush: true })
-        await rename(`${this.#file}.new`, this.#file)
+        await writeAtomically(this.#file, text, { sync: 'content' })
       } catch (error) {
         const fields = { file: this.#file, error: (error as Error).message }
         this.#log.warn('image pull records cannot be saved, and will be lost on restart', fields)

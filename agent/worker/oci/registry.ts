@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomicallySync } from '../../../mesh/file/atomic-file.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { formatReference, parseReference } from './reference.ts'
 
@@ -51,12 +52,8 @@ export class ImageRegistry {
 
   #announce(folder: string): void {
     mkdirSync(folder, { recursive: true, mode: 0o700 })
-    const file = join(folder, 'hosts.toml')
-    writeFileSync(
-      `${file}.new`,
-      `[host."http://127.0.0.1:${this.#server.port}"]\n  capabilities = ["pull", "resolve"]\n`,
-    )
-    renameSync(`${file}.new`, file)
+    const text = `[host."http://127.0.0.1:${this.#server.port}"]\n  capabilities = ["pull", "resolve"]\n`
+    writeAtomicallySync(join(folder, 'hosts.toml'), text, { sync: 'none' })
   }
 
   serve(image: ServedImage): void {

@@ -1,7 +1,8 @@
 import { constants } from 'node:fs'
-import { type FileHandle, open, readdir, rename } from 'node:fs/promises'
+import { type FileHandle, open, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { createPrivateDirectory, removeDurably, syncDirectory } from '../../identity/private-file.ts'
+import { syncDirectory, writeAtomically } from '../../file/atomic-file.ts'
+import { createPrivateDirectory, removeDurably } from '../../identity/private-file.ts'
 import { journalSuffix, readContents } from '../file-format.ts'
 import type { BranchDisk } from '../options.ts'
 
@@ -9,16 +10,9 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants
 
 /** The directory is created at the first write. Only its owner can read it, because the files hold Secrets. */
 export function fileDisk(directory: string): BranchDisk {
-  async function write(name: string, offset: number, chunks: Iterable<Uint8Array>): Promise<void> {
-    if (offset === 0) {
-      await createPrivateDirectory(directory)
-      await syncDirectory(dirname(directory))
-    }
-    await withFile(join(directory, name), O_WRONLY | O_APPEND | (offset === 0 ? O_CREAT : 0), async (file) => {
-      await file.truncate(offset)
-      for (const chunk of chunks) await file.appendFile(chunk)
-      await file.datasync()
-    })
+  async function create(): Promise<void> {
+    await createPrivateDirectory(directory)
+    await syncDirectory(dirname(directory))
   }
   return {
     async list() {
@@ -37,20 +31,19 @@ export function fileDisk(directory: string): BranchDisk {
         return file.readFile()
       }),
     async append(name, offset, bytes) {
-      await write(name, offset, [bytes])
+      if (offset === 0) await create()
+      await withFile(join(directory, name), O_WRONLY | O_APPEND | (offset === 0 ? O_CREAT : 0), async (file) => {
+        await file.truncate(offset)
+        await file.appendFile(bytes)
+        await file.datasync()
+      })
       if (offset === 0) await syncDirectory(directory)
     },
     async replace(name, chunks) {
-      const temporary = `${name}.new`
-      try {
-        await write(temporary, 0, chunks)
-      } catch (error) {
-        // Frees the space on a full disk. The first error is the one to report.
-        await removeDurably(join(directory, temporary)).catch(() => {})
-        throw error
-      }
-      await rename(join(directory, temporary), join(directory, name))
-      await syncDirectory(directory)
+      await create()
+      await writeAtomically(join(directory, name), async (file) => {
+        for (const chunk of chunks) await file.writeFile(chunk)
+      })
     },
     remove: (name) => removeDurably(join(directory, name)),
   }

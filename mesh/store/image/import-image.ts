@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory } from '../../identity/private-file.ts'
+import { syncDirectory } from '../../file/atomic-file.ts'
 import { Damaged } from '../../log/codec/damaged.ts'
 import type { Logger } from '../../logger/logger.ts'
 import type { Revision } from '../store.ts'

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import type { RotationPhase } from '../../../../mesh/identity/keys/rotation-record.ts'
-import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { realPathOf } from '../../../cluster/node-record.ts'
 import {

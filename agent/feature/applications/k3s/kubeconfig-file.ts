@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto'
-import { mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { parse } from 'yaml'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import { createKubeconfig, type KubeconfigRequest } from '../../../cluster/certificate/kubeconfig.ts'
 
@@ -22,18 +23,9 @@ export async function writeKubeconfig(
   const old = await stat(file).catch(() => undefined)
   if (old?.isFile() === false) throw new Error(`${file} is not a regular file`)
   const stored = old ? await readFile(file, 'utf8') : ''
-  const temporary = `${file}.new`
-  await rm(temporary, { force: true })
-  const handle = await open(temporary, 'wx', 0o600)
-  try {
-    await handle.chown(old?.uid ?? process.getuid!(), gid ?? process.getgid!())
-    await handle.chmod(mode)
-    await handle.writeFile(isCurrent(stored, request) ? stored : await createKubeconfig(request))
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
-  await rename(temporary, file)
+  const text = isCurrent(stored, request) ? stored : await createKubeconfig(request)
+  const owner = { uid: old?.uid ?? process.getuid!(), gid: gid ?? process.getgid!() }
+  await writeAtomically(file, text, { mode, owner, sync: 'content' })
 }
 
 /** For a file that only root reads. It is written only if necessary, which includes a revoked certificate. */

@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomicallySync } from '../../../../mesh/file/atomic-file.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import type { RegistryDirectories } from '../../../worker/oci/registry.ts'
 import { type PemSource, registryName } from './parse-registries.ts'
@@ -74,7 +75,6 @@ export class HostsDirectory {
 }
 
 function replace(file: string, text: string): string {
-  writeFileSync(`${file}.new`, text, { mode: 0o600 })
-  renameSync(`${file}.new`, file)
+  writeAtomicallySync(file, text, { sync: 'none' })
   return file
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { BytesByResource } from '../../host/huge-pages.ts'
 import { listKernelDirectory } from '../../host/kernel-files.ts'
@@ -102,8 +103,7 @@ export class AllocationCheckpoint {
     const file = this.#fileOf(uid)
     this.#pods.set(uid, held)
     await mkdir(dirname(file), { recursive: true, mode: 0o750 })
-    await writeFile(`${file}.new`, JSON.stringify(held), { mode: 0o600, flush: true })
-    await rename(`${file}.new`, file)
+    await writeAtomically(file, JSON.stringify(held), { sync: 'content' })
   }
 
   /** Writes nothing, since a full disk must not keep a pod from ending; the file goes with its folder. */

@@ -1,7 +1,8 @@
-import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
+import { readFile, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
 import { allContainers, imageVolumes } from '../../model/state.ts'
@@ -217,11 +218,9 @@ export class ImageGarbageCollector {
     const use = [...inUse].sort().join()
     if (use === this.#savedUse) return
     try {
-      await writeFile(
-        `${file}.new`,
-        JSON.stringify(Object.fromEntries(known.map(({ id, lastUsedMs }) => [id, lastUsedMs]))),
-      )
-      await rename(`${file}.new`, file)
+      const lastUses = Object.fromEntries(known.map(({ id, lastUsedMs }) => [id, lastUsedMs]))
+      // Losing the file only changes which unused image is removed first.
+      await writeAtomically(file, JSON.stringify(lastUses), { sync: 'none' })
       this.#savedUse = use
     } catch {
       // The disk is full; the next collection retries the write.

@@ -1,6 +1,7 @@
 /** Reads all files of a layer, on a thread of its own: to list them, or to compare them with their list. */
-import { closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync, renameSync, writeFileSync } from 'node:fs'
+import { closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomicallySync } from '../../../../mesh/file/atomic-file.ts'
 import type { LayerFile, LayerTask } from './layer-task.ts'
 
 declare const self: Worker
@@ -50,8 +51,7 @@ function isWhole(folder: string, { path, hash }: LayerFile): boolean {
 
 self.onmessage = ({ data: { task, folder, list } }: MessageEvent<LayerTask>) => {
   if (task === 'list') {
-    writeFileSync(`${list}.new`, JSON.stringify([...filesOf(folder)]), { flush: true })
-    renameSync(`${list}.new`, list)
+    writeAtomicallySync(list, JSON.stringify([...filesOf(folder)]), { sync: 'content' })
     self.postMessage([])
   } else
     self.postMessage((JSON.parse(readFileSync(list, 'utf8')) as LayerFile[]).filter((file) => !isWhole(folder, file)))

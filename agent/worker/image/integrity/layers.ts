@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
-import { chmod, chown, open, realpath, rename, rm } from 'node:fs/promises'
+import { chmod, chown, type FileHandle, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { tryProgram } from '../../../../mesh/program/program.ts'
 import { startThread } from '../../../../mesh/thread/thread.ts'
 import type { Layer } from '../image-mounts.ts'
@@ -72,8 +73,7 @@ export async function replaceFile(folder: string, file: LayerFile, content: Asyn
   if ((await realpath(dirname(path))) !== dirname(path)) throw new Error(`a link leads to ${file.path}`)
   // Beside the layer's root, where no image has a name.
   const fresh = `${folder}.mending`
-  try {
-    await using handle = await open(fresh, 'w', 0o600)
+  const fill = async (handle: FileHandle) => {
     const hasher = new Bun.CryptoHasher('sha256')
     let sizeBytes = 0
     for await (const chunk of content) {
@@ -87,9 +87,6 @@ export async function replaceFile(folder: string, file: LayerFile, content: Asyn
     await chmod(fresh, file.mode)
     // Its capabilities. Where the file is gone, they are too.
     await tryProgram(['cp', '--attributes-only', '--preserve=xattr,timestamps', path, fresh])
-    await handle.sync()
-    await rename(fresh, path)
-  } finally {
-    await rm(fresh, { force: true })
   }
+  await writeAtomically(path, fill, { temporary: fresh, sync: 'content' })
 }

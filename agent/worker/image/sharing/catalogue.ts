@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { repositoryOf } from '../pull-access.ts'
 import { publicGrant, type SharedImage } from './peers.ts'
@@ -75,8 +75,7 @@ export class Catalogue {
         const entries = withEntry(await this.list(), entry)
         if (Bun.deepEquals(entries, this.#entries)) return
         this.#entries = entries
-        await writeFile(`${file}.new`, JSON.stringify({ salt: this.salt, entries }), { mode: 0o600, flush: true })
-        await rename(`${file}.new`, file)
+        await writeAtomically(file, JSON.stringify({ salt: this.salt, entries }), { sync: 'content' })
       } catch (error) {
         this.#log.warn('the list of shared images cannot be saved', { file, error: (error as Error).message })
       }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { ResizeState } from '../../model/state.ts'
 
 type Noted = Pick<ResizeState, 'given' | 'restarting'>
@@ -25,8 +26,6 @@ export function readResizeCheckpoint(directory: string): Noted {
 export async function writeResizeCheckpoint(directory: string, { given, restarting }: Noted): Promise<void> {
   const file = fileIn(directory)
   await mkdir(dirname(file), { recursive: true, mode: 0o750 })
-  await writeFile(`${file}.new`, JSON.stringify({ ...Object.fromEntries(given), restarting: [...restarting] }), {
-    mode: 0o600,
-  })
-  await rename(`${file}.new`, file)
+  const text = JSON.stringify({ ...Object.fromEntries(given), restarting: [...restarting] })
+  await writeAtomically(file, text, { sync: 'none' })
 }

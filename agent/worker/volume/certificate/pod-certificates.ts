@@ -1,4 +1,4 @@
-import { readFile, rename, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
@@ -14,6 +14,7 @@ import type {
   PodCertificateProjection,
 } from '../../../../api/schema/generated/types/core-v1.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
@@ -97,8 +98,8 @@ export class PodCertificates {
       const said = { reason: 'CertificateNotRenewed', message: runtimeMessage(error) }
       events.record({ object: pod, type: 'Warning', ...said, component: 'kubelet', host: nodeName })
     }
-    await writeFile(`${file}.new`, JSON.stringify(state), { mode: 0o600 })
-    await rename(`${file}.new`, file)
+    // The folder is a tmpfs.
+    await writeAtomically(file, JSON.stringify(state), { sync: 'none' })
     if (state.issued) return state.issued
     throw unanswered(source)
   }

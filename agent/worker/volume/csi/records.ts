@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { mkdir, open, rename, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { csiRecordsFile } from '../driver/driver-options.ts'
 
 /** Everything needed to unmount a volume after its pod and all other objects are deleted. */
@@ -69,10 +70,7 @@ export class MountRecords {
     const save = async () => {
       const others = this.of(record.uid).filter((other) => other !== record)
       await mkdir(dirname(file), { recursive: true, mode: 0o750 })
-      await writeFile(`${file}.new`, JSON.stringify(next ? [...others, next] : others), { mode: 0o600, flush: true })
-      await rename(`${file}.new`, file)
-      await using folder = await open(dirname(file))
-      await folder.sync()
+      await writeAtomically(file, JSON.stringify(next ? [...others, next] : others))
       if (next) this.#all.add(Object.assign(record, next))
       else this.#all.delete(record)
     }

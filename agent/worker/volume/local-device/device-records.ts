@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { mkdir, open, rm, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
+import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 
 /** A block device as the kernel describes it. */
 export interface BlockDevice {
@@ -69,19 +70,14 @@ export class DeviceRecords {
   async noteFormatted(device: BlockDevice): Promise<void> {
     if (!this.isHalfFormatted(device)) return
     await rm(this.#deviceFile('formatting', device), { force: true })
-    await this.#sync()
-  }
-
-  async #write(file: string, text: string): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 })
-    await writeFile(file, text, { mode: 0o600, flush: true })
-    await this.#sync()
+    await syncDirectory(this.#folder)
   }
 
   /** The records have to survive a power cut, which is also what damages a device. */
-  async #sync(): Promise<void> {
-    const folder = await open(this.#folder)
-    await folder.sync().finally(() => folder.close())
+  async #write(file: string, text: string): Promise<void> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 })
+    await writeFile(file, text, { mode: 0o600, flush: true })
+    await syncDirectory(this.#folder)
   }
 
   #mountedFiles(volume: PersistentVolume, device: BlockDevice): string[] {

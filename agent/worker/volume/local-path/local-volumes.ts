@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { appendFile, writeFile } from 'node:fs/promises'
+import { open, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { Informer } from '../../../../api/client/informer.ts'
@@ -8,6 +8,7 @@ import { rancherProvisioner } from '../../../../api/object/local-path.ts'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { assertFitForFirstUse } from './first-use.ts'
@@ -17,7 +18,6 @@ import { NodeTrash } from './node-trash.ts'
 import { type ChooseDirectory, LocalPathProvisioner } from './provisioner.ts'
 import { hasRancherProvisioner } from './rancher.ts'
 import { type TrashContext, VolumeTrash } from './trash.ts'
-import { sync } from './trash-directory.ts'
 import { isProvisionedOn, ownerOf } from './volume-origin.ts'
 import { volumeFoldersUnreadable } from './warnings.ts'
 
@@ -116,7 +116,7 @@ export class LocalVolumes {
         throw new Error(`mount its disk, or create the file ${markerOf(directory)} if the disk is new`)
       assertFitForFirstUse(directory)
       await writeFile(markerOf(directory), '', { flag: 'wx' })
-      await sync(directory)
+      await syncDirectory(directory)
     }
     await this.#open(directory)
     return directory
@@ -133,8 +133,10 @@ export class LocalVolumes {
     if (this.#provisioners.size > maxNodePaths)
       throw new Error(`a node can use at most ${maxNodePaths} such directories`)
     if (!this.#recorded().includes(directory)) {
-      await appendFile(this.#recordFile, `${directory}\n`)
-      for (const path of [this.#recordFile, dirname(this.#recordFile)]) await sync(path)
+      await using record = await open(this.#recordFile, 'a')
+      await record.appendFile(`${directory}\n`)
+      await record.sync()
+      await syncDirectory(dirname(this.#recordFile))
     }
     if (!this.#isStopped) this.#create(directory).start()
   }

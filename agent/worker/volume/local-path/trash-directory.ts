@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { mkdir, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { syncDirectory, writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import type { VolumeOrigin } from './trash-policy.ts'
 
@@ -57,7 +58,7 @@ export class TrashDirectory {
     for (let count = 2; existsSync(this.dataOf(id)); count++) id = `${record.volume}.${count}`
     await mkdir(join(this.#path, id), { recursive: true, mode: 0o700 })
     await writeJson(this.#recordOf(id), record)
-    for (const parent of [this.#path, this.storage.path]) await sync(parent)
+    for (const parent of [this.#path, this.storage.path]) await syncDirectory(parent)
     await move(join(this.storage.path, record.volume), this.dataOf(id))
     return id
   }
@@ -70,7 +71,7 @@ export class TrashDirectory {
   async remove(id: string): Promise<void> {
     if (!existsSync(join(this.#path, id))) return
     await rm(this.#recordOf(id), { force: true })
-    await sync(join(this.#path, id))
+    await syncDirectory(join(this.#path, id))
     await this.storage.remove(join(this.#path, id))
     if (this.#ids().length === 0) await this.storage.remove(this.#path)
   }
@@ -105,23 +106,9 @@ function readJson(path: string): unknown {
   }
 }
 
-async function writeJson(path: string, value: unknown): Promise<void> {
-  const file = await open(`${path}.new`, 'w', 0o600)
-  try {
-    await file.writeFile(JSON.stringify(value))
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await move(`${path}.new`, path)
-}
+const writeJson = (path: string, value: unknown): Promise<void> => writeAtomically(path, JSON.stringify(value))
 
 async function move(from: string, to: string): Promise<void> {
   await rename(from, to)
-  for (const parent of new Set([dirname(to), dirname(from)])) await sync(parent)
-}
-
-export async function sync(path: string): Promise<void> {
-  const directory = await open(path, 'r')
-  await directory.sync().finally(() => directory.close())
+  for (const parent of new Set([dirname(to), dirname(from)])) await syncDirectory(parent)
 }

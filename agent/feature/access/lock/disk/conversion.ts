@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { recordName } from '../../../../cluster/node-record.ts'
 import { lockNames } from '../../../../framework/data-directory.ts'
 import { addKey, encryptDirectory } from '../../../../worker/host/fscrypt.ts'

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, statfsSync, statSync } from 'node:fs'
 import { open, readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { recoveryKeysIn } from '../../../../../mesh/identity/recovery-key.ts'
 
 const [minBytes, maxBytes] = [32, 4096]

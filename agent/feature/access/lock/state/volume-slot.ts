@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { lockNames } from '../../../../framework/data-directory.ts'
 import { encryptionOf } from '../../../../worker/host/fscrypt.ts'
 import { readAttributes, writeAttributes } from '../../../data/volumes/index.ts'

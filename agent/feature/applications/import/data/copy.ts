@@ -1,6 +1,6 @@
 import { mkdir, realpath, rename, statfs } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { flushFilesystem } from '../../../../../mesh/program/program.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { bytesText, TreeCopy } from '../../../data/volumes/index.ts'

@@ -1,7 +1,8 @@
 /** Writes images from the source's containerd to OCI archives. It only lists images and reads files. */
 import { createReadStream, existsSync, statSync } from 'node:fs'
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { type FileHandle, mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { tarHeader } from '../../../../payload/tar.ts'
 import { type ImageDocument, mediaTypeOf, resolveImage } from '../../../../worker/image/sharing/manifests.ts'
@@ -119,7 +120,10 @@ async function writeArchive(path: string, name: string, blobs: string, parts: De
     dirname(path),
     parts.reduce((sum, { size }) => sum + size, 0),
   )
-  await using file = await open(partial, 'wx', 0o600)
+  await writeAtomically(path, (file) => fillArchive(file, name, blobs, parts), { sync: 'content', temporary: partial })
+}
+
+async function fillArchive(file: FileHandle, name: string, blobs: string, parts: Descriptor[]): Promise<void> {
   const add = async (entry: string, sizeBytes: number, chunks: AsyncIterable<Buffer> | Buffer[]) => {
     await file.appendFile(tarHeader({ path: entry, mode: 0o644, sizeBytes }))
     for await (const chunk of chunks) await file.appendFile(chunk)
@@ -133,6 +137,4 @@ async function writeArchive(path: string, name: string, blobs: string, parts: De
   for (const { digest, size } of parts)
     await add(blobPath('blobs', digest), size, createReadStream(blobPath(blobs, digest), { highWaterMark: 1 << 20 }))
   await file.appendFile(Buffer.alloc(1024))
-  await file.sync()
-  await rename(partial, path)
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { DirectoryLock } from '../../../../../mesh/hypercore-store/engine/directory-lock.ts'
 import { type Keyring, nextGeneration, parseKeyring } from '../../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
@@ -71,23 +72,13 @@ async function* sections({ store, liveKeyring, assignment }: SnapshotSources, pl
 
 /** Writes the stream atomically and durably to a file that only its owner can read. Returns the size. */
 export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
-  const temporary = `${file}.new`
-  const handle = await open(temporary, 'w', 0o600)
   let sizeBytes = 0
-  try {
-    await handle.chmod(0o600)
+  await writeAtomically(file, async (handle) => {
     for await (const chunk of chunks) {
       await handle.writeFile(chunk)
       sizeBytes += chunk.byteLength
     }
-    await handle.sync()
-    await rename(temporary, file)
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw error
-  } finally {
-    await handle.close()
-  }
+  })
   return sizeBytes
 }
 

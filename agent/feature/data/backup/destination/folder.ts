@@ -1,7 +1,7 @@
 import { createReadStream, type Dirent } from 'node:fs'
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { type FileHandle, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { syncDirectory } from '../../../../../mesh/identity/private-file.ts'
+import { syncDirectory, writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { type Destination, parentsOf, partialName } from './destination.ts'
 
 const ignoring =
@@ -42,18 +42,10 @@ export function folderAt(path: string): Destination {
         const folder = join(path, parent)
         await mkdir(folder, 0o700).then(() => syncDirectory(dirname(folder)), ignoring('EEXIST'))
       }
-      const partial = partialName(name)
-      // Exclusive creation does not follow a symbolic link that another user has planted under this name.
-      const handle = await open(join(path, partial), 'wx', 0o600)
-      try {
-        for await (const chunk of chunks) await handle.writeFile(chunk)
-        await handle.sync()
-        await rename(join(path, partial), join(path, name))
-      } finally {
-        await handle.close()
-        await remove(partial)
+      const fill = async (file: FileHandle) => {
+        for await (const chunk of chunks) await file.writeFile(chunk)
       }
-      await syncDirectory(dirname(join(path, name)))
+      await writeAtomically(join(path, name), fill, { temporary: join(path, partialName(name)) })
     },
     remove,
   }

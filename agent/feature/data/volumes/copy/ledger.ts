@@ -1,6 +1,7 @@
-import { open, readdir, readFile, rename } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import { writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { namesOf, type Version, versionPrefix } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import type { CopyRecord } from './decisions.ts'
@@ -41,13 +42,7 @@ export async function readLedger(image: Image): Promise<Ledger> {
 }
 
 export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
-  const path = fileOf(image)
-  await using file = await open(`${path}.new`, 'w', 0o600)
-  await file.writeFile(JSON.stringify(ledger))
-  await file.sync()
-  await rename(`${path}.new`, path)
-  await using directory = await open(dirname(path))
-  await directory.sync()
+  await writeAtomically(fileOf(image), JSON.stringify(ledger))
 }
 
 /** Serializes the changes to one volume's versions. */

@@ -1,5 +1,6 @@
 /** Notices a folder that has gone back behind its own backups, which its next backups would displace. */
-import { syncDirectory } from '../../../../../../mesh/identity/private-file.ts'
+
+import { syncDirectory } from '../../../../../../mesh/file/atomic-file.ts'
 import { readLabel, writeLabel } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import type { CaptureJob } from '../capture/capture.ts'
 
