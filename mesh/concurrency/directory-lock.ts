@@ -5,7 +5,7 @@ const { symbols: libc } = dlopen('libc.so.6', { flock: { args: ['i32', 'i32'], r
 const closeOnExec = 0o2000000
 const [exclusive, withoutWaiting, unlock] = [2, 4, 8]
 
-/** Takes an exclusive flock(2), which the kernel releases at exit. Returns undefined if somebody else holds it. */
+/** Takes an exclusive flock(2) on a directory or file until disposal or exit. Returns undefined if somebody else holds it. */
 export function tryLockDirectory(directory: string): Disposable | undefined {
   const descriptor = openSync(directory, closeOnExec)
   if (libc.flock(descriptor, exclusive | withoutWaiting) !== 0) {

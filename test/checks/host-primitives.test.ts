@@ -46,6 +46,13 @@ const primitives: Record<string, Primitive> = {
     ],
     allowed: ['writeFile(record, text); rename(folder, trash)'],
   },
+  'file locks': {
+    file: 'mesh/concurrency/directory-lock.ts',
+    pattern: /\bflock: \{|\.flock\(/,
+    exceptions: { 'mesh/hypercore-store/libc.ts': "the storage engine's Workers have their own binding of libc" },
+    refused: ["dlopen('libc.so.6', { flock: { args } })"],
+    allowed: ['Kubernetes as a flock: every server'],
+  },
 }
 
 const sources = productFiles().map((file) => ({ file, text: readSource(file) }))

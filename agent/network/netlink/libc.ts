@@ -9,7 +9,6 @@ const libc = dlopen('libc.so.6', {
   setsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   getsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.ptr], returns: FFIType.i32 },
   poll: { args: [FFIType.ptr, FFIType.u64, FFIType.i32], returns: FFIType.i32 },
-  flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   close: { args: [FFIType.i32], returns: FFIType.i32 },
   strerror: { args: [FFIType.i32], returns: FFIType.cstring },
   __errno_location: { args: [], returns: FFIType.ptr },
@@ -74,12 +73,4 @@ export function waitForInput(fds: readonly number[], timeoutMs: number): void {
 
 export const closeDescriptor = (fd: number): void => {
   libc.close(fd)
-}
-
-/** False when another has locked the file; else it is locked until it is closed. */
-export function tryLockFile(fd: number): boolean {
-  const exclusiveWithoutWaiting = 2 | 4
-  if (libc.flock(fd, exclusiveWithoutWaiting) === 0) return true
-  if (errno() === EAGAIN) return false
-  throw new SystemCallError('flock', errno())
 }

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { tryLockDirectory } from '../../../mesh/concurrency/directory-lock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import { tryLockFile } from '../netlink/libc.ts'
 import { Namespace } from '../test/namespace.ts'
 import { AddressGarbageCollector } from './address-gc.ts'
 
@@ -44,11 +44,10 @@ test('addresses without a pod are given back, and no others', async () => {
   // One that is being made now, and one that is another's since.
   reserve('10.42.0.5', 'new\neth0')
   reserve('10.42.0.3', 'another\neth0')
-  const other = openSync(join(state, 'skein', 'lock'), 'r')
-  expect(tryLockFile(other)).toBe(true)
+  const other = tryLockDirectory(join(state, 'skein', 'lock'))!
   await cleaning.look()
   expect(reserved()).toHaveLength(4)
-  closeSync(other)
+  other[Symbol.dispose]()
   node.sh('ip route add 10.42.0.5/32 dev pod')
   reserve('10.42.0.3', 'a third\neth0')
   await cleaning.look()

@@ -1,10 +1,10 @@
-import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryLockDirectory } from '../../../mesh/concurrency/directory-lock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import { formatAddress, parseAddress } from '../address/address.ts'
-import { tryLockFile } from '../netlink/libc.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 
 /** Far longer than the time between a pod getting its address and getting its route. */
@@ -52,18 +52,14 @@ export class AddressGarbageCollector {
     this.#suspects = unused
     if (stale.length === 0) return
     // The plugin takes the same lock while it allocates an address.
-    const lock = openSync(join(this.#directory, 'lock'), 'r')
-    try {
-      if (!tryLockFile(lock)) return
-      const directory = new OwnDirectory(this.#directory)
-      for (const [address, owner] of stale)
-        if (this.#ownerOf(address) === owner) directory.removeSync(join(this.#directory, address))
-      this.#log.info('released the addresses of deleted pods', {
-        addresses: stale.map(([one]) => one).join(' '),
-      })
-    } finally {
-      closeSync(lock)
-    }
+    using lock = tryLockDirectory(join(this.#directory, 'lock'))
+    if (!lock) return
+    const directory = new OwnDirectory(this.#directory)
+    for (const [address, owner] of stale)
+      if (this.#ownerOf(address) === owner) directory.removeSync(join(this.#directory, address))
+    this.#log.info('released the addresses of deleted pods', {
+      addresses: stale.map(([one]) => one).join(' '),
+    })
   }
 
   #ownerOf(address: string): string | undefined {
