@@ -2,7 +2,7 @@ import { siteNamePattern, siteNameRule } from '../../api/object/site.ts'
 import { parseDht } from '../../mesh/swarm/dht-choice.ts'
 import { type Endpoint, formatEndpoint, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { defaultDataDirectory } from '../framework/data-directory.ts'
-import { durationMs } from '../framework/duration.ts'
+import { flagDurationMs } from '../framework/duration.ts'
 import {
   anyText,
   each,
@@ -126,7 +126,7 @@ export const memberFlags = flagGroup({
     help: "validity period of the API's serving certificate",
     defaultHelp: '365d',
     parse(text, flag) {
-      const lifetimeMs = durationMs(text) ?? 0
+      const lifetimeMs = flagDurationMs(text) ?? 0
       return lifetimeMs >= 10_000 && lifetimeMs <= 3650 * dayMs
         ? lifetimeMs
         : refuse(flag, text, 'from 10s to 3650d, such as 90d')

@@ -1,7 +1,11 @@
-const unitsMs: Record<string, number> = { s: 1000, m: 60_000, h: 3600_000, d: 24 * 3600_000 }
+import { sumOfAmounts } from '../../api/schema/form.ts'
 
-/** Parses `90s`, `30m`, `24h` or `7d` into milliseconds. Returns undefined for any other form. */
-export function durationMs(text: string): number | undefined {
-  const [, number, unit] = /^(\d+)([smhd])$/.exec(text) ?? []
-  return number === undefined ? undefined : Number(number) * unitsMs[unit!]!
+/** Parses whole seconds, minutes, hours and days, such as `90s`, `7d` or `1h30m`. Returns undefined for any other form. */
+export function flagDurationMs(text: string): number | undefined {
+  const nanos = sumOfAmounts(text, /(\d+)([smhd])/y)
+  return nanos && Math.round(nanos / 1e9) * 1000
 }
+
+/** For settings of the cluster. Accepts one unit only, because a node of 0.3.0 would use the default instead of `1h30m`. */
+export const durationMs = (text: string): number | undefined =>
+  /^\d+\D$/.test(text) ? flagDurationMs(text) : undefined

@@ -1,5 +1,5 @@
 import { isAbsolute, resolve } from 'node:path'
-import { durationMs } from '../framework/duration.ts'
+import { flagDurationMs } from '../framework/duration.ts'
 import {
   anyText,
   eachOrCommas,
@@ -39,7 +39,7 @@ const shutdownFlags = flagGroup(
       help: 'how long a shutdown of the server waits for pods to terminate',
       default: '0s',
       parse(text, flag) {
-        const ms = durationMs(text)
+        const ms = flagDurationMs(text)
         return ms !== undefined && ms <= 3600_000 ? { text, ms } : refuse(flag, text, 'from 0s to 1h, such as 45s')
       },
     }),
@@ -50,7 +50,7 @@ const shutdownFlags = flagGroup(
     }),
   },
   ({ total, critical }): ShutdownGrace | undefined => {
-    const criticalMs = critical === undefined ? Math.floor(total.ms / 3) : durationMs(critical)
+    const criticalMs = critical === undefined ? Math.floor(total.ms / 3) : flagDurationMs(critical)
     if (criticalMs === undefined || criticalMs > total.ms) {
       refuse(
         '--shutdown-grace-period-critical-pods',

@@ -31,23 +31,46 @@ function isCalendarDate(date: string): boolean {
   return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(date)
 }
 
-const nanosPerUnit: Record<string, number> = { ns: 1, us: 1e3, µs: 1e3, ms: 1e6, s: 1e9, m: 6e10, h: 3.6e12 }
+const nanosPerUnit: Record<string, number> = {
+  ns: 1,
+  us: 1e3,
+  µs: 1e3,
+  ms: 1e6,
+  s: 1e9,
+  m: 6e10,
+  h: 3.6e12,
+  d: 8.64e13,
+}
 /** Of the longest duration: Go counts its nanoseconds in 64 bits. */
 const maxNanos = 2 ** 63
+
+const goAmount = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/y
+
+/** Nanoseconds, or undefined for other text. `amount` is the grammar: a sticky pattern that captures a number and its unit. */
+export function sumOfAmounts(text: string, amount: RegExp): number | undefined {
+  // Each amount begins where the last one ended: one pattern for all would try every way to divide the digits.
+  amount.lastIndex = 0
+  let nanos = 0
+  do {
+    const match = amount.exec(text)
+    if (!match) return undefined
+    nanos += Number(match[1]) * nanosPerUnit[match[2]!]!
+  } while (amount.lastIndex < text.length)
+  return nanos
+}
+
+/** A duration without a sign or an upper limit, in Go's grammar or a subset of it. */
+export function goDurationMs(text: string, amount: RegExp = goAmount): number | undefined {
+  const nanos = sumOfAmounts(text, amount)
+  return nanos && nanos / 1e6
+}
 
 /** Go's durations, e.g. `1h30m`, as nanoseconds; undefined when the text is none. */
 export function parseDuration(text: string): number | undefined {
   const amounts = /^[+-]/.test(text) ? text.slice(1) : text
   if (amounts === '0') return 0
-  // Each amount begins where the last one ended: one pattern for all would try every way to divide the digits.
-  const amount = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/y
-  let nanos = 0
-  do {
-    const match = amount.exec(amounts)
-    if (!match) return undefined
-    nanos += Number(match[1]) * nanosPerUnit[match[2]!]!
-  } while (amount.lastIndex < amounts.length)
-  if (nanos >= maxNanos) return undefined
+  const nanos = sumOfAmounts(amounts, goAmount)
+  if (nanos === undefined || nanos >= maxNanos) return undefined
   return text.startsWith('-') ? -nanos : nanos
 }
 

@@ -53,6 +53,24 @@ const primitives: Record<string, Primitive> = {
     refused: ["dlopen('libc.so.6', { flock: { args } })"],
     allowed: ['Kubernetes as a flock: every server'],
   },
+  durations: {
+    file: 'api/schema/form.ts',
+    // A table of units, or a pattern that captures hours.
+    pattern: /\bh: (3[_.]?6|60 \*|hour)|[+}]\)h\)/,
+    refused: ['const units = { m: 60, h: 3600 }', '/^(?:(\\d+)h)?$/'],
+    allowed: ['goDurationMs(text, /(\\d{1,5})(h|ms|m|s)/y)'],
+  },
+  sizes: {
+    file: 'api/schema/size-text.ts',
+    // A list of units, or a rounded fraction of one. Messages may still state a limit in whole megabytes.
+    pattern: /' ?Mi?B?', ' ?Gi?B?'|toFixed\(\d\)\)?\} [kKMG]i?B/,
+    exceptions: {
+      'api/schema/quantity.ts': "Kubernetes' exact quantities",
+      'api/schema/validation/pod/field-reference.ts': 'lists the valid divisors',
+    },
+    refused: ["['kB', 'MB', 'GB']", '(bytes / 1e6).toFixed(1)} MB'],
+    allowed: ['maxBytes >> 20} MiB'],
+  },
 }
 
 const sources = productFiles().map((file) => ({ file, text: readSource(file) }))

@@ -28,7 +28,7 @@ test('a node that does not lead suggests the switch, without a warning', async (
   await until('the hint appears', async () => (await second.status())?.storageFormat?.canSwitch === true)
   expect(await second.ask('status')).toMatch(/^ +storage +classic .*skein storage-format/m)
   expect(JSON.stringify((await second.status())!.warnings)).not.toContain('storage-format')
-  expect(await second.ask('storage-format', 'status')).toMatch(/classic.*first +ready +[\d.]+ MB.*second +ready/s)
+  expect(await second.ask('storage-format', 'status')).toMatch(/classic.*first +ready +[\d.]+ [kM]?B.*second +ready/s)
 })
 
 test('one command switches both nodes, and objects and history survive a crash', async () => {

@@ -17,7 +17,7 @@ import {
 } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
-import { durationMs } from '../../framework/duration.ts'
+import { flagDurationMs } from '../../framework/duration.ts'
 
 const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   name: 'list',
@@ -52,7 +52,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
   async run(flags, [name = ''], context) {
     const { force, drain, timeout } = flags
     if (timeout !== undefined && !drain) throw new CommandError('--timeout requires --drain', usageStatus)
-    const timeoutMs = durationMs(timeout ?? '10m')
+    const timeoutMs = flagDurationMs(timeout ?? '10m')
     if (timeoutMs === undefined)
       throw new CommandError(`--timeout ${timeout}: expected a duration such as 10m`, usageStatus)
     const isText = context.output !== 'json'

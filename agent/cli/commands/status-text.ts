@@ -1,3 +1,4 @@
+import { sizeText } from '../../../api/schema/size-text.ts'
 import type { RetainedHistory } from '../../../mesh/store/replicated/retention.ts'
 import { lockRows } from '../../feature/access/lock/command/text.ts'
 import { statusRow } from '../../feature/data/backup/scheduled/report.ts'
@@ -83,9 +84,9 @@ function edgeRow({ uplink, hasQuorum }: NonNullable<NodeStatus['edge']>): string
 
 function historyText({ sinceMs, durable, transient }: RetainedHistory): string {
   const since = sinceMs === null ? '' : ` since ${new Date(sinceMs).toISOString().slice(0, 16)}Z`
-  const limits = `at most ${durable.maxAgeMs / 86_400_000} d or ${bytesText(durable.maxBytes)}`
-  const reports = `${bytesText(transient.bytes)} of status updates (${transient.maxAgeMs / 60_000} min)`
-  return `${bytesText(durable.bytes)} of changes${since} (${limits}); ${reports}`
+  const limits = `at most ${durable.maxAgeMs / 86_400_000} d or ${sizeText(durable.maxBytes)}`
+  const reports = `${sizeText(transient.bytes)} of status updates (${transient.maxAgeMs / 60_000} min)`
+  return `${sizeText(durable.bytes)} of changes${since} (${limits}); ${reports}`
 }
 
 function quorumText({ leader, term, voters, learners, heldBack }: QuorumStatus): string {
@@ -100,12 +101,12 @@ function upkeepText({ freeBytes, totalBytes, authorityEnds, hasRecoveryKey }: Up
   const key = hasRecoveryKey
     ? 'snapshots are encrypted with the recovery key'
     : 'no recovery key: keep a copy of identity/keyring.json, which decrypts snapshots'
-  const disk = `${bytesText(freeBytes)} of ${bytesText(totalBytes)} free`
+  const disk = `${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`
   return `${disk}; the cluster's CA is valid until ${authorityEnds.slice(0, 10)}; ${key}`
 }
 
 function pullText({ progress, sinceMs }: PullStatus): string {
-  const far = progress && `${bytesText(progress.receivedBytes)} of ${bytesText(progress.totalBytes)}`
+  const far = progress && `${sizeText(progress.receivedBytes)} of ${sizeText(progress.totalBytes)}`
   return [far, `since ${new Date(sinceMs).toISOString()}`].filter(Boolean).join(', ')
 }
 
@@ -135,10 +136,4 @@ function linkText({ way, via, rttMs, sinceMs, lastError }: NamedLink): string {
   if (sinceMs !== undefined) parts.push(`since ${new Date(sinceMs).toISOString()}`)
   if (lastError !== undefined) parts.push(lastError)
   return parts.join(', ')
-}
-
-function bytesText(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB']
-  const power = Math.min(bytes < 1000 ? 0 : Math.floor(Math.log10(bytes) / 3), units.length - 1)
-  return `${(bytes / 1000 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`
 }

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { sizeText } from '../../../api/schema/size-text.ts'
 import { countUnmergedRecords } from '../../../mesh/branch/adapter/file-disk.ts'
 import { isMember } from '../../cluster/first-start.ts'
 import { changeText, planChange } from '../../config/plan-change.ts'
@@ -126,5 +127,5 @@ const countedBytes = 10e9
 /** Counting all of a large volume would take minutes. */
 async function sizeOf(path: string): Promise<string> {
   const bytes = await diskUsage(path, (counted) => counted > countedBytes)
-  return bytes > countedBytes ? 'more than 10 GB' : `${(bytes / 1e6).toFixed(1)} MB`
+  return bytes > countedBytes ? 'more than 10 GB' : sizeText(bytes)
 }

@@ -1,4 +1,4 @@
-import { durationMs } from '../duration.ts'
+import { flagDurationMs } from '../duration.ts'
 
 export const timeForms = 'a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'
 
@@ -6,7 +6,7 @@ export const timeForms = 'a duration such as -2h, or a time such as "yesterday 1
 export function parseTime(text: string, now: Date): number | undefined {
   const words = text.trim().toLowerCase()
   if (words === 'now') return now.getTime()
-  const agoMs = durationMs(words.replace(/^-| ago$/, ''))
+  const agoMs = flagDurationMs(words.replace(/^-| ago$/, ''))
   if (agoMs !== undefined) return now.getTime() - agoMs
   const timeMs = dayTimeMs(words, now) ?? dateMs(text.trim()) ?? writtenDateMs(words)
   return Number.isNaN(timeMs) ? undefined : timeMs

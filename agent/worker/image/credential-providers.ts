@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parse } from 'yaml'
+import { goDurationMs } from '../../../api/schema/form.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { tryProgram } from '../../../mesh/program/program.ts'
 import { parseReference } from '../oci/reference.ts'
@@ -81,17 +82,11 @@ export class CredentialProviders {
     this.#calls.set(key, running)
     const response = await running
     const untilMs =
-      this.#clock.monotonicMs() + goDurationMs(`${response.cacheDuration ?? provider.defaultCacheDuration}`)
+      this.#clock.monotonicMs() + (goDurationMs(`${response.cacheDuration ?? provider.defaultCacheDuration}`) ?? 0)
     if (this.#cache.size >= maxCached) this.#cache.delete(this.#cache.keys().next().value!)
     this.#cache.set(keyOf(scopes[response.cacheKeyType] ?? scopes.Image), { response, untilMs })
     return response
   }
-}
-
-/** Reads durations such as `6h0m0s`. Other forms count as zero, which only disables the cache. */
-function goDurationMs(text: string): number {
-  const [, hours = 0, minutes = 0, seconds = 0] = /^(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?$/.exec(text) ?? []
-  return ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000
 }
 
 /** Returns undefined for invalid text, because the parser's error would quote it. */

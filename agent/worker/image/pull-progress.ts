@@ -1,3 +1,4 @@
+import { sizeText } from '../../../api/schema/size-text.ts'
 import { parseReference } from '../oci/reference.ts'
 import { containerdHeaders, type RuntimeConnection } from '../runtime/connection.ts'
 import type {
@@ -71,6 +72,5 @@ export function pullProgress(
 
 /** `12.3 MB of 120.4 MB`. */
 export function progressText({ receivedBytes, totalBytes }: PullProgress): string {
-  const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`
-  return `${megabytes(receivedBytes)} of ${megabytes(totalBytes)}`
+  return `${sizeText(receivedBytes)} of ${sizeText(totalBytes)}`
 }

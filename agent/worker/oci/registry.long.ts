@@ -93,7 +93,7 @@ testOnNode(
         }
         return seen.size === 3
       })
-      await node.told('slow', /^Pulling image ".*": \d+\.\d MB of \d+\.\d MB$/)
+      await node.told('slow', /^Pulling image ".*": [\d.]+ [kM]?B of \d+\.\d MB$/)
       proxy.release()
       await node.podWhen('slow', inPhase('Succeeded'))
       expect(await node.worker.pulls()).toEqual([])

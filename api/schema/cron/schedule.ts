@@ -1,3 +1,4 @@
+import { goDurationMs } from '../form.ts'
 import { instantsOf, type LocalTime, localTimeOf } from './time-zone.ts'
 
 /**
@@ -29,7 +30,6 @@ const named: Record<string, string> = {
   '@hourly': '0 * * * *',
 }
 const every = '@every '
-const unitsMs: Record<string, number> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 const minuteMs = 60_000
 const hourMs = 3_600_000
 /** A schedule like 30 February never comes. */
@@ -63,12 +63,8 @@ function parseFields(text: string): Schedule {
 
 /** Whole seconds, at least one. */
 function durationMs(text: string): number {
-  let [sum, length] = [0, 0]
-  for (const [part, value, unit] of text.matchAll(/(\d+(?:\.\d+)?)([nuµm]s|s|m|h)/gy)) {
-    sum += Number(value) * unitsMs[unit!]!
-    length += part.length
-  }
-  if (length === 0 || length < text.length) throw new Error(`failed to parse duration: ${every}${text}`)
+  const sum = goDurationMs(text)
+  if (sum === undefined) throw new Error(`failed to parse duration: ${every}${text}`)
   return Math.max(1000, Math.floor(sum / 1000) * 1000)
 }
 

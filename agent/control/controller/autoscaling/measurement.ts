@@ -1,4 +1,5 @@
 import { millisOf } from '../../../../api/object/time.ts'
+import { goDurationMs } from '../../../../api/schema/form.ts'
 import { parseQuantity } from '../../../../api/schema/quantity.ts'
 
 /** What was measured of one pod. */
@@ -31,12 +32,6 @@ export function exactMillis(text: string | undefined): bigint {
   return nanos > 0n && nanos % nanosOfMilli !== 0n ? whole + 1n : whole
 }
 
-/** Parses a duration such as `1h2m3.5s`; 0 if it is invalid or less than a second. */
-export function durationMs(text = ''): number {
-  const [, hours = '0', minutes = '0', seconds = '0'] = /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+(?:\.\d+)?)s)?$/.exec(text) ?? []
-  return ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000
-}
-
 /**
  * Each pod's usage of a resource, for all containers or one. A pod with an unmeasured container is omitted.
  * Source: pkg/controller/podautoscaler/metrics/client.go.
@@ -48,7 +43,7 @@ export function usageOf(metrics: readonly PodMetrics[], resource: string, contai
     const amounts = counted.map((one) => one.usage?.[resource])
     if (amounts.length === 0 || amounts.includes(undefined)) continue
     const millis = amounts.reduce((sum, amount) => sum + exactMillis(amount), 0n)
-    usage.set(metadata?.name ?? '', { millis, atMs: millisOf(timestamp), windowMs: durationMs(window) })
+    usage.set(metadata?.name ?? '', { millis, atMs: millisOf(timestamp), windowMs: goDurationMs(window ?? '') ?? 0 })
   }
   return usage
 }

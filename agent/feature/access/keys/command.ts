@@ -18,7 +18,7 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../../framework/command.ts'
-import { durationMs } from '../../../framework/duration.ts'
+import { flagDurationMs } from '../../../framework/duration.ts'
 import {
   admitCall,
   keyStatusCall,
@@ -137,7 +137,8 @@ function requestOf({ stolen = [], exposed = false, force, since, retireAfter }: 
   const sinceMs = since === undefined ? undefined : parseTime(since, new Date())
   if (since !== undefined && !new Date(sinceMs ?? Number.NaN).toJSON())
     throw usage(`--since ${since}: expected ${timeForms}`)
-  const retireAfterMs = retireAfter === undefined ? undefined : (durationMs(retireAfter) ?? Number.POSITIVE_INFINITY)
+  const retireAfterMs =
+    retireAfter === undefined ? undefined : (flagDurationMs(retireAfter) ?? Number.POSITIVE_INFINITY)
   if ((retireAfterMs ?? 0) > maxRetireAfterMs)
     throw usage(`--retire-after ${retireAfter}: expected a duration such as 30m or 7d, up to 366d`)
   return { stolen, isExposed: exposed, isForced: force, sinceMs, retireAfterMs }

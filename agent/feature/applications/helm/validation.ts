@@ -1,3 +1,4 @@
+import { goDurationMs } from '../../../../api/schema/form.ts'
 import { type HelmChart, type HelmChartSpec, trustedNamespace } from './shared/kind.ts'
 
 /** The message quotes no value, because a URL may contain a password. */
@@ -10,8 +11,6 @@ export interface ChartProblem {
 const maxNameLength = 53
 
 export const isChartUrl = (text: string): boolean => /^(https?|oci):\/\//.test(text) && URL.canParse(text)
-
-const isDuration = (text: string): boolean => text.replace(/\d{1,6}(\.\d{1,9})?(ms|s|m|h)/g, '') === ''
 
 /** Admission refuses these. The controller checks again, because a node of an earlier release admits everything. */
 export function problemsOf({ metadata, spec = {} }: HelmChart): ChartProblem[] {
@@ -37,7 +36,7 @@ export function problemsOf({ metadata, spec = {} }: HelmChart): ChartProblem[] {
       'spec.targetNamespace',
       'expected the name of a namespace',
     ],
-    [!isDuration(spec.timeout ?? ''), 'spec.timeout', 'expected a duration such as 300s or 10m'],
+    [goDurationMs(spec.timeout || '0s') === undefined, 'spec.timeout', 'expected a duration such as 300s or 10m'],
     [helmVersion && helmVersion !== 'v3', 'spec.helmVersion', 'only v3 is accepted: remove this field'],
     [
       spec.jobImage,

@@ -1,10 +1,11 @@
+import { sizeText } from '../../../../api/schema/size-text.ts'
 import { type ListedImage, shortId } from '../../../worker/image/listing.ts'
 
 export const imageHeads = ['NAME', 'ID', 'SIZE', 'SOURCE', 'IN USE']
 
 /** One row for each of the image's names. */
 export function imageRows(image: ListedImage): string[][] {
-  const size = `${(image.sizeBytes / 1e6).toFixed(1)} MB`
+  const size = sizeText(image.sizeBytes)
   return namesOf(image).map((name) => [name, shortId(image.id), size, image.source, image.inUse ? 'yes' : 'no'])
 }
 

@@ -1,3 +1,4 @@
+import { goDurationMs } from '../../../../api/schema/form.ts'
 import { OptionError, refuse } from '../../../framework/flags.ts'
 
 /** A value for one of Skein's flags, and how the administrator wrote it. */
@@ -73,7 +74,8 @@ export function kubeletAliases(texts: readonly string[]): Alias[] {
 function withGracePeriod(threshold: string, periods: readonly string[], source: string): string {
   const signal = threshold.split('<')[0]
   const period = periods.findLast((text) => text.trim().startsWith(`${signal}=`))?.split('=')[1]
-  const parts = period && /^(?:(\d{1,6})h)?(?:(\d{1,6})m)?(?:(\d{1,6})s)?$/.exec(period)
-  if (!parts) throw new OptionError(`${source}: also needs an argument such as ${gracePeriods}=${signal}=1m30s`)
-  return `${threshold}=${parts.slice(1).reduce((seconds, part) => seconds * 60 + Number(part ?? 0), 0)}s`
+  const periodMs = goDurationMs(period ?? '')
+  if (periodMs === undefined)
+    throw new OptionError(`${source}: also needs an argument such as ${gracePeriods}=${signal}=1m30s`)
+  return `${threshold}=${Math.ceil(periodMs / 1000)}s`
 }

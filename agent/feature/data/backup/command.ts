@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
+import { sizeText } from '../../../../api/schema/size-text.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
@@ -209,7 +210,7 @@ function show(listing: Listing, context: CommandContext): number {
   const rows = listing.snapshots.map(({ name, taken, sizeBytes, nodes, destinations }) => [
     name,
     taken.replace('.000', ''),
-    `${(sizeBytes / 1e6).toFixed(2)} MB`,
+    sizeText(sizeBytes),
     [...nodes, ...destinations].join(', '),
   ])
   const table = rows.length === 0 ? 'there is no snapshot' : tableText(['NAME', 'TAKEN', 'SIZE', 'WHERE'], rows)

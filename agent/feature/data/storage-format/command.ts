@@ -1,9 +1,10 @@
+import { sizeText } from '../../../../api/schema/size-text.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { overviewCall, switchCall } from './rpc.ts'
-import { sizeText, summaryOf, writtenText } from './shared/overview.ts'
+import { summaryOf, writtenText } from './shared/overview.ts'
 
 const status: Subcommand<RunningNodeFlags> = {
   name: 'status',

@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { sizeText } from '../../../../api/schema/size-text.ts'
 import { defaultConfigFile } from '../../../config/location.ts'
 import { parseDuration } from '../../../framework/command/duration.ts'
 import { declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
@@ -72,8 +73,6 @@ export const command: CommandModule<Flags> = {
     return 0
   },
 }
-
-const sizeText = (bytes: number | undefined): string => (bytes === undefined ? '-' : `${Math.ceil(bytes / 1024)} KiB`)
 
 function parseLogSize(text: string): number {
   if (/^\d+$/.test(text) && Number(text) * 1024 <= maxLogBytes) return Number(text) * 1024

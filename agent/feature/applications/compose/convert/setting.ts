@@ -1,8 +1,7 @@
+import { goDurationMs } from '../../../../../api/schema/form.ts'
 import { editDistance } from '../../../../framework/nearest-key.ts'
 import { ComposeError, type Findings } from '../file/findings.ts'
 import { listOf, Mapping, mappingOf, type Tree, textOf } from '../file/tree.ts'
-
-const unitSeconds: Record<string, number> = { ns: 1e-9, us: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3600 }
 
 /**
  * A value in a Compose file, which may be absent. It records which keys the converter reads, so that every other key
@@ -85,12 +84,8 @@ export class Setting {
   /** Rounded up to whole seconds. */
   seconds(): number | undefined {
     return this.#parse('a duration such as 30s or 1m30s', (text) => {
-      let sum = 0
-      const rest = text.replace(/([\d.]{1,12})([num]?s|m|h)/g, (_, amount, unit) => {
-        sum += Number(amount) * unitSeconds[unit]!
-        return ''
-      })
-      return (rest === '' || text === '0') && sum >= 0 ? Math.ceil(sum) : undefined
+      const ms = text === '' || text === '0' ? 0 : goDurationMs(text)
+      return ms && Math.ceil(ms / 1000)
     })
   }
 

@@ -1,4 +1,5 @@
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import {
   type Column,
   Empty,
@@ -21,7 +22,7 @@ const columns: Column<Row>[] = [
     title: 'Size',
     width: 12,
     value: ({ sizeBytes }) => sizeBytes,
-    show: ({ sizeBytes }) => `${(sizeBytes / 1e6).toFixed(1)} MB`,
+    show: ({ sizeBytes }) => sizeText(sizeBytes),
   },
 ]
 

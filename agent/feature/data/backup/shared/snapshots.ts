@@ -14,6 +14,3 @@ export interface Listing {
   /** How many of the problems only say that a node did not respond. Absent if none. */
   silentNodes?: number
 }
-
-export const sizeText = (bytes: number): string =>
-  bytes < 1e9 ? `${(bytes / 1e6).toFixed(2)} MB` : `${(bytes / 1e9).toFixed(2)} GB`

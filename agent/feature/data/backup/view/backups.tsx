@@ -1,3 +1,4 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import {
   ActionButton,
   ActionDialog,
@@ -20,7 +21,7 @@ import {
   useAdmin,
   useFields,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type Listed, type Listing, sizeText } from '../shared/snapshots.ts'
+import type { Listed, Listing } from '../shared/snapshots.ts'
 import { Volumes } from './volumes.tsx'
 
 interface Schedule {

@@ -1,3 +1,4 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import {
   ActionDialog,
   Check,
@@ -13,7 +14,6 @@ import {
   useFields,
 } from '../../../operations/dashboard/browser/view-api.ts'
 import type { TransferUpdate, VolumeBackups } from '../shared/responses.ts'
-import { sizeText } from '../shared/snapshots.ts'
 
 /** Shows the progress. Rejects if a volume failed, which the call reports as an item. */
 async function transfer(call: 'volume-backup' | 'volume-restore', request: object, { signal, report }: RunningAction) {

@@ -1,3 +1,5 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
+
 export type StorageFormat = 'classic' | 'compact'
 
 export interface DiskUsage {
@@ -44,11 +46,6 @@ export function summaryOf({ format, nodes }: StorageOverview): string {
       ? `Before it can switch to the compact format: ${steps.join('; ')}.`
       : 'To write less to disk, run "skein storage-format switch". This prevents a downgrade.'
   return `The cluster uses the classic storage format. ${advice}`
-}
-
-export function sizeText(bytes: number | undefined): string {
-  if (bytes === undefined) return '-'
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
 }
 
 export function writtenText({ writtenBytes, uptimeSeconds = 0 }: NodeStorage): string {

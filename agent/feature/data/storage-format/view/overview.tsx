@@ -1,3 +1,4 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import {
   type Column,
   Failure,
@@ -6,7 +7,7 @@ import {
   Table,
   useAdmin,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type NodeStorage, type StorageOverview, sizeText, summaryOf, writtenText } from '../shared/overview.ts'
+import { type NodeStorage, type StorageOverview, summaryOf, writtenText } from '../shared/overview.ts'
 
 const columns: Column<NodeStorage>[] = [
   { title: 'Node', width: 24, value: ({ node }) => node },

@@ -1,14 +1,8 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import type { CopySummary, VolumeSummary } from './summary.ts'
 
 /** In the units of a PVC's size. */
-export function bytesText(bytes: number): string {
-  const units = ['Ki', 'Mi', 'Gi', 'Ti']
-  const index = Math.max(
-    0,
-    units.findLastIndex((_, at) => bytes >= 1024 ** (at + 1)),
-  )
-  return `${Number((bytes / 1024 ** (index + 1)).toFixed(1))}${units[index]}`
-}
+export const bytesText = (bytes: number): string => sizeText(bytes, 'quantity')
 
 /** Rounds up, so that a loss is never understated. */
 export function periodText(seconds: number): string {

@@ -2,6 +2,7 @@
 import { timestamp } from '../../../../../api/object/time.ts'
 import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { formatQuantity } from '../../../../../api/schema/quantity.ts'
 import {
   hasFinalizer,
   isDeleting,
@@ -124,7 +125,5 @@ function failed({ status }: VolumeSnapshot, message: string): BindingStep {
 }
 
 function quantityOf(bytes: number): string {
-  const units = ['', 'Ki', 'Mi', 'Gi', 'Ti']
-  const power = units.findLastIndex((_, index) => bytes % 1024 ** index === 0)
-  return `${bytes / 1024 ** power}${units[power]}`
+  return formatQuantity({ nanos: BigInt(bytes) * 10n ** 9n, format: 'BinarySI' })
 }

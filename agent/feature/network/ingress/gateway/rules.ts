@@ -1,3 +1,4 @@
+import { goDurationMs } from '../../../../../api/schema/form.ts'
 import { serviceAccessRule } from '../../../../../api/schema/warning/ingress-access.ts'
 import {
   attempt,
@@ -43,7 +44,6 @@ import { routeDemand } from './route-demand.ts'
 type Entrance = Pick<Listener, 'protocol' | 'port'>
 
 const knownFields = new Set(['name', 'matches', 'filters', 'backendRefs', 'timeouts'])
-const unitsMs: Record<string, number> = { h: 3600_000, m: 60_000, s: 1000, ms: 1 }
 
 /** The rules of an HTTPRoute, GRPCRoute or TLSRoute. Throws ValidationError for a value that cannot be served. */
 export class RouteRules {
@@ -249,8 +249,8 @@ function pathChange(modifier: PathModifier | undefined, { kind, value }: PathMat
 
 /** A duration of zero is no limit. */
 function durationMs(text: string): number {
-  const parts = [...text.slice(0, 32).matchAll(/(\d{1,5})(h|ms|m|s)/g)]
-  if (parts.map(([part]) => part).join('') !== text)
+  const ms = goDurationMs(text || '0s', /(\d{1,5})(h|ms|m|s)/y)
+  if (ms === undefined || text.length > 32)
     throw new ValidationError(`${quoted(text)} is not a duration such as 30s or 1m30s`)
-  return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * unitsMs[unit!]!, 0) || Number.POSITIVE_INFINITY
+  return ms || Number.POSITIVE_INFINITY
 }

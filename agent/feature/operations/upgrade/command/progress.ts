@@ -1,3 +1,4 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import type { CommandContext } from '../../../../framework/command.ts'
@@ -20,7 +21,7 @@ export function nodeTable({ nodes }: Overview): string {
     role,
     isWindowOpen ? 'open' : 'closed',
     isOnline ? phase : `${phase} (offline)`,
-    receivedBytes ? `${(receivedBytes / 1e6).toFixed(1)} MB` : '',
+    receivedBytes ? sizeText(receivedBytes) : '',
     plain(message),
   ])
   return tableText(['NODE', 'SITE', 'ROLE', 'WINDOW', 'STATUS', 'RECEIVED', 'MESSAGE'], rows)

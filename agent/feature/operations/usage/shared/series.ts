@@ -1,3 +1,5 @@
+import { sizeText } from '../../../../../api/schema/size-text.ts'
+
 export const usageGroup = 'usage.skein.local'
 export const stepMs = 300_000
 export const spanMs = 86_400_000
@@ -33,7 +35,6 @@ export interface Usage extends Series {
 
 export function valueText(measure: Measure, value: number): string {
   if (measure === 'cpu') return value < 1 ? `${Math.round(value * 1000)}m` : `${Number(value.toFixed(2))} cores`
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10))
-  const size = `${Number((value / 1024 ** power).toFixed(power === 0 ? 0 : 1))} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
+  const size = sizeText(value, 'binary')
   return measure === 'memory' || measure === 'disk' ? size : `${size}/s`
 }

@@ -1,7 +1,8 @@
 /** The part of `skein snapshot schedule` that concerns volumes. */
+
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { askNode, type RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
 import { CommandError } from '../../../../../framework/command.ts'
-import { sizeText } from '../../shared/snapshots.ts'
 import { type VolumeSchedule, volumeScheduleCall } from '../model/rpc.ts'
 
 /** Undefined if volume backups have never been configured. */

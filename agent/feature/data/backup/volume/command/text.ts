@@ -1,5 +1,5 @@
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { tableText } from '../../../../../framework/command/table-text.ts'
-import { sizeText } from '../../shared/snapshots.ts'
 import type { Progress } from '../model/backup.ts'
 import type { BackupListing, Outcome, Verdict } from '../model/rpc.ts'
 

@@ -1,5 +1,5 @@
 import { quantityValue } from '../../../../../../api/schema/quantity.ts'
-import { sizeText } from '../../shared/snapshots.ts'
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import type { LocalVolume } from '../../shared/volume.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
 

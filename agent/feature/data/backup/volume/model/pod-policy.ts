@@ -1,5 +1,5 @@
 /** How a pod's annotations ask to be treated during a backup. Pure. */
-import { parseDuration } from '../../../../../../api/schema/form.ts'
+import { goDurationMs, parseDuration } from '../../../../../../api/schema/form.ts'
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 
 export const podAnnotations = {
@@ -80,10 +80,8 @@ function arrayOf(name: string, text: string): string[] {
 function durationOf(pod: Pod, name: string, maxMinutes: number): number | undefined {
   const text = pod.metadata?.annotations?.[name]
   if (text === undefined) return undefined
-  const [whole, hours = 0, minutes = 0, seconds = 0] =
-    /^(?:(\d{1,6})h)?(?:(\d{1,6})m)?(?:(\d{1,6})s)?$/.exec(text) ?? []
-  const ms = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000
-  if (!whole || ms > maxMinutes * 60_000)
+  const ms = goDurationMs(text)
+  if (ms === undefined || ms > maxMinutes * 60_000)
     throw new Error(`${name}: expected a duration from 0s to ${maxMinutes}m, such as 30s`)
   return ms
 }
