@@ -31,9 +31,9 @@ export const featureFailed = defineWarning(
     summary: 'An optional feature cannot start. The node runs without it, and without the features that need it.',
     remedy: 'Correct the cause that the warning names. The node tries again every minute.',
   },
-  (name: string, message: string, blocked: readonly string[]) => ({
+  (name: string, message: string, others: readonly string[]) => ({
     subject: name,
-    text: `the feature ${name} is not running: ${message}${blocked.length > 0 ? ` (waiting for it: ${blocked.join(', ')})` : ''}`,
+    text: `the feature ${name} is not running: ${message}${others.length > 0 ? ` (also affected: ${others.join(', ')})` : ''}`,
   }),
 )
 

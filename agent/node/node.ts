@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Role } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
@@ -8,6 +9,7 @@ import { assertNoneRuns } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
 import { type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
+import { holdsAfter, trackCrashes } from './repair/crash-loop.ts'
 import { nameInUse, rememberName } from './storage/data-directory-path.ts'
 import { DiskReserve } from './storage/disk-reserve.ts'
 
@@ -23,13 +25,14 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   const { signal } = calls
   const directory = await openDirectory(options.dataDirectory, log)
   const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
+  const holds = holdsAfter(trackCrashes(join(directory.run, 'crashes.json')), nodeFeatures.entries)
   const running = new RunningFeatures({ role, signal, log })
   const aborted = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason))
   })
   try {
     const context: NodeContext = { ...calls, options, directory, log, role, running, features: nodeFeatures.features }
-    const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context), aborted])
+    const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context, holds), aborted])
     return { firstSecrets, stop: () => running.stop() }
   } catch (error) {
     await running.stop()

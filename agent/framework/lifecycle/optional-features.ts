@@ -3,6 +3,8 @@ import { within } from '../../../mesh/clock/deadline.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Reconciler } from '../reconciler.ts'
 import type { InactiveFeature } from '../status.ts'
+import type { Warning } from '../warning.ts'
+import { featureFailed } from '../warnings.ts'
 
 export const startTimes = {
   /** After this time, the features that do not need a slow one start without it. */
@@ -118,4 +120,14 @@ export class OptionalFeatures {
     this.#log.error('a feature cannot start; the node runs without it', { feature: entry.name, error: message })
     this.#changed()
   }
+}
+
+/** One warning for each cause, however many features it keeps from running. */
+export function inactivityWarnings(inactive: readonly InactiveFeature[]): Warning[] {
+  const failed = inactive.filter(({ state }) => state === 'failed')
+  return [...Map.groupBy(failed, ({ message }) => message)].map(([message, group]) => {
+    const affected = inactive.filter(({ name, cause = name }) => group.some((one) => one.name === cause))
+    const [first, ...others] = affected.map(({ name }) => name)
+    return featureFailed(first!, message, others)
+  })
 }

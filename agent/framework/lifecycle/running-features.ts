@@ -7,12 +7,10 @@ import type { Feature, FeatureModule, RunningNode, Started } from '../feature.ts
 import { release } from '../release.ts'
 import { type LeadershipSource, startRunnables } from '../runnable.ts'
 import { type ComponentName, type InactiveFeature, type NodeStatus, StatusBoard } from '../status.ts'
-import type { Warning } from '../warning.ts'
 import { WarningCollector } from '../warning-collector.ts'
-import { featureFailed } from '../warnings.ts'
 import { type FeatureList, type ListEntry, loaderOf } from './feature-list.ts'
 import { IsolatedReports } from './isolated-reports.ts'
-import { type OptionalFeature, OptionalFeatures } from './optional-features.ts'
+import { inactivityWarnings, type OptionalFeature, OptionalFeatures } from './optional-features.ts'
 
 interface Context {
   role: Role
@@ -52,7 +50,8 @@ export class RunningFeatures implements RunningNode {
     this.#board = new StatusBoard(context.log)
     this.#optional = new OptionalFeatures(context.log, () => this.#changed())
     this.warnings.add(undefined, { warnings: () => inactivityWarnings(this.inactive), hasHealthChecks: true })
-    this.warnings.add(undefined, { warnings: () => this.#reports.warnings })
+    // Asynchronous, so that it includes the sources that are asked after it.
+    this.warnings.add(undefined, { warnings: () => Promise.resolve().then(() => this.#reports.warnings) })
     context.signal.addEventListener('abort', () => {
       this.#isStopped = true
       void this.#optional.stop()
@@ -197,12 +196,4 @@ export class RunningFeatures implements RunningNode {
       if (readiness) this.#board.set(readiness, 'stopped')
     }
   }
-}
-
-/** One warning for each cause, and none for the features that only wait for it. */
-function inactivityWarnings(inactive: readonly InactiveFeature[]): Warning[] {
-  const blockedBy = (failed: string) => inactive.filter(({ cause }) => cause === failed).map(({ name }) => name)
-  return inactive
-    .filter(({ state }) => state === 'failed')
-    .map((one) => featureFailed(one.name, one.message, blockedBy(one.name)))
 }

@@ -16,8 +16,10 @@ import { startControl } from '../../control/control.ts'
 import type { ControllerFactory } from '../../control/controller-runtime/context.ts'
 import type { UserCertificates } from '../../feature/access/users/index.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
+import { inactivityWarnings } from '../../framework/lifecycle/optional-features.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'
+import { FeatureControllers } from '../repair/feature-controllers.ts'
 
 interface Needs {
   options: MemberOptions
@@ -37,8 +39,10 @@ interface Needs {
 /** Runs the scheduler and the controllers while this node leads. Each new leader first creates the default objects that are missing. */
 export async function start(node: Needs): Promise<Started> {
   const { liveKeyring, addresses, ranges, mesh, localApi, podStreams, log } = node
-  const modules = await Promise.all(node.features.map((feature) => feature.controllers?.()))
-  const featureControllers = [...modules.flatMap((module) => module?.controllers ?? []), ...node.volumeControllers]
+  const ofFeatures = new FeatureControllers(node.features, log)
+  // Loaded now, so that a new leader starts at once. `ofFeatures` reports errors.
+  await Promise.allSettled(node.features.map((feature) => feature.controllers?.()))
+  const featureControllers = [ofFeatures.create, ...node.volumeControllers]
   const { consensus } = mesh
   const authority = clusterAuthority(liveKeyring, localApi, podStreams, consensus.clock, (pem, requester) =>
     node.userCertificates.recordSigned(pem, requester),
@@ -95,5 +99,9 @@ export async function start(node: Needs): Promise<Started> {
       for (const unsubscribe of subscriptions) unsubscribe()
     }
   }
-  return { runnables: [{ runsOn: 'leader', client, log: log.child('control'), start, restartOn }] }
+  return {
+    runnables: [{ runsOn: 'leader', client, log: log.child('control'), start, restartOn }],
+    warnings: () => inactivityWarnings(ofFeatures.inactive),
+    hasHealthChecks: true,
+  }
 }

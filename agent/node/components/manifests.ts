@@ -89,6 +89,13 @@ export const siteClient = defineFeature({
   edge: { note: 'Caches the objects that the node may read.', load: edgeNode.client },
 })
 
+export const runtimeOutage = defineFeature({
+  name: 'runtime-outage',
+  warnings: () => [import('../repair/warnings.ts')],
+  load: () => import('../repair/runtime-outage.ts'),
+  edge: 'same',
+})
+
 export const control = defineFeature({
   name: 'control',
   readiness: 'control',

@@ -51,7 +51,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const listNodes = async () => (await client.resource(nodes).list({ resourceVersion: '0' })).items
   const meshPeers = new MeshPeers(peers, bulkTunnels, listNodes)
   let started: Worker | undefined
-  const worker = () => started ?? fail('the node is still starting')
+  const worker = () => started ?? fail('the container runtime has not started: see skein status')
   let sharing: ImageSharing | undefined
   const shared = () => sharing ?? fail('the node does not share images now')
   const tasks = new ImageTasks({ worker, client, bulk, signal, log: node.log.child('images') })
