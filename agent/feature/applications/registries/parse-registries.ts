@@ -1,10 +1,11 @@
 /** The format: https://docs.k3s.io/installation/private-registry */
 import { isAbsolute } from 'node:path'
 import { switchValue } from '../../../config/parse-config.ts'
+import type { Fields } from '../../../framework/fields/fields.ts'
 import type { SettingsData } from '../../../framework/settings.ts'
 import type { Credentials } from '../../../worker/image/credentials.ts'
 import { compileRewrite, type Rewrite } from './rewrite.ts'
-import { type SourceText, YamlField } from './yaml-field.ts'
+import { type SourceText, yamlFields } from './yaml-dialect.ts'
 
 export interface Endpoint {
   /** With the port, if one was written. */
@@ -59,82 +60,79 @@ export function parseEndpoint(text: string): Endpoint | undefined {
 
 /** `secretKeys` can be named instead of certificate files. Throws ConfigError. */
 export function parseRegistries(name: string, source: SourceText, secretKeys?: SettingsData): Registries {
-  const { mirrors, configs, auths } = YamlField.parse(name, source).fields('mirrors', 'configs', 'auths')
+  const root = yamlFields(name, source, ['mirrors', 'configs', 'auths'])
   // k3d writes this obsolete key without entries.
-  if (auths?.entries().length) auths.refuse('auths is obsolete: move each entry to configs, under the key auth')
+  if (root.child('auths').names.length > 0)
+    throw root.error('auths', 'auths is obsolete: move each entry to configs, under the key auth')
+  const parseHost = (host: Fields) => ({ credentials: parseCredentials(host), tls: parseTls(host, secretKeys) })
   return {
-    mirrors: byRegistry(mirrors, parseMirror),
-    configs: byRegistry(configs, (field) => parseHostConfig(field, secretKeys)),
+    mirrors: byRegistry(root.child('mirrors'), ['endpoint', 'rewrite'], parseMirror),
+    configs: byRegistry(root.child('configs'), ['auth', 'tls'], parseHost),
   }
 }
 
-function byRegistry<Value>(section: YamlField | undefined, parse: (field: YamlField) => Value): Map<string, Value> {
+function byRegistry<Value>(section: Fields, keys: string[], parse: (fields: Fields) => Value): Map<string, Value> {
   const result = new Map<string, Value>()
-  for (const [key, field] of section?.entries() ?? []) {
+  for (const key of section.names) {
     if (/^(endpoint|rewrite|auth|tls|configs|mirrors)$/.test(key))
-      field.refuse(`expected a registry here, not ${key}: check the indentation`)
+      throw section.error(key, `expected a registry here, not ${key}: check the indentation`)
     const endpoint = parseEndpoint(key)
     const host = key === '*' ? key : endpoint && /^\/v[12]$/.test(new URL(endpoint.url).pathname) && endpoint.host
-    const name = registryName(
-      host || field.refuse('expected "*" or a registry such as registry.example.com:5000, without a path'),
-    )
-    const value = parse(field)
+    if (!host) throw section.error(key, 'expected "*" or a registry such as registry.example.com:5000, without a path')
+    const [name, value] = [registryName(host), parse(section.child(key, keys))]
     // Files often repeat Docker Hub under several of its names.
     if (key === name || !result.has(name)) result.set(name, value)
   }
   return result
 }
 
-function parseMirror(field: YamlField): Mirror {
-  const { endpoint, rewrite } = field.fields('endpoint', 'rewrite')
-  const expected = 'expected a URL such as https://mirror.example.com:5000. Credentials belong under configs'
-  const endpoints = (endpoint?.items() ?? []).map((item) => parseEndpoint(item.text()) ?? item.refuse(expected))
-  const rewrites = (rewrite?.entries() ?? []).map(([pattern, value]) => {
-    const replacement = value.text()
+function parseMirror(mirror: Fields): Mirror {
+  const endpoints = mirror.items('endpoint', (list, index) => {
+    const endpoint = parseEndpoint(list.text(index) ?? '')
+    if (endpoint) return endpoint
+    throw list.error(index, 'expected a URL such as https://mirror.example.com:5000. Credentials belong under configs')
+  })
+  const rewrite = mirror.child('rewrite')
+  const rewrites = rewrite.names.map((pattern) => {
+    const replacement = rewrite.text(pattern) ?? ''
     try {
       return compileRewrite(pattern, replacement)
     } catch (error) {
-      return value.refuse((error as Error).message)
+      throw rewrite.error(pattern, (error as Error).message)
     }
   })
   return { endpoints: [...new Map(endpoints.map((one) => [one.url, one])).values()], rewrites }
 }
 
-function parseHostConfig(field: YamlField, secretKeys: SettingsData | undefined): HostConfig {
-  const { auth, tls } = field.fields('auth', 'tls')
-  return { credentials: auth && parseCredentials(auth), tls: tls && parseTls(tls, secretKeys) }
-}
-
-function parseCredentials(field: YamlField): Credentials | undefined {
-  const given = field.fields('username', 'password', 'auth', 'identity_token', 'identitytoken')
-  const [username, password, encoded] = [given.username?.text(), given.password?.text(), given.auth?.text()]
-  const identityToken = (given.identity_token ?? given.identitytoken)?.text()
+function parseCredentials(host: Fields): Credentials | undefined {
+  const given = host.child('auth', ['username', 'password', 'auth', 'identity_token', 'identitytoken'])
+  const [username, password, encoded] = [given.text('username'), given.text('password'), given.text('auth')]
+  const identityToken = given.text('identity_token') ?? given.text('identitytoken')
   if (username && password) return { username, password }
   if (identityToken) return { identityToken }
   if (encoded) {
     const [user, ...rest] = Buffer.from(encoded, 'base64').toString().split(':')
-    if (!user || rest.length === 0) given.auth!.refuse('expected USER:PASSWORD in base64')
+    if (!user || rest.length === 0) throw given.error('auth', 'expected USER:PASSWORD in base64')
     return { username: user, password: rest.join(':') }
   }
-  return username || password
-    ? field.refuse('expected both username and password. Quote a value that begins with # or &')
-    : undefined
+  if (!username && !password) return undefined
+  throw host.error('auth', 'expected both username and password. Quote a value that begins with # or &')
 }
 
-function parseTls(field: YamlField, secretKeys: SettingsData | undefined): Tls | undefined {
-  const given = field.fields('ca_file', 'cert_file', 'key_file', 'insecure_skip_verify')
-  const [ca, certificate, key] = [given.ca_file, given.cert_file, given.key_file].map((file): PemSource | undefined => {
-    const path = file?.text()
+function parseTls(host: Fields, secretKeys: SettingsData | undefined): Tls | undefined {
+  const files = ['ca_file', 'cert_file', 'key_file']
+  const given = host.child('tls', [...files, 'insecure_skip_verify'])
+  const [ca, certificate, key] = files.map((file): PemSource | undefined => {
+    const path = given.text(file)
     if (!path) return undefined
     if (isAbsolute(path)) return { path }
     const text = secretKeys?.[path]
     if (typeof text === 'string' && text.includes('-----BEGIN')) return { text }
-    return file!.refuse(
-      `expected a path that begins with /${secretKeys ? ', or a key of this Secret in PEM format' : ''}`,
-    )
+    const alternative = secretKeys ? ', or a key of this Secret in PEM format' : ''
+    throw given.error(file, `expected a path that begins with /${alternative}`)
   })
-  if (!certificate !== !key) field.refuse('expected both cert_file and key_file')
-  const skip = given.insecure_skip_verify
-  const skipsVerify = switchValue(skip?.text() || 'false') ?? skip!.refuse('expected true or false')
+  if (!certificate !== !key) throw host.error('tls', 'expected both cert_file and key_file')
+  const skipsVerify = switchValue(given.text('insecure_skip_verify') ?? 'false')
+  if (skipsVerify === undefined) throw given.error('insecure_skip_verify', 'expected true or false')
   return ca || key || skipsVerify ? { ca, client: certificate && key && [certificate, key], skipsVerify } : undefined
 }

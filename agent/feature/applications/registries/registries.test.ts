@@ -95,14 +95,14 @@ test.each([
   ['mirrors:\n\ta.test:', /^file:2: .*tab/],
   ['mirrors:\n  *:\n    endpoint: a', /^file:2: .*quotes/],
   ['mirrors:\n  a.test:\n  endpoint: [a]', /^file:3: .*indentation/],
-  ['mirrors:\n  a.test:\n    endpoints: [a]', /^file:3: .*expected endpoint or rewrite/],
+  ['mirrors:\n  a.test:\n    endpoints: [a]', /^file:3: .*nearest valid field is "endpoint"/],
   ['mirrors: {a.test/team: }', /without a path/],
   ['mirrors: {a: {endpoint: "https://me:hunter2@a"}}', /Credentials belong/],
   ['mirrors: {a: {rewrite: {"(": b}}}', /regular expression/],
   ['mirrors: {a: {rewrite: {"(.*)": $1_x}}}', /braces/],
   ['mirrors: &a {<<: *a}', /aliases/],
   ['configs: {a: {auth: {username: me, password: !hunter2 }}}', /quotes/],
-  ['configs: {a: {auth: {username: me, password:hunter2}}}', /unknown key/],
+  ['configs: {a: {auth: {username: me, password:hunter2}}}', /unknown field/],
   ['configs: {a: {auth: {auth: hunter2}}}', /base64/],
   ['configs: {a: {tls: {cert_file: /a}}}', /key_file/],
 ])('%j is refused without quoting it', (text, message) => {
@@ -119,7 +119,7 @@ test('nothing is written without settings, or for a name that is no host', async
 
 test('an invalid file fails pulls, unless it was valid before', async () => {
   writeFileSync(file, 'mirror:')
-  await expect(prepare()).rejects.toThrow('registries.yaml:1: unknown key')
+  await expect(prepare()).rejects.toThrow('registries.yaml:1: unknown field')
   writeFileSync(file, sample)
   expect(warnings()).toBe('')
   writeFileSync(file, 'mirror:')

@@ -2,11 +2,11 @@
 import { unauthorized } from '../../../../../api/auth/authenticator.ts'
 import type { UserInfo } from '../../../../../api/object/user.ts'
 import { domainPath } from '../../../../../api/schema/validation/rule/format.ts'
+import { type Fields, requireUnique } from '../../../../framework/fields/fields.ts'
 import { compileExpression, type ResultType, usesClaim } from './expression.ts'
-import { requireUnique, type Section } from './section.ts'
 
 type Claims = Record<string, unknown>
-type Source = Section<'claim' | 'prefix' | 'expression'>
+type Source = Fields<'claim' | 'prefix' | 'expression'>
 
 /** Throws ApiError 401, with the reason. */
 export type MapClaims = (claims: Claims) => UserInfo
@@ -16,13 +16,13 @@ const sourceFields = ['claim', 'prefix', 'expression'] as const
 const reservedPrefix = 'system:'
 const credentialIdKey = 'authentication.kubernetes.io/credential-id'
 
-export function compileMapping(jwt: Section<(typeof authenticatorFields)[number]>): MapClaims {
-  const mappings = jwt.section('claimMappings', ['username', 'groups', 'uid', 'extra'])
-  const username = mappings.section('username', sourceFields)
-  const groups = mappings.section('groups', sourceFields)
-  const extras = mappings.sections('extra', ['key', 'valueExpression'])
-  const claimRules = jwt.sections('claimValidationRules', ['claim', 'requiredValue', 'expression', 'message'])
-  const userRules = jwt.sections('userValidationRules', ['expression', 'message'])
+export function compileMapping(jwt: Fields<(typeof authenticatorFields)[number]>): MapClaims {
+  const mappings = jwt.child('claimMappings', ['username', 'groups', 'uid', 'extra'])
+  const username = mappings.child('username', sourceFields)
+  const groups = mappings.child('groups', sourceFields)
+  const extras = mappings.children('extra', ['key', 'valueExpression'])
+  const claimRules = jwt.children('claimValidationRules', ['claim', 'requiredValue', 'expression', 'message'])
+  const userRules = jwt.children('userValidationRules', ['expression', 'message'])
   requireUnique(extras, 'key')
   requireUnique(claimRules, 'claim')
   requireUnique(claimRules, 'expression')
@@ -31,7 +31,7 @@ export function compileMapping(jwt: Section<(typeof authenticatorFields)[number]
   const nameOf = compileSource(username, 'a string')
   if (!nameOf) throw mappings.error('username', 'claim or expression is required')
   const groupsOf = compileSource(groups, 'a string or a list of strings')
-  const uidOf = compileSource(mappings.section('uid', ['claim', 'expression']), 'a string')
+  const uidOf = compileSource(mappings.child('uid', ['claim', 'expression']), 'a string')
   const [namePrefix, groupPrefix] = [prefixOf(username), prefixOf(groups)]
   const extraEntries = extras.map(compileExtra)
   const claimChecks = claimRules.map(compileClaimRule)
@@ -42,7 +42,10 @@ export function compileMapping(jwt: Section<(typeof authenticatorFields)[number]
     ...claimRules.map((rule) => rule.text('expression')),
     ...extras.map((extra) => extra.text('valueExpression')),
   ]
-  if (usesClaim(username.text('expression'), 'email') && !sources.some((source) => usesClaim(source, 'email_verified')))
+  if (
+    usesClaim(username.text('expression') ?? '', 'email') &&
+    !sources.some((source = '') => usesClaim(source, 'email_verified'))
+  )
     throw username.error(
       'expression',
       'uses claims.email, so add a claim validation rule that checks claims.email_verified',
@@ -73,12 +76,12 @@ export function compileMapping(jwt: Section<(typeof authenticatorFields)[number]
 }
 
 function compileSource(
-  source: Section<'claim' | 'expression'>,
+  source: Fields<'claim' | 'expression'>,
   result: ResultType,
 ): ((claims: Claims) => unknown) | undefined {
   const claim = source.text('claim')
-  if (claim === '')
-    return source.text('expression') === '' ? undefined : compileExpression(source, 'expression', result)
+  if (claim === undefined)
+    return source.text('expression') === undefined ? undefined : compileExpression(source, 'expression', result)
   source.forbid(['expression'], 'cannot be combined with claim')
   return (claims) => {
     if (Object.hasOwn(claims, claim)) return claims[claim]
@@ -89,18 +92,18 @@ function compileSource(
 }
 
 function prefixOf(source: Source): string {
-  const hasClaim = source.text('claim') !== ''
+  const hasClaim = source.text('claim') !== undefined
   if (hasClaim !== source.has('prefix'))
     throw source.error(
       'prefix',
       hasClaim ? 'is required with claim; use "" for no prefix' : 'is allowed only with claim',
     )
-  if (source.text('prefix').startsWith(reservedPrefix))
+  if (source.text('prefix')?.startsWith(reservedPrefix))
     throw source.error('prefix', `must not begin with ${reservedPrefix}`)
-  return source.text('prefix')
+  return source.text('prefix') ?? ''
 }
 
-function compileExtra(extra: Section<'key' | 'valueExpression'>): (claims: Claims) => [string, string[]] {
+function compileExtra(extra: Fields<'key' | 'valueExpression'>): (claims: Claims) => [string, string[]] {
   const key = extra.required('key')
   if (domainPath(key).length > 0 || key !== key.toLowerCase())
     throw extra.error('key', 'expected a domain and a path in lower case, such as example.com/team')
@@ -112,10 +115,10 @@ function compileExtra(extra: Section<'key' | 'valueExpression'>): (claims: Claim
 }
 
 function compileClaimRule(
-  rule: Section<'claim' | 'requiredValue' | 'expression' | 'message'>,
+  rule: Fields<'claim' | 'requiredValue' | 'expression' | 'message'>,
 ): (claims: Claims) => void {
-  const [claim, required] = [rule.text('claim'), rule.text('requiredValue')]
-  if (claim === '') {
+  const [claim, required = ''] = [rule.text('claim'), rule.text('requiredValue')]
+  if (claim === undefined) {
     rule.forbid(['requiredValue'], 'is allowed only with claim')
     return compileRule(rule, 'claims')
   }
@@ -125,7 +128,7 @@ function compileClaimRule(
   }
 }
 
-function compileRule(rule: Section<'expression' | 'message'>, variable: 'claims' | 'user'): (input: object) => void {
+function compileRule(rule: Fields<'expression' | 'message'>, variable: 'claims' | 'user'): (input: object) => void {
   const evaluate = compileExpression(rule, 'expression', 'a boolean', variable)
   const message = rule.text('message') || `${rule.pathOf('expression')} is not true`
   return (input) => {

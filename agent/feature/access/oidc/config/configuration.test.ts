@@ -29,7 +29,7 @@ test.each<[string, object]>([
   ['discoveryURL: must differ', withIssuer({ discoveryURL: 'https://id.test' })],
   ['certificateAuthority: expected', withIssuer({ certificateAuthority: '/etc/ca.pem' })],
   ['audiences: expected', withIssuer({ audiences: [] })],
-  ['audiences: expected', withIssuer({ audiences: [12] })],
+  ['audiences[0]: expected', withIssuer({ audiences: [12] })],
   ['audienceMatchPolicy: expected', withIssuer({ audiences: ['a', 'b'] })],
   ['egressSelectorType: is not supported', withIssuer({ egressSelectorType: 'cluster' })],
   ['username: claim or expression', mapped({ username: {} })],

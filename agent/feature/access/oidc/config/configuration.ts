@@ -1,8 +1,8 @@
 /** Reads Kubernetes' AuthenticationConfiguration. Each field is either applied or refused. */
 import { X509Certificate } from 'node:crypto'
 import { readYaml } from '../../../../../api/codec/yaml/read.ts'
+import { Fields, requireUnique } from '../../../../framework/fields/fields.ts'
 import { authenticatorFields, compileMapping, type MapClaims } from './claim-mapping.ts'
-import { ConfigurationError, requireUnique, Section } from './section.ts'
 
 /** Where a provider's keys come from. */
 export interface IssuerSource {
@@ -34,21 +34,21 @@ const issuerFields = [
   'audienceMatchPolicy',
   'egressSelectorType',
 ] as const
-type IssuerSection = Section<(typeof issuerFields)[number]>
+type IssuerSection = Fields<(typeof issuerFields)[number]>
 
 /** Throws an error that names the first wrong field or line. */
 export function parseConfiguration(text: string, clusterDomain: string): Configuration {
   const { value, duplicateKeys } = readYaml(text)
-  if (duplicateKeys.length > 0) throw new ConfigurationError(duplicateKeys[0])
-  if (documentCount(text) > 1)
-    throw new ConfigurationError('expected one YAML document: put all providers into one jwt list')
-  const root = new Section(value, '', ['apiVersion', 'kind', 'jwt', 'anonymous'])
-  if (!apiVersions.test(root.text('apiVersion'))) throw root.error('apiVersion', 'expected apiserver.config.k8s.io/v1')
+  if (duplicateKeys.length > 0) throw new Error(duplicateKeys[0])
+  if (documentCount(text) > 1) throw new Error('expected one YAML document: put all providers into one jwt list')
+  const root = new Fields(value, '', ['apiVersion', 'kind', 'jwt', 'anonymous'])
+  if (!apiVersions.test(root.text('apiVersion') ?? ''))
+    throw root.error('apiVersion', 'expected apiserver.config.k8s.io/v1')
   if (root.text('kind') !== 'AuthenticationConfiguration')
     throw root.error('kind', 'expected AuthenticationConfiguration')
-  const authenticators = root.sections('jwt', authenticatorFields)
+  const authenticators = root.children('jwt', authenticatorFields)
   if (authenticators.length > maxIssuers) throw root.error('jwt', `expected at most ${maxIssuers} items`)
-  const issuers = authenticators.map((jwt) => jwt.section('issuer', issuerFields))
+  const issuers = authenticators.map((jwt) => jwt.child('issuer', issuerFields))
   requireUnique(issuers, 'url')
   requireUnique(issuers, 'discoveryURL')
   return {
@@ -58,7 +58,7 @@ export function parseConfiguration(text: string, clusterDomain: string): Configu
       mapClaims: compileMapping(authenticators[index]!),
     })),
     anonymousPaths: root.has('anonymous')
-      ? anonymousPaths(root.section('anonymous', ['enabled', 'conditions']))
+      ? anonymousPaths(root.child('anonymous', ['enabled', 'conditions']))
       : undefined,
   }
 }
@@ -83,7 +83,7 @@ function sourceOf(issuer: IssuerSection, clusterDomain: string): IssuerSource {
     ? httpsUrl(issuer, 'discoveryURL')
     : `${withoutSlash(url)}/.well-known/openid-configuration`
   if (withoutSlash(discoveryUrl) === withoutSlash(url)) throw issuer.error('discoveryURL', 'must differ from url')
-  const certificateAuthority = issuer.text('certificateAuthority')
+  const certificateAuthority = issuer.text('certificateAuthority') ?? ''
   try {
     if (certificateAuthority !== '') new X509Certificate(certificateAuthority)
   } catch {
@@ -101,20 +101,20 @@ function httpsUrl(issuer: IssuerSection, key: 'url' | 'discoveryURL'): string {
 }
 
 function audiencesOf(issuer: IssuerSection): string[] {
-  const given = issuer.list('audiences')
-  const audiences = [...new Set(given.filter((one): one is string => typeof one === 'string' && one !== ''))]
+  const given = issuer.texts('audiences')
+  const audiences = [...new Set(given.filter(Boolean))]
   if (audiences.length === 0 || audiences.length < given.length)
     throw issuer.error('audiences', 'expected one or more different strings, such as the client ID')
-  const policy = issuer.text('audienceMatchPolicy')
+  const policy = issuer.text('audienceMatchPolicy') ?? ''
   if (policy !== 'MatchAny' && (policy !== '' || audiences.length > 1))
     throw issuer.error('audienceMatchPolicy', 'expected MatchAny, which is optional for a single audience')
   return audiences
 }
 
-function anonymousPaths(anonymous: Section<'enabled' | 'conditions'>): Set<string> | undefined {
-  const paths = anonymous.sections('conditions', ['path']).map((condition) => {
-    if (!condition.text('path').startsWith('/')) throw condition.error('path', 'expected a path such as /livez')
-    return condition.text('path')
+function anonymousPaths(anonymous: Fields<'enabled' | 'conditions'>): Set<string> | undefined {
+  const paths = anonymous.children('conditions', ['path']).map((condition) => {
+    if (!condition.text('path')?.startsWith('/')) throw condition.error('path', 'expected a path such as /livez')
+    return condition.required('path')
   })
   const isEnabled = anonymous.flag('enabled')
   if (!isEnabled && paths.length > 0) throw anonymous.error('conditions', 'is allowed only if enabled is true')

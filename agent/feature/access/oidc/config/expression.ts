@@ -6,7 +6,7 @@ import { compileCel } from '../../../../../api/schema/cel/run/program.ts'
 import { dynType, listType, mapType, stringType, structType, typeText } from '../../../../../api/schema/cel/type.ts'
 import { JsonList, JsonMap } from '../../../../../api/schema/cel/value/json.ts'
 import { CelError, List, type Value } from '../../../../../api/schema/cel/value/value.ts'
-import type { Section } from './section.ts'
+import type { Fields } from '../../../../framework/fields/fields.ts'
 
 const strings = listType(stringType)
 const userFields = { username: stringType, uid: stringType, groups: strings, extra: mapType(stringType, strings) }
@@ -22,9 +22,9 @@ const resultTypes = {
 
 export type ResultType = keyof typeof resultTypes
 
-/** Throws ConfigurationError. The returned function throws ApiError 401 if the evaluation fails. */
+/** Throws InvalidField. The returned function throws ApiError 401 if the evaluation fails. */
 export function compileExpression<Key extends string>(
-  section: Section<Key>,
+  section: Fields<Key>,
   key: Key,
   result: ResultType,
   variable: keyof typeof scopes = 'claims',

@@ -1,7 +1,9 @@
 /** Checks a BGPAdvertisement and a Community. Throws InvalidField. */
+
+import { Fields } from '../../../../framework/fields/fields.ts'
 import type { BGPAdvertisement } from '../../load-balancer/index.ts'
 import { advertisementFields } from './crds.ts'
-import { annotatedNetworks, integer, maxUint32, quoted, refuse, refuseUnknown } from './fields.ts'
+import { annotatedNetworks, maxUint32, quoted, refuse, specFields } from './fields.ts'
 import { type Community, podClientsAnnotation } from './kinds.ts'
 import type { AdvertisementSettings } from './plan.ts'
 
@@ -14,11 +16,11 @@ export function readAdvertisement(
   aliases?: ReadonlyMap<string, number[]>,
 ): AdvertisementSettings {
   const { spec = {} } = advertisement
-  const { communities = [] } = spec
-  refuseUnknown(spec, advertisementFields)
-  integer('spec.aggregationLength', spec.aggregationLength ?? 32, 1, 32)
-  integer('spec.aggregationLengthV6', spec.aggregationLengthV6 ?? 128, 1, 128)
-  integer('spec.localPref', spec.localPref ?? 0, 0, maxUint32)
+  const fields = specFields(spec, advertisementFields)
+  const communities = fields.texts('communities')
+  fields.number('aggregationLength', 1, 32)
+  fields.number('aggregationLengthV6', 1, 128)
+  fields.number('localPref', 0, maxUint32)
   if (communities.length > maxCommunities) refuse('spec.communities', `expected at most ${maxCommunities} communities`)
   const resolve = (text: string, index: number): number[][] => {
     const field = `spec.communities[${index}]`
@@ -37,10 +39,8 @@ export function readAdvertisement(
 }
 
 export function readAliases({ spec }: Community): [name: string, value: number[]][] {
-  return (spec?.communities ?? []).map(({ name = '', value = '' }, index) => [
-    name,
-    readCommunity(`spec.communities[${index}].value`, value),
-  ])
+  const aliases = new Fields(spec, 'spec').children('communities')
+  return aliases.map((one) => [one.text('name') ?? '', readCommunity(one.pathOf('value'), one.text('value') ?? '')])
 }
 
 function readCommunity(field: string, text: string): number[] {

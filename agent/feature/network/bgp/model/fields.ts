@@ -1,18 +1,12 @@
-/** Readers for single fields. They trust no schema, because the CRDs may be of any MetalLB release. */
+/** The values in MetalLB's objects. No schema is trusted, because the CRDs may be of any MetalLB release. */
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { shortened } from '../../../../../api/object/short-text.ts'
 import { parseDuration } from '../../../../../api/schema/form.ts'
+import { Fields, InvalidField } from '../../../../framework/fields/fields.ts'
 import { formatAddress, formatCidr, parseAddress, parseCidr } from '../../../../network/address/address.ts'
 import { isAssignable } from '../../../../network/address/private.ts'
 
-export class InvalidField extends Error {
-  constructor(
-    readonly field: string,
-    readonly advice: string,
-  ) {
-    super(`${field}: ${advice}`)
-  }
-}
+export { InvalidField }
 
 export function refuse(field: string, advice: string): never {
   throw new InvalidField(field, advice)
@@ -32,11 +26,6 @@ export const maxUint32 = 2 ** 32 - 1
 const maxNetworks = 64
 
 export const quoted = (value: unknown): string => JSON.stringify(shortened(String(value), 80))
-
-export function integer(field: string, value: number | undefined, min: number, max: number): number {
-  const isValid = value !== undefined && Number.isInteger(value) && value >= min && value <= max
-  return isValid ? value : refuse(field, `expected a whole number from ${min} to ${max}`)
-}
 
 /** Undefined for a missing or zero duration, which Go clients write for the default. */
 export function seconds(field: string, text: string | undefined, min: number): number | undefined {
@@ -71,7 +60,5 @@ export function annotatedNetworks({ metadata }: KubernetesObject, name: string):
 }
 
 /** A later MetalLB's CRD may have more fields. Their empty defaults are harmless. */
-export function refuseUnknown(spec: object, known: object): void {
-  for (const [name, value] of Object.entries(spec))
-    if (value && !Object.hasOwn(known, name)) refuse(`spec.${name}`, 'this field is not supported: remove it')
-}
+export const specFields = (spec: unknown, known: object): Fields =>
+  new Fields(spec, 'spec', Object.keys(known), { allowsUnknown: (_, value) => !value })

@@ -1,16 +1,9 @@
 /** Checks a BGPPeer and a BFDProfile, each on its own. Throws InvalidField. */
+
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { contains, familyOfText, parseAddress, parseCidr } from '../../../../network/address/address.ts'
 import { peerFields, profileFields } from './crds.ts'
-import {
-  annotatedNetworks,
-  annotationField,
-  hostAddress,
-  integer,
-  maxUint32,
-  refuse,
-  refuseUnknown,
-  seconds,
-} from './fields.ts'
+import { annotatedNetworks, annotationField, hostAddress, maxUint32, refuse, seconds, specFields } from './fields.ts'
 import { type BFDProfile, type BGPPeer, importAnnotation, type PeerSpec } from './kinds.ts'
 import type { Bfd, PeerSettings } from './plan.ts'
 
@@ -20,6 +13,7 @@ const importable = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7']
 /** Without what `passwordSecret` and `bfdProfile` refer to. */
 export function readPeer(peer: BGPPeer): PeerSettings {
   const { spec = {} } = peer
+  const fields = specFields(spec, peerFields)
   refuseUnsupported(spec)
   const address = hostAddress('spec.peerAddress', spec.peerAddress)
   const source = spec.sourceAddress ? hostAddress('spec.sourceAddress', spec.sourceAddress) : undefined
@@ -33,8 +27,8 @@ export function readPeer(peer: BGPPeer): PeerSettings {
   return {
     address,
     source,
-    port: integer('spec.peerPort', spec.peerPort || 179, 1, 65_535),
-    ...asNumbersOf(spec),
+    port: fields.number('peerPort', 0, 65_535) || 179,
+    ...asNumbersOf(fields, spec),
     ...timersOf(spec),
     routerId: spec.routerID || undefined,
     password: spec.password ? readPassword('spec.password', spec.password) : undefined,
@@ -47,7 +41,6 @@ export function readPeer(peer: BGPPeer): PeerSettings {
 }
 
 function refuseUnsupported(spec: PeerSpec): void {
-  refuseUnknown(spec, peerFields)
   if (spec.vrf) refuse('spec.vrf', 'VRFs are not supported: connect to the router in the default VRF')
   if (spec.interface) refuse('spec.interface', 'unnumbered BGP is not supported: set peerAddress instead')
   if (spec.localASN) refuse('spec.localASN', 'this field is not supported: set myASN, which may differ between peers')
@@ -56,9 +49,10 @@ function refuseUnsupported(spec: PeerSpec): void {
     refuse('spec.disableMP', 'set either disableMP or dualStackAddressFamily')
 }
 
-function asNumbersOf({ myASN, peerASN, dynamicASN }: PeerSpec): Pick<PeerSettings, 'localAsn' | 'remoteAsn'> {
-  const localAsn = integer('spec.myASN', myASN, 1, maxUint32)
-  if (!dynamicASN) return { localAsn, remoteAsn: integer('spec.peerASN', peerASN, 1, maxUint32) }
+function asNumbersOf(fields: Fields, { peerASN, dynamicASN }: PeerSpec): Pick<PeerSettings, 'localAsn' | 'remoteAsn'> {
+  const asn = (key: string) => fields.number(key, 1, maxUint32) ?? refuse(`spec.${key}`, 'an AS number is required')
+  const localAsn = asn('myASN')
+  if (!dynamicASN) return { localAsn, remoteAsn: asn('peerASN') }
   if (peerASN) refuse('spec.dynamicASN', 'set either peerASN or dynamicASN')
   if (dynamicASN !== 'internal' && dynamicASN !== 'external') refuse('spec.dynamicASN', 'expected internal or external')
   return { localAsn, remoteAsn: dynamicASN === 'internal' ? localAsn : 'external' }
@@ -94,12 +88,12 @@ export function readPassword(field: string, password: string): string {
 }
 
 export function readProfile({ spec = {} }: BFDProfile): Bfd {
-  refuseUnknown(spec, profileFields)
+  const fields = specFields(spec, profileFields)
   if (spec.echoMode) refuse('spec.echoMode', 'echo mode is not supported: remove it, and shorten the intervals instead')
   return {
-    receiveMs: integer('spec.receiveInterval', spec.receiveInterval ?? 300, 10, 60_000),
-    transmitMs: integer('spec.transmitInterval', spec.transmitInterval ?? 300, 10, 60_000),
-    multiplier: integer('spec.detectMultiplier', spec.detectMultiplier ?? 3, 2, 255),
+    receiveMs: fields.number('receiveInterval', 10, 60_000) ?? 300,
+    transmitMs: fields.number('transmitInterval', 10, 60_000) ?? 300,
+    multiplier: fields.number('detectMultiplier', 2, 255) ?? 3,
     isPassive: spec.passiveMode === true,
     hasMinimumTtl: spec.minimumTtl !== undefined,
   }

@@ -1,4 +1,6 @@
 /** Writes BIRD's configuration. Every value is parsed and printed again, and names are hashed, so no text becomes syntax. Pure. */
+
+import { Fields } from '../../../../framework/fields/fields.ts'
 import {
   addressOf,
   type Family,
@@ -7,7 +9,7 @@ import {
   formatCidr,
   parseCidr,
 } from '../../../../network/address/address.ts'
-import { integer, maxUint32 } from '../model/fields.ts'
+import { maxUint32 } from '../model/fields.ts'
 import { readPassword } from '../model/peer.ts'
 import type { Bfd, PlannedPeer } from '../model/plan.ts'
 import type { Announcement } from './announcements.ts'
@@ -30,7 +32,7 @@ const maxImportedRoutes = 1000
 const families: Family[] = ['IPv4', 'IPv6']
 
 const digest = (text: string): string => Bun.SHA256.hash(text, 'hex')
-const number = (value: number): number => integer('a number of the plan', value, 0, maxUint32)
+const number = (value: number): number => new Fields({ value: value ?? '' }, 'plan').number('value', 0, maxUint32)!
 const ip = (text: string): string => formatAddress(addressOf(text))
 const prefixesOf = (texts: string[], family: Family): string[] =>
   [...new Set(texts)]

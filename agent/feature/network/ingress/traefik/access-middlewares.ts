@@ -1,5 +1,6 @@
 /** The Middlewares that decide whether a request is admitted. */
 import { parseDuration } from '../../../../../api/schema/form.ts'
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { checkedHeaders, checkedName, checkedText, ValidationError } from '../model/checks.ts'
 import { type Origin, splitUrl } from '../model/destinations.ts'
 import type { RequestPolicy, Subrequest } from '../model/model.ts'
@@ -7,7 +8,6 @@ import { passwordFile } from '../model/password-file.ts'
 import type { Sources } from '../model/sources.ts'
 import type { Template } from '../model/template.ts'
 import type { TraefikObject } from '../model/traefik-kinds.ts'
-import type { Fields } from './fields.ts'
 import { checkedRange } from './matchers.ts'
 
 export interface MiddlewareContext {

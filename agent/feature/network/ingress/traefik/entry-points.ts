@@ -6,7 +6,7 @@ import { type Rule, respondWith } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
 import { tlsOptionKinds } from '../model/traefik-kinds.ts'
 import { tlsOptionCatalogue } from './catalogue.ts'
-import { Fields, ignoredFields } from './fields.ts'
+import { ignoredFields, specFields } from './fields.ts'
 import { tellIgnored } from './middlewares.ts'
 import { findIn, type Reference, resolve } from './references.ts'
 
@@ -43,7 +43,7 @@ export function checkTlsOptions(
     ? [own, 'kube-system'].flatMap((namespace) => findIn(tlsOptionKinds, `${namespace}/default`, sources) ?? [])
     : [resolve(tlsOptionKinds, reference, own, sources)]
   for (const option of options) {
-    const ignored = attempt(() => ignoredFields(new Fields(option.spec).values, tlsOptionCatalogue))
+    const ignored = attempt(() => ignoredFields(specFields(option.spec).values, tlsOptionCatalogue))
     if (ignored instanceof ValidationError)
       throw new ValidationError(`the ${nameOf(option)} is not usable: ${ignored.message}`)
     tellIgnored(option, ignored, sources)

@@ -1,72 +1,16 @@
 import { isObject } from '../../../../../api/object/json-value.ts'
+import { type Dialect, Fields } from '../../../../framework/fields/fields.ts'
 import type { CatalogueEntry } from '../model/catalogue.ts'
 import { attempt, checkedText, quoted, ValidationError } from '../model/checks.ts'
 
-const maxEntries = 256
-
-/** Reads an object whose schema is not guaranteed. Throws ValidationError for a value of the wrong type. */
-export class Fields {
-  readonly values: Readonly<Record<string, unknown>>
-
-  constructor(
-    value: unknown,
-    readonly path = 'spec',
-  ) {
-    if (!isObject(value ?? {})) throw new ValidationError(`${path} must be an object`)
-    this.values = (value ?? {}) as Record<string, unknown>
-  }
-
-  has(name: string): boolean {
-    return (this.values[name] ?? undefined) !== undefined
-  }
-
-  /** Empty text counts as absent. */
-  text(name: string): string | undefined {
-    return this.#typed<string>(name, 'text', (value) => typeof value === 'string') || undefined
-  }
-
-  required(name: string): string {
-    const text = this.text(name)
-    if (!text) throw new ValidationError(`${this.path}.${name} is required`)
-    return checkedText(text, 1024)
-  }
-
-  flag(name: string): boolean | undefined {
-    return this.#typed(name, 'true or false', (value) => typeof value === 'boolean')
-  }
-
-  number(name: string, least = 0, most = Number.MAX_SAFE_INTEGER): number | undefined {
-    return this.#typed(
-      name,
-      `a whole number from ${least} to ${most}`,
-      (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
-    )
-  }
-
-  texts(name: string): string[] {
-    return this.#list<string>(name, 'string').map((text) => checkedText(text, 1024))
-  }
-
-  child(name: string): Fields {
-    return new Fields(this.values[name], `${this.path}.${name}`)
-  }
-
-  children(name: string): Fields[] {
-    return this.#list(name, 'object').map((value, index) => new Fields(value, `${this.path}.${name}[${index}]`))
-  }
-
-  #list<T>(name: string, type: string): T[] {
-    const fits = (value: unknown) =>
-      Array.isArray(value) && value.length <= maxEntries && value.every((one) => typeof one === type)
-    return this.#typed<T[]>(name, `a list of up to ${maxEntries} ${type}s`, fits) ?? []
-  }
-
-  #typed<T>(name: string, expected: string, fits: (value: unknown) => boolean): T | undefined {
-    if (!this.has(name)) return undefined
-    if (fits(this.values[name])) return this.values[name] as T
-    throw new ValidationError(`${this.path}.${name} must be ${expected}`)
-  }
+const dialect: Dialect = {
+  error: ({ field, advice }) => new ValidationError(`${field} is invalid: ${advice}`),
+  checkText: (text) => checkedText(text, 1024),
+  maxItems: 256,
 }
+
+/** Its methods throw ValidationError. */
+export const specFields = (spec: unknown): Fields => new Fields(spec, 'spec', undefined, dialect)
 
 type Catalogue = ReadonlyMap<string, CatalogueEntry>
 

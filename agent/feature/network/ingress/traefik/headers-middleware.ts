@@ -1,9 +1,9 @@
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { checkedCors, checkedHeaders } from '../model/checks.ts'
 import type { RequestPolicy } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
 import type { HeaderEdits } from '../model/template.ts'
 import { few, setOrRemove } from '../nginx/values.ts'
-import type { Fields } from './fields.ts'
 import { schemeRedirect } from './path-middlewares.ts'
 
 /** The proxy manages these itself. Many manifests set them for WebSockets, which work without that. */

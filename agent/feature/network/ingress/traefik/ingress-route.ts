@@ -8,7 +8,7 @@ import type { Sources } from '../model/sources.ts'
 import { type TraefikObject, tlsEntries } from '../model/traefik-kinds.ts'
 import { routeCatalogue } from './catalogue.ts'
 import { checkTlsOptions, onlyScheme, type Scheme } from './entry-points.ts'
-import { Fields, ignoredFields } from './fields.ts'
+import { ignoredFields, specFields } from './fields.ts'
 import { matchesOf } from './matchers.ts'
 import { middlewareCost, middlewarePolicy, tellIgnored } from './middlewares.ts'
 import { referenceIn } from './references.ts'
@@ -36,7 +36,7 @@ export function planIngressRoute(object: TraefikObject, sources: Sources): Plann
     close('every request for its hosts', error)
   }
   const refusal = attempt(() => {
-    const spec = new Fields(object.spec)
+    const spec = specFields(object.spec)
     const only = attempt(() => onlyScheme(spec.texts('entryPoints'), spec.has('tls')))
     if (!(only instanceof ValidationError)) planned.only = only
     const options = spec.child('tls').child('options')

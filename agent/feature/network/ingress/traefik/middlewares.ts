@@ -1,6 +1,7 @@
 /** Translates a route's Middlewares into a chain of request policies. */
 
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { weightOf } from '../../../../framework/object-work/budget.ts'
 import { patternCost } from '../model/budget.ts'
 import { attempt, ValidationError } from '../model/checks.ts'
@@ -10,7 +11,7 @@ import type { Sources } from '../model/sources.ts'
 import { middlewareKinds } from '../model/traefik-kinds.ts'
 import { accessMiddlewares, type MiddlewareContext } from './access-middlewares.ts'
 import { middlewareCatalogue } from './catalogue.ts'
-import { Fields, ignoredFields } from './fields.ts'
+import { ignoredFields, specFields } from './fields.ts'
 import { headers } from './headers-middleware.ts'
 import { pathMiddlewares } from './path-middlewares.ts'
 import { type Reference, referenceIn, resolve } from './references.ts'
@@ -67,7 +68,7 @@ export function tellIgnored(object: KubernetesObject, fields: string[], sources:
 /** `members` are those of a chain. */
 export function readMiddleware(context: MiddlewareContext): { policy?: RequestPolicy; members: Reference[] } {
   const { middleware, sources } = context
-  const spec = new Fields(middleware.spec)
+  const spec = specFields(middleware.spec)
   tellIgnored(middleware, ignoredFields(spec.values, middlewareCatalogue), sources)
   const [type, ...others] = Object.keys(spec.values)
   if (!type || others.length > 0 || !spec.values[type] || Array.isArray(spec.values[type]))

@@ -1,8 +1,9 @@
 /** The Middlewares that change the path or redirect. */
+
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { checkedName, checkedNumber, checkedText, escapedPattern, ValidationError } from '../model/checks.ts'
 import type { RequestPolicy, Substitution } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
-import type { Fields } from './fields.ts'
 
 /** The names of a pattern's groups in order, with empty text for a group without a name. */
 function groupNames(pattern: string): string[] {

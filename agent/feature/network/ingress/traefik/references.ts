@@ -1,10 +1,10 @@
 /** Finds the Middlewares and TLSOptions that routes name. */
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { attempt, checkedText, MissingObject, quoted, ValidationError } from '../model/checks.ts'
 import type { Sources } from '../model/sources.ts'
 import type { TraefikObject } from '../model/traefik-kinds.ts'
-import type { Fields } from './fields.ts'
 
 export interface Reference {
   /** A plain name, or `NAMESPACE-NAME@kubernetescrd`. */

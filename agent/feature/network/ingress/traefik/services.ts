@@ -1,11 +1,11 @@
 /** The services of an IngressRoute's route. */
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { Fields } from '../../../../framework/fields/fields.ts'
 import { oneOf, sameSite } from '../model/annotation-reader.ts'
 import { checkedName, checkedPath, quoted, ValidationError } from '../model/checks.ts'
 import { digestOf, type RequestPolicy, type StickyCookie, type Target, type Upstream } from '../model/model.ts'
 import { cookieDomain } from '../model/service-annotations.ts'
 import type { Sources } from '../model/sources.ts'
-import type { Fields } from './fields.ts'
 
 /** Puts the DNS name of the Service, or its ExternalName, into the Host header if the upstream asks for that. */
 export function withHostHeader(target: Target): Target {
