@@ -5,6 +5,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { startsAsEdge } from '../cluster/first-start.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
 import { RunningFeatures } from '../framework/lifecycle/running-features.ts'
+import { quarantine } from '../framework/object-work/quarantine.ts'
 import { assertNoneRuns } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
 import { type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
@@ -30,12 +31,14 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   const aborted = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason))
   })
+  quarantine.open(directory.run, log)
+  const stop = () => running.stop().finally(() => quarantine.close())
   try {
     const context: NodeContext = { ...calls, options, directory, log, role, running, features: nodeFeatures.features }
     const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context, holds), aborted])
-    return { firstSecrets, stop: () => running.stop() }
+    return { firstSecrets, stop }
   } catch (error) {
-    await running.stop()
+    await stop()
     throw error
   }
 }
