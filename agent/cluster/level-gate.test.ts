@@ -1,17 +1,37 @@
 import { expect, test } from 'bun:test'
 import { linkedMembers } from '../framework/peer-rpc.ts'
+import { levelUse } from '../framework/state/declaration.ts'
 import { linkedPeers } from '../framework/test/peers.ts'
-import { customResourcesBlockedReason, LevelGate } from './level-gate.ts'
+import { LevelGate } from './level-gate.ts'
 
-test('who keeps custom resources from being served is named, with what to do', () => {
-  const nameOf = (key: string) => `server-${key}`
-  expect(customResourcesBlockedReason([], nameOf)).toBeUndefined()
-  const why = 'custom resources are served once every node runs this release'
-  const lagging = ['3', '2'].map((id) => ({ id, isOlder: true }))
-  expect(customResourcesBlockedReason(lagging, nameOf)).toBe(`${why}: upgrade server-2, server-3`)
-  expect(customResourcesBlockedReason([{ id: '4', isOlder: false }, lagging[1]!], nameOf)).toBe(
-    `${why}: upgrade server-2; start server-4 with this release, or remove it with "skein node remove"`,
+test('controllers learn what prevents a level, and share one snapshot', async () => {
+  const status = { role: 'leader' as const, leader: 's1', featureLevel: 2 }
+  let lagging = ['4', '3', '2'].map((id) => ({ id, isOlder: id !== '4' }))
+  const requireLevel = async (level: number, { isDryRun = false } = {}) => {
+    if (!isDryRun) status.featureLevel = level
+    return lagging
+  }
+  const { tunnels } = linkedPeers(1, 0).all[0]!
+  const gate = new LevelGate({
+    consensus: { status, requireLevel },
+    tunnels,
+    nameOf: (id) => `s${id}`,
+    barrier: async () => {},
+  })
+  const [first, second] = [levelUse(3, 'it'), levelUse(4, 'it')]
+  expect(await gate.tryRaise(first)).toEndWith(
+    'upgrade s2, s3; start s4 with this release, or remove it with "skein node remove"',
   )
+  lagging = []
+  expect(await gate.tryRaise(first)).toContain('still starting')
+  const takenAt: number[] = []
+  gate.takeSnapshot = async () => {
+    if (takenAt.push(status.featureLevel) > 1) throw new Error('the disk is full')
+    return 'name'
+  }
+  expect(await Promise.all([gate.tryRaise(first), gate.tryRaise(first)])).toEqual([undefined, undefined])
+  for (const use of [second, second]) expect(await gate.tryRaise(use)).toEndWith('the disk is full')
+  expect([takenAt, status.featureLevel]).toEqual([[2, 3], 3])
 })
 
 test('a follower names old nodes, and has the level raised only after a snapshot', async () => {

@@ -4,12 +4,14 @@ import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { AdminRefusal } from '../framework/admin-rpc.ts'
 import { PeerCall } from '../framework/peer-rpc.ts'
+import type { LevelUse } from '../framework/state/declaration.ts'
 
 interface LevelRequest {
   level: number
   isDryRun: boolean
 }
 
+const retryMs = 60_000
 const requireLevelCall = new PeerCall<LevelRequest, Lagging[]>('require-level', 30_000)
 
 interface LevelGateOptions {
@@ -25,6 +27,7 @@ export class LevelGate {
   /** Set by the feature that takes snapshots. Resolves to the snapshot's name. */
   takeSnapshot: (() => Promise<string>) | undefined
   readonly #options: LevelGateOptions
+  readonly #attempts = new Map<LevelUse, Promise<unknown>>()
 
   constructor(options: LevelGateOptions) {
     this.#options = options
@@ -41,24 +44,52 @@ export class LevelGate {
    * @param what the subject of that refusal, such as "revoking a user"
    */
   async require(level: number, what: string): Promise<{ snapshot?: string }> {
-    const { barrier, nameOf } = this.#options
-    if (!this.has(level)) await barrier()
+    if (!this.has(level)) await this.#options.barrier()
     if (this.has(level)) return {}
-    const ask = async (isDryRun: boolean) => {
-      const lagging = await this.#askLeader({ level, isDryRun })
-      if (lagging.length > 0)
-        throw new AdminRefusal(`${what} needs this release on every node: ${upgradeSteps(lagging, nameOf)}`)
+    await this.#check({ level, what })
+    return this.#raise({ level, what })
+  }
+
+  /**
+   * `require` for the leader's controllers, which call it until it succeeds. Returns what prevents the level, and what to do.
+   * Waiting for old nodes causes no traffic. Callers share one snapshot, and a failed one is repeated once a minute.
+   */
+  async tryRaise(use: LevelUse): Promise<string | undefined> {
+    if (this.has(use.level)) return undefined
+    try {
+      await this.#check(use)
+      if (!this.#attempts.has(use)) {
+        const forgetLater = () => setTimeout(() => this.#attempts.delete(use), retryMs).unref()
+        this.#attempts.set(use, this.#raise(use).finally(forgetLater))
+      }
+      await this.#attempts.get(use)
+      return undefined
+    } catch (error) {
+      if (error instanceof AdminRefusal) return error.message
+      throw error
     }
-    await ask(true)
+  }
+
+  async #check(use: Omit<LevelUse, 'kind'>): Promise<void> {
+    await this.#request(use, true)
     if (this.takeSnapshot === undefined) throw new AdminRefusal('the node is still starting: try again')
-    const snapshot = await this.takeSnapshot().catch(({ message }: Error) => {
-      throw new AdminRefusal(`${what} prevents a downgrade, and the snapshot before it failed: ${message}`)
+  }
+
+  async #raise(use: Omit<LevelUse, 'kind'>): Promise<{ snapshot?: string }> {
+    const snapshot = await this.takeSnapshot!().catch(({ message }: Error) => {
+      throw new AdminRefusal(`${use.what} prevents a downgrade, and the snapshot before it failed: ${message}`)
     })
     // Another caller was faster. This snapshot may already have the new level, and would be of no use for a downgrade.
-    if (this.has(level)) return {}
-    await ask(false)
-    await barrier()
+    if (this.has(use.level)) return {}
+    await this.#request(use, false)
+    await this.#options.barrier()
     return { snapshot }
+  }
+
+  async #request({ level, what }: Omit<LevelUse, 'kind'>, isDryRun: boolean): Promise<void> {
+    const lagging = await this.#askLeader({ level, isDryRun })
+    if (lagging.length > 0)
+      throw new AdminRefusal(`${what} needs this release on every node: ${upgradeSteps(lagging, this.#options.nameOf)}`)
   }
 
   /** The nodes that are known to run a release without this level. Changes nothing. Rejects without a leader. */
@@ -81,20 +112,8 @@ export class LevelGate {
   }
 }
 
-/**
- * Explains why custom resources are not served yet, and what to do. A leader of an earlier release would treat custom
- * objects as deleted, and garbage-collect their dependents.
- */
-export function customResourcesBlockedReason(
-  lagging: readonly Lagging[],
-  nameOf: (key: string) => string,
-): string | undefined {
-  if (lagging.length === 0) return undefined
-  return `custom resources are served once every node runs this release: ${upgradeSteps(lagging, nameOf)}`
-}
-
 /** What to do about the nodes that keep the feature level from being raised. */
-export function upgradeSteps(lagging: readonly Lagging[], nameOf: (key: string) => string): string {
+function upgradeSteps(lagging: readonly Lagging[], nameOf: (key: string) => string): string {
   if (lagging.some(({ isHeld }) => isHeld)) return 'finish the upgrade, and confirm it with "skein upgrade confirm"'
   const named = (isOlder: boolean) =>
     lagging

@@ -5,26 +5,9 @@ import { shortened } from '../../api/object/short-text.ts'
 import type { ConfigMap, Secret } from '../../api/schema/generated/types/core-v1.ts'
 import { editDistance, nearestKey } from './nearest-key.ts'
 import { decodeSecretData, type SettingsData, type SettingsSchema, settingsNamespace } from './settings.ts'
+import { loadState } from './state/declaration.ts'
 
-/** What checks may need to know about the cluster. */
-export interface ClusterFacts {
-  clusterDomain: string
-  dnsAddress: string
-}
-
-/** What a feature's `settings.ts` exports for its manifest. */
-export interface SettingsModule {
-  settingsChecks(cluster: ClusterFacts): readonly ObjectCheck[]
-}
-
-/** The checks of all these features. */
-export async function loadSettingsChecks(
-  features: readonly { settings?: () => Promise<SettingsModule> }[],
-  cluster: ClusterFacts,
-): Promise<ObjectCheck[]> {
-  const modules = await Promise.all(features.map(({ settings }) => settings?.()))
-  return modules.flatMap((module) => module?.settingsChecks(cluster) ?? [])
-}
+export type { StateModule as SettingsModule } from './state/declaration.ts'
 
 type Inspected = Pick<SettingsSchema, 'inspect'> & { spec: Pick<SettingsSchema['spec'], 'keys' | 'unknownKeyEffect'> }
 
@@ -176,3 +159,5 @@ export function metadataSettings(
     },
   }
 }
+
+export const loadSettingsChecks = async (...given: Parameters<typeof loadState>) => (await loadState(...given)).checks

@@ -3,7 +3,7 @@ import type { ObjectCheck } from '../../api/object/object-check.ts'
 import { services } from '../../api/schema/generated/resources.ts'
 import { invalidValue, metadataSettings } from '../framework/settings-checks.ts'
 import { trafficScopeAnnotation } from './address/endpoint-selection.ts'
-import { settingsChecks as dnsChecks } from './dns/settings.ts'
+import { state as dnsState } from './dns/settings.ts'
 
 const scopeOf = ({ metadata }: ApiObject): string | undefined => metadata.annotations?.[trafficScopeAnnotation]
 
@@ -22,4 +22,4 @@ const trafficScope: ObjectCheck = {
 /** Warns of a misspelt annotation name. */
 const spelling = metadataSettings([services], 'annotations', { [trafficScopeAnnotation]: () => [] })
 
-export const settingsChecks: typeof dnsChecks = (cluster) => [...dnsChecks(cluster), trafficScope, spelling]
+export const state: typeof dnsState = (cluster) => [...dnsState(cluster), trafficScope, spelling]

@@ -6,7 +6,7 @@ import { silentLogger } from '../../mesh/logger/logger.ts'
 import { nodeSettingsChecks } from '../../test/kubectl/settings-checks.ts'
 import { startTestServer } from '../../test/kubectl/test-server.ts'
 import { startControl } from '../control/control.ts'
-import { poolCrds } from '../feature/network/load-balancer/controller/crds.ts'
+import { crds as poolCrds } from '../feature/network/load-balancer/controller/crds.ts'
 
 // The settings that the features' manifests declare, written through the API. "hush" stands for a secret value.
 

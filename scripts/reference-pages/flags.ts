@@ -1,12 +1,13 @@
 import type { FlagDeclaration } from '../../agent/framework/flags.ts'
-import { loadSettingsChecks, type SettingsCheck } from '../../agent/framework/settings-checks.ts'
+import type { SettingsCheck } from '../../agent/framework/settings-checks.ts'
+import { loadState } from '../../agent/framework/state/declaration.ts'
 import { nodeFeatures } from '../../agent/node/features.ts'
 import { startFlags } from '../../agent/node/node-options.ts'
 import { code, plain, sentence, table } from './markdown.ts'
 import { settingDescriptions } from './setting-catalogue.ts'
 
 export async function flagsPage(): Promise<string[]> {
-  const checks = await loadSettingsChecks(nodeFeatures.features, { clusterDomain: 'cluster.local', dnsAddress: '' })
+  const { checks } = await loadState(nodeFeatures.features, { clusterDomain: 'cluster.local', dnsAddress: '' })
   return [
     '# Flags, configuration keys and cluster settings',
     '[Node flags](#node-flags) apply to one server. [Cluster settings](#cluster-settings) are Kubernetes objects and apply to all nodes.',

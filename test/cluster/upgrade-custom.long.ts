@@ -51,7 +51,7 @@ describe('custom resources while a cluster is upgraded', () => {
     for (const name of ['widgets', 'gadgets']) {
       await until(`${name} are judged`, async () => (await established(s3, name)).startsWith('False'))
       expect(await established(s3, name)).toBe(
-        'False UpgradeNeeded custom resources are served once every node runs this release: upgrade s1',
+        'False UpgradeNeeded serving custom resources needs this release on every node: upgrade s1',
       )
     }
     const { stderr } = await s2.host.run(['kubectl', '--kubeconfig', s2.kubeconfig, 'get', '--raw', widgets])

@@ -1,8 +1,10 @@
-import { loadSettingsChecks } from '../../agent/framework/settings-checks.ts'
+import { type DeclaredState, loadState } from '../../agent/framework/state/declaration.ts'
 import { nodeFeatures } from '../../agent/node/features.ts'
 import type { ObjectCheck } from '../../api/object/object-check.ts'
 
-/** The checks that a node with the default address ranges gives its API. */
-export function nodeSettingsChecks(): Promise<ObjectCheck[]> {
-  return loadSettingsChecks(nodeFeatures.features, { clusterDomain: 'cluster.local', dnsAddress: '10.43.0.10' })
+/** What all features declare on a node with the default address ranges. */
+export function nodeState(): Promise<DeclaredState> {
+  return loadState(nodeFeatures.features, { clusterDomain: 'cluster.local', dnsAddress: '10.43.0.10' })
 }
+
+export const nodeSettingsChecks = async (): Promise<ObjectCheck[]> => (await nodeState()).checks

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
-import { definitions } from '../../agent/feature/applications/helm/definition.ts'
+import { crds as definitions } from '../../agent/feature/applications/helm/definition.ts'
 import { recordKey } from '../../agent/feature/applications/import/shared/summary.ts'
 import {
   fileServer,

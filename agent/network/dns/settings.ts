@@ -1,11 +1,6 @@
-import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import { type Reject, SettingsSchema } from '../../framework/settings.ts'
-import {
-  type ClusterFacts,
-  configMapSettings,
-  systemConfigMapCheck,
-  warningAbout,
-} from '../../framework/settings-checks.ts'
+import { configMapSettings, systemConfigMapCheck, warningAbout } from '../../framework/settings-checks.ts'
+import type { ClusterFacts, Declaration } from '../../framework/state/declaration.ts'
 import { type Address, formatAddress, parseAddress } from '../address/address.ts'
 import { isHostName, plainName, splitPort } from '../address/host-name.ts'
 import type { Hosts } from './host-names.ts'
@@ -66,7 +61,7 @@ export function dnsSchema({ clusterDomain, dnsAddress }: ClusterFacts) {
   })
 }
 
-export const settingsChecks = (cluster: ClusterFacts): ObjectCheck[] => [
+export const state = (cluster: ClusterFacts): Declaration[] => [
   configMapSettings(stubDomainsConfigMapName, dnsSchema(cluster)),
   ...['coredns', 'coredns-custom'].map((name) =>
     systemConfigMapCheck(name, () => [

@@ -1,5 +1,5 @@
 import type { SettingsData } from '../../framework/settings.ts'
-import type { ClusterFacts } from '../../framework/settings-checks.ts'
+import type { ClusterFacts } from '../../framework/state/declaration.ts'
 import type { Hosts } from './host-names.ts'
 import { dnsSchema } from './settings.ts'
 import type { Server } from './upstream.ts'

@@ -8,18 +8,21 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import { bootstrapCluster } from '../../cluster/bootstrap.ts'
 import type { MemberOptions } from '../../cluster/flags.ts'
-import { customResourcesBlockedReason } from '../../cluster/level-gate.ts'
+import type { LevelGate } from '../../cluster/level-gate.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { clusterAuthority, clusterCaBundle } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
 import type { ControllerFactory } from '../../control/controller-runtime/context.ts'
+import { crdInstaller } from '../../control/controller-runtime/crd-installer.ts'
 import type { UserCertificates } from '../../feature/access/users/index.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import { inactivityWarnings } from '../../framework/lifecycle/optional-features.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
+import { loadState } from '../../framework/state/declaration.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 import { FeatureControllers } from '../repair/feature-controllers.ts'
+import { customResourcesUse } from './api-settings.ts'
 
 interface Needs {
   options: MemberOptions
@@ -27,6 +30,7 @@ interface Needs {
   addresses: ClusterAddresses
   ranges: ClusterRanges
   mesh: Mesh
+  cluster: { levels: LevelGate }
   localApi: LocalApi
   userCertificates: UserCertificates
   revocations: Revocations
@@ -42,15 +46,16 @@ export async function start(node: Needs): Promise<Started> {
   const ofFeatures = new FeatureControllers(node.features, log)
   // Loaded now, so that a new leader starts at once. `ofFeatures` reports errors.
   await Promise.allSettled(node.features.map((feature) => feature.controllers?.()))
-  const featureControllers = [ofFeatures.create, ...node.volumeControllers]
+  const crds = (await loadState(node.features, { clusterDomain: '', dnsAddress: '' })).crds.filter(
+    ({ disabledBy }) => !node.options.disabled?.some((name) => name === disabledBy),
+  )
+  const featureControllers = [crdInstaller(crds), ofFeatures.create, ...node.volumeControllers]
   const { consensus } = mesh
   const authority = clusterAuthority(liveKeyring, localApi, podStreams, consensus.clock, (pem, requester) =>
     node.userCertificates.recordSigned(pem, requester),
   )
   const heard = () =>
     new Map([...consensus.alive, ...mesh.edgesAlive()].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
-  const readyForCustomObjects = async () =>
-    customResourcesBlockedReason(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
   const start: OnLeader['start'] = ({ client, term }) => {
     const apiServer = client.as('system:apiserver')
     const bootstrapped = bootstrapCluster(apiServer, addresses)
@@ -74,7 +79,7 @@ export async function start(node: Needs): Promise<Started> {
           isSupported: () => mesh.membership?.isQuiet === true,
           mayPause: () => consensus.status.featureLevel >= compactStorageLevel,
         },
-        readyForCustomObjects,
+        readyForCustomObjects: () => node.cluster.levels.tryRaise(customResourcesUse),
         allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,
         featureControllers,
         checkCredential: credentialCheck(node.revocations, localApi.registry.view()),

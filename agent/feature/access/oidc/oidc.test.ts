@@ -8,8 +8,9 @@ import { startTestServer, type TestServer } from '../../../../test/kubectl/test-
 import { messageOf } from '../../../../test/lab/failure.ts'
 import { until } from '../../../../test/lab/until.ts'
 import { AdminRegistry } from '../../../framework/admin-rpc.ts'
+import { collectState } from '../../../framework/state/declaration.ts'
 import { checkCall, statusCall } from './rpc.ts'
-import { settingsChecks } from './settings.ts'
+import { state } from './settings.ts'
 import { start } from './start.ts'
 import { newKey, startFakeProvider } from './test/fake-provider.ts'
 import { configurationFor, signInSecret } from './test/objects.ts'
@@ -39,7 +40,7 @@ beforeEach(async () => {
   elapsedMs = 0
   olderNodes = []
   provider = await startFakeProvider(clock.nowMs)
-  api = await startTestServer({ checks: settingsChecks(assignment) })
+  api = await startTestServer({ checks: collectState(state(assignment)).checks })
   await api.client.resource(configmaps, 'kube-system').create(configurationFor(provider))
   await startFeature()
   await status()

@@ -1,5 +1,6 @@
 import { authenticationConfigMap, type Reject, SettingsSchema } from '../../../framework/settings.ts'
-import { type ClusterFacts, configMapSettings, secretSettings } from '../../../framework/settings-checks.ts'
+import { configMapSettings, secretSettings } from '../../../framework/settings-checks.ts'
+import type { ClusterFacts, Declaration } from '../../../framework/state/declaration.ts'
 import { type Configuration, parseConfiguration } from './config/configuration.ts'
 
 export const configurationName = authenticationConfigMap
@@ -40,7 +41,7 @@ export const clientSchema = new SettingsSchema({
   },
 })
 
-export const settingsChecks = ({ clusterDomain }: ClusterFacts) => [
+export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
   configMapSettings(configurationName, configurationSchema(clusterDomain)),
   secretSettings(clientSecrets, clientSchema, 'error'),
 ]

@@ -16,10 +16,12 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { helmChart } from '../../../../test/fixtures/helm-chart.ts'
 import { k3sBinding } from '../../../../test/fixtures/k3s-helm.ts'
 import type { ControllerFactory } from '../../../control/controller-runtime/context.ts'
+import { crdInstaller } from '../../../control/controller-runtime/crd-installer.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { controllers } from './controllers.ts'
+import { helmCrds } from './settings.ts'
 import {
   chartLabel,
   helmChartConfigs,
@@ -57,7 +59,7 @@ beforeEach(async () => {
     started.set(metadata!.uid!, metadata!.labels!['job-name']!)
     return fate
   }
-  const featureControllers = controllers.map(
+  const featureControllers = [crdInstaller([helmCrds]), ...controllers].map(
     (factory): ControllerFactory =>
       (context) =>
         factory({ ...context, checkCredential: async ({ id }) => (id === revokedId ? 'revoked' : undefined) }),

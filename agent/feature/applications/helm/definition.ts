@@ -88,7 +88,9 @@ function definition(
 
 const ready = '.status.conditions[?(@.type=="Ready")]'
 
-export const definitions: CustomResourceDefinition[] = [
+export const revision = 1
+
+export const crds: CustomResourceDefinition[] = [
   definition(
     helmCharts,
     'hc',

@@ -1,7 +1,8 @@
-import type { Finding, ObjectCheck, StoredObjects } from '../../../../api/object/object-check.ts'
+import type { Finding, StoredObjects } from '../../../../api/object/object-check.ts'
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import { crdNameOf, isBuiltIn } from '../../../control/controller-runtime/built-in-crd.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
+import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import {
   type HelmChart,
   helmChartConfigs,
@@ -29,8 +30,16 @@ function inspectChart(chart: HelmChart, stored: StoredObjects | undefined): Find
   return [...findings, warningAbout('spec.targetNamespace', advice)]
 }
 
-export function settingsChecks(): ObjectCheck[] {
+export const helmCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [helmCharts, helmChartConfigs],
+  load: () => import('./definition.ts'),
+  disabledBy: 'helm-controller',
+}
+
+export function state(): Declaration[] {
   return [
+    helmCrds,
     {
       resources: [helmCharts],
       matches: () => true,

@@ -35,7 +35,7 @@ const schema = new SettingsSchema({
   },
 })
 
-export const settingsChecks = (): SettingsCheck[] => [
+export const state = (): SettingsCheck[] => [
   {
     ...secretSettings({ type: 'Opaque', prefix: registriesSecret }, schema, 'warning'),
     title: `Secret ${registriesSecret}`,

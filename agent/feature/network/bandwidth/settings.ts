@@ -1,9 +1,9 @@
-import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { siteNamePattern } from '../../../../api/object/site.ts'
 import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
 import { parseWindow } from '../../../framework/bulk/windows.ts'
 import { lines, type Reject, SettingsSchema } from '../../../framework/settings.ts'
 import { configMapSettings } from '../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
 import { rulesOf, settingsName } from './shared/rules.ts'
 
 /** In bytes per second. Slower transfers would run into the timeouts of servers. */
@@ -46,4 +46,4 @@ export function rateOf(rates: readonly SiteRate[] | undefined, site: string | un
   return rule?.rate ?? Number.POSITIVE_INFINITY
 }
 
-export const settingsChecks = (): ObjectCheck[] => [configMapSettings(settingsName, bandwidthSchema)]
+export const state = (): Declaration[] => [configMapSettings(settingsName, bandwidthSchema)]

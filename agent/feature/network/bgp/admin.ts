@@ -13,11 +13,11 @@ import {
   poolsRef,
 } from '../load-balancer/index.ts'
 import { readAdvertisement } from './model/advertisement.ts'
-import { bgpCrds } from './model/crds.ts'
 import { attempt, InvalidField, quoted } from './model/fields.ts'
 import { enabledMarker, importAnnotation, peersRef, podClientsAnnotation, profilesRef } from './model/kinds.ts'
 import { readPassword, readPeer, slowFailoverAdvice } from './model/peer.ts'
 import type { NewPeer } from './rpc.ts'
+import { bgpCrds } from './settings.ts'
 
 export interface AdminSources {
   client: Client

@@ -1,7 +1,8 @@
 import { expect, test } from 'bun:test'
 import type { ApiObject, KubernetesObject } from '../../../../api/object/object.ts'
+import { collectState } from '../../../framework/state/declaration.ts'
 import { importAnnotation, podClientsAnnotation } from './model/kinds.ts'
-import { settingsChecks } from './settings.ts'
+import { state } from './settings.ts'
 
 const peer = { myASN: 64512, peerASN: 64513, peerAddress: '192.168.1.1' }
 
@@ -11,7 +12,7 @@ async function inspect(kind: string, spec: object, annotations = {}, deployments
     metadata: { namespace: 'metallb-system', annotations },
     spec: kind === 'BGPPeer' ? { ...peer, ...spec } : spec,
   } as ApiObject
-  return settingsChecks()[0]!.inspect(object, () => true, { get: () => undefined, list: () => deployments })
+  return collectState(state()).checks[0]!.inspect(object, () => true, { get: () => undefined, list: () => deployments })
 }
 
 const refused: Record<string, [field: string, value: unknown][]> = {

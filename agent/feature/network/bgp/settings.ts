@@ -1,8 +1,9 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
-import type { Finding, ObjectCheck } from '../../../../api/object/object-check.ts'
+import type { Finding } from '../../../../api/object/object-check.ts'
 import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
+import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/index.ts'
 import { communitiesRef, peersRef, profilesRef } from './model/kinds.ts'
 
@@ -24,10 +25,18 @@ async function findingsOf(object: ApiObject): Promise<Finding[]> {
     : []
 }
 
+export const bgpCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
+  load: () => import('./model/crds.ts'),
+  installedBy: '`skein bgp enable` or `skein bgp add`',
+}
+
 /** References between objects are checked later, in their status, so that manifests apply in any order. */
-export const settingsChecks = (): ObjectCheck[] => [
+export const state = (): Declaration[] => [
+  bgpCrds,
   {
-    resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
+    resources: bgpCrds.resources,
     matches: ({ metadata }) => poolNamespaces.includes(metadata.namespace ?? ''),
     // MetalLB itself supports more fields, and validates its own objects.
     inspect: (object, _exists, stored) =>

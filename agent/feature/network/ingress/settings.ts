@@ -11,7 +11,8 @@ import type { ConfigMap, Secret, Service } from '../../../../api/schema/generate
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { isForIngressController } from '../../../../api/schema/warning/ingress-access.ts'
 import { settingsNamespace } from '../../../framework/settings.ts'
-import { type ClusterFacts, metadataSettings, warningAbout } from '../../../framework/settings-checks.ts'
+import { metadataSettings, warningAbout } from '../../../framework/settings-checks.ts'
+import type { ClusterFacts, Declaration } from '../../../framework/state/declaration.ts'
 import { gateways, routeKinds } from './model/gateway-kinds.ts'
 import {
   budgetAnnotation,
@@ -40,7 +41,7 @@ const defaultCertificate: ObjectCheck = {
 
 const isNamespaceOrAll = (word: string) => /^(\*|[a-z0-9-]{0,63})$/.test(word.trim())
 
-export const settingsChecks = ({ clusterDomain }: ClusterFacts): ObjectCheck[] => [
+export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
   {
     resources: [ingresses],
     matches: ({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isForIngressController),

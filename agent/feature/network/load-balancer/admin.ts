@@ -1,49 +1,29 @@
 import type { Client } from '../../../../api/client/client.ts'
 import { ApiError, isReason } from '../../../../api/object/api-error.ts'
-import { customresourcedefinitions, namespaces } from '../../../../api/schema/generated/resources.ts'
-import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { DeclaredCrds } from '../../../framework/state/declaration.ts'
 import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { poolCrds } from './controller/crds.ts'
 import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
 import type { NewPool, PoolList } from './rpc.ts'
+import { poolCrds } from './settings.ts'
 
 const namespace = poolNamespaces[0]!
-const servedWithinMs = 30_000
 
 function unlessThere(error: unknown): void {
   if (!isReason(error, 'AlreadyExists')) throw error
 }
 
-/** Installs the CRDs for pools and advertisements. Existing CRDs, such as MetalLB's own, are not changed. */
-export async function enablePools(
-  client: Client,
-  moreCrds: readonly CustomResourceDefinition[] = [],
-): Promise<Record<string, never>> {
-  const crds = [...poolCrds, ...moreCrds]
-  const refs = crds.map(({ spec: { group, names, versions } }) => ({
-    group,
-    version: versions[0]!.name,
-    resource: names.plural,
-    kind: names.kind,
-    namespaced: true,
-  }))
+/** Installs the CRDs for pools and advertisements. MetalLB's own CRDs are not changed. */
+export async function enablePools(client: Client, ...more: DeclaredCrds[]): Promise<Record<string, never>> {
   await client
     .resource(namespaces)
     .create({ metadata: { name: namespace } })
     .catch(unlessThere)
-  for (const definition of crds) await client.resource(customresourcedefinitions).create(definition).catch(unlessThere)
-  for (const endMs = performance.now() + servedWithinMs; ; await Bun.sleep(50)) {
-    try {
-      await Promise.all(refs.map((ref) => client.resource(ref).list()))
-      return {}
-    } catch (error) {
-      if (!isReason(error, 'NotFound')) throw error
-      if (performance.now() > endMs)
-        throw new AdminRefusal('pools are not available yet: see kubectl describe crd ipaddresspools.metallb.io')
-    }
-  }
+  for (const crds of [poolCrds, ...more]) await installCrds(client, crds)
+  return {}
 }
 
 /** A pool and its advertisement, of the same name. */

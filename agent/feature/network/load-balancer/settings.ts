@@ -9,9 +9,10 @@ import {
   metadataSettings,
   systemConfigMapCheck,
 } from '../../../framework/settings-checks.ts'
+import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
-import { poolNamespaces, poolsRef } from './controller/kinds.ts'
+import { advertisementsRef, poolNamespaces, poolsRef } from './controller/kinds.ts'
 
 /** Each key is the name of a node, and holds that node's `--api-address` values. */
 const apiAddresses = systemConfigMapCheck(apiAddressName, (data) =>
@@ -48,7 +49,15 @@ const requestedAddresses: MetadataRule = async (_, service) => {
   return typeof asked === 'string' ? [asked] : []
 }
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const poolCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [poolsRef, advertisementsRef],
+  load: () => import('./controller/crds.ts'),
+  installedBy: '`skein pool enable`, or the first pool or BGP peer',
+}
+
+export const state = (): Declaration[] => [
+  poolCrds,
   apiAddresses,
   pools,
   managedConfigMap(planName, 'edit the IPAddressPools instead'),

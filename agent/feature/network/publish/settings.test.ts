@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
-import { settingsChecks } from './settings.ts'
+import { collectState } from '../../../framework/state/declaration.ts'
+import { state } from './settings.ts'
 
 test('the check of a very long list of nodes looks up only its beginning', async () => {
   const names = Array.from({ length: 30_000 }, (_, index) => `n${index}`)
@@ -9,7 +10,7 @@ test('the check of a very long list of nodes looks up only its beginning', async
     metadata: { name: 'web', annotations: { 'skein.local/publish-nodes': names.join() } },
   }
   const asked: string[] = []
-  const findings = await settingsChecks()[0]!.inspect(service, (_, name) => {
+  const findings = await collectState(state()).checks[0]!.inspect(service, (_, name) => {
     asked.push(name)
     return name !== 'n1'
   })

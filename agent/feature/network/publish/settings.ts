@@ -2,6 +2,7 @@ import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { ingresses, nodes, services } from '../../../../api/schema/generated/resources.ts'
 import { metadataSettings } from '../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
 import { wordsOf } from './allow-list.ts'
 import { nodesAnnotation, publishAnnotation } from './annotations.ts'
 import type { Published } from './publication.ts'
@@ -27,4 +28,4 @@ function publishAnnotations(resource: ResourceRef): ObjectCheck {
   })
 }
 
-export const settingsChecks = (): ObjectCheck[] => [publishAnnotations(services), publishAnnotations(ingresses)]
+export const state = (): Declaration[] => [publishAnnotations(services), publishAnnotations(ingresses)]

@@ -5,6 +5,7 @@ import { customresourcedefinitions, ingresses } from '../../../../api/schema/gen
 import type { ConfigMap, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { decodeSecretData, type SettingKey, type SettingsData, SettingsSchema } from '../../../framework/settings.ts'
 import { configMapSettings, secretSettings, warningAbout } from '../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
 import { ignoredAmong, issuerNamedBy, termsOf } from './annotations.ts'
 import { openProvider } from './dns/open.ts'
 import type { DnsSettings } from './dns/provider.ts'
@@ -186,7 +187,7 @@ const certificateAnnotations: ObjectCheck = {
   },
 }
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const state = (): Declaration[] => [
   configMapSettings(authoritySettings, authoritySchema),
   secretSettings(issuerSecrets, issuerSchema, 'warning'),
   certificateAnnotations,

@@ -1,9 +1,10 @@
 import { expect, test } from 'bun:test'
 import { messageOf } from '../../../../test/lab/failure.ts'
+import { collectState } from '../../../framework/state/declaration.ts'
 import { componentStarting } from '../../../framework/warnings.ts'
 import { acknowledge, unacknowledge } from './acknowledge.ts'
 import { acknowledgementsName, maxAcknowledgements } from './acknowledgement.ts'
-import { settingsChecks } from './settings.ts'
+import { state } from './settings.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
 
 const disk = (subject: string) => warningOf('disk-failing', `${subject} fails`, { subject })
@@ -89,8 +90,8 @@ test('an invalid entry, or one too many, is refused when the ConfigMap is writte
   const problemsIn = async (values: string[]) => {
     const metadata = { namespace: 'kube-system', name: acknowledgementsName }
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: Object.fromEntries(values.entries()) }
-    const findings = await settingsChecks()
-      .at(-1)!
+    const findings = await collectState(state())
+      .checks.at(-1)!
       .inspect(object, () => true)
     return findings.map(({ field, message }) => `${field} ${message}`)
   }

@@ -1,9 +1,10 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
-import type { Finding, ObjectCheck } from '../../../../api/object/object-check.ts'
+import type { Finding } from '../../../../api/object/object-check.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
 import { durationMs } from '../../../framework/duration.ts'
 import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
 import { invalidValue, secretSettings, systemConfigMapCheck } from '../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
 import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
 import { detectFormat, webhookFormats } from './webhook-formats.ts'
 
@@ -119,7 +120,7 @@ function acknowledgementFindings(data: SettingsData): Finding[] {
   })
 }
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const state = (): Declaration[] => [
   secretSettings(receiverSecrets, receiverSchema, 'error'),
   systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
 ]

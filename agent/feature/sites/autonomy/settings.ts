@@ -1,9 +1,13 @@
-import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { autonomyLabel } from '../../../../api/object/site.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import { autonomyLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { metadataSettings } from '../../../framework/settings-checks.ts'
+import { type Declaration, levelUse } from '../../../framework/state/declaration.ts'
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const autonomyUse = levelUse(autonomyLevel, 'site autonomy')
+
+export const state = (): Declaration[] => [
+  autonomyUse,
   metadataSettings([namespaces], 'labels', {
     [autonomyLabel]: (value) => (value === 'site' ? [] : ['this value has no effect: the only valid value is "site"']),
   }),

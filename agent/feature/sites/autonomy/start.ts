@@ -40,10 +40,9 @@ export async function start(node: Needs): Promise<Started> {
     },
     retry: { firstMs: 1000, maxMs: 60_000 },
   })
-  const nameOf = (key: string) => mesh.nameOf(key) ?? key
   const level: AutonomyLevel = new AutonomyLevel({
-    consensus: mesh.consensus,
-    nameOf,
+    levels: node.cluster.levels,
+    isLeader: () => mesh.consensus.status.role === 'leader',
     isWanted,
     changed: () => loader.wake(),
     log,

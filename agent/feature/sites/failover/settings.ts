@@ -1,5 +1,5 @@
-import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { failoverConfigMap, failoverSchema } from '../../../control/controller/node/failover-settings.ts'
 import { configMapSettings } from '../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
 
-export const settingsChecks = (): ObjectCheck[] => [configMapSettings(failoverConfigMap, failoverSchema)]
+export const state = (): Declaration[] => [configMapSettings(failoverConfigMap, failoverSchema)]

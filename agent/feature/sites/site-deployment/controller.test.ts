@@ -6,11 +6,13 @@ import { sites } from '../../../../api/object/site-kind.ts'
 import { customresourcedefinitions, deployments, nodes, pods } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { readiness } from '../../../control/controller/node/lifecycle.ts'
+import { crdInstaller } from '../../../control/controller-runtime/crd-installer.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { siteCrd } from '../sites/crd.ts'
 import { controllers } from './controllers.ts'
+import { siteDeploymentCrds } from './settings.ts'
 import { siteDeployments } from './shared/kind.ts'
 
 let time: VirtualTime
@@ -53,7 +55,12 @@ async function addSite(name: string, values = {}) {
 beforeEach(async () => {
   time = new VirtualTime(1)
   const fateOf = (pod: Pod) => (pod.spec!.containers[0]!.image === 'bad' ? 'pend' : 'run')
-  cluster = await SimulatedCluster.start({ nodes: 0, clock: time, fateOf, featureControllers: controllers })
+  cluster = await SimulatedCluster.start({
+    nodes: 0,
+    clock: time,
+    fateOf,
+    featureControllers: [crdInstaller([siteDeploymentCrds]), ...controllers],
+  })
   await of(customresourcedefinitions).create(siteCrd)
   await until(async () => (await of(sites).list()) && of(siteDeployments).list())
   for (const name of ['a', 'b', 'c']) await addSite(name)

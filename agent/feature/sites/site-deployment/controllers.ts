@@ -1,12 +1,10 @@
 import { sites } from '../../../../api/object/site-kind.ts'
-import { installCrd, whenServed } from '../../../control/controller-runtime/built-in-crd.ts'
+import { whenServed } from '../../../control/controller-runtime/built-in-crd.ts'
 import type { ControllerFactory } from '../../../control/controller-runtime/context.ts'
 import { Controller } from '../../../control/controller-runtime/controller.ts'
 import { siteDeploymentController } from './controller.ts'
-import { siteDeploymentDefinition } from './definition.ts'
 import { siteDeployments } from './shared/kind.ts'
 
 export const controllers: ControllerFactory[] = [
-  installCrd(siteDeploymentDefinition, 1),
   whenServed([sites, siteDeployments], async (context) => new Controller(context, siteDeploymentController(context))),
 ]

@@ -58,7 +58,7 @@ const spec: JsonSchema = {
 
 const { group, version, resource, kind } = siteDeployments
 
-export const siteDeploymentDefinition = {
+const siteDeploymentDefinition = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: `${resource}.${group}` },
@@ -91,3 +91,6 @@ export const siteDeploymentDefinition = {
     ],
   },
 } as CustomResourceDefinition
+
+export const revision = 1
+export const crds = [siteDeploymentDefinition]

@@ -1,20 +1,21 @@
 /** What `skein site` does on the node. Reading needs no quorum. */
 import type { Client } from '../../../../api/client/client.ts'
+import { objectWhen } from '../../../../api/client/object-when.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../api/object/site-kind.ts'
-import { customresourcedefinitions, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
+import { nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { siteCrd } from './crd.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import type { SiteDetails } from './rpc.ts'
+import { siteCrds } from './state.ts'
 import { type SiteSummary, summarize } from './summary.ts'
 
 const merge = { type: 'merge' } as const
 const renamedFromAnnotation = 'skein.local/renamed-from'
-const servedWithinMs = 20_000
 
 interface SiteState {
   nodes: Node[]
@@ -110,13 +111,7 @@ export async function renameSite(client: Client, from: string, to: string): Prom
 
 /** Installs the CRD in a cluster that has none yet, and waits until the leader has created the Site. */
 async function untilStored(client: Client, name: string): Promise<void> {
-  const read = () => client.resource(sites).get(name).catch(unless('NotFound'))
-  if (await read()) return
-  await client.resource(customresourcedefinitions).create(structuredClone(siteCrd)).catch(unless('AlreadyExists'))
-  for (const endMs = performance.now() + servedWithinMs; !(await read()); await Bun.sleep(200)) {
-    if (performance.now() < endMs) continue
-    throw new AdminRefusal(
-      'Site objects are not available yet: upgrade all nodes, and see kubectl describe crd sites.skein.local',
-    )
-  }
+  await installCrds(client, siteCrds)
+  if (!(await objectWhen(client.resource(sites), name, () => true)))
+    throw new AdminRefusal('Site objects are not available yet: upgrade all nodes, and run this again')
 }

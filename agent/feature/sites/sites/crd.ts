@@ -1,8 +1,9 @@
 import { siteNamePattern } from '../../../../api/object/site.ts'
 import { defaultLostAfter, sites } from '../../../../api/object/site-kind.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
-import { crdNameOf, installCrd } from '../../../control/controller-runtime/built-in-crd.ts'
-import type { ControllerFactory } from '../../../control/controller-runtime/context.ts'
+import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
+import { crdInstaller } from '../../../control/controller-runtime/crd-installer.ts'
+import { siteCrds } from './state.ts'
 
 const spec = {
   home: { type: 'boolean', description: 'The site gets as many voters as it can hold.' },
@@ -64,4 +65,6 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const controllers: ControllerFactory[] = [installCrd(siteCrd, 1)]
+export const revision = 1
+export const crds = [siteCrd]
+export const controllers = [crdInstaller([siteCrds])]

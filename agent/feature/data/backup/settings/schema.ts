@@ -16,6 +16,7 @@ import {
   secretSettings,
   warningAbout,
 } from '../../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../../framework/state/declaration.ts'
 import { type Address, locationOf, parseAddress } from '../destination/address.ts'
 import { credentialChoices, credentialNames } from '../destination/credentials.ts'
 import { scheduleObject, scheduleSchema } from '../scheduled/settings.ts'
@@ -147,7 +148,7 @@ function overriddenKeys(earlier: EarlierObject): ObjectCheck {
   }
 }
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const state = (): Declaration[] => [
   configMapSettings(backupObject.name, backupSchema),
   secretSettings(backupSecrets, credentialsSchema, 'error'),
   configMapSettings(scheduleObject.name, scheduleSchema),

@@ -11,13 +11,14 @@ import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
 import { messageOf } from '../../../../../test/lab/failure.ts'
 import { linesOf } from '../../../../../test/lab/warning-lines.ts'
+import { collectState } from '../../../../framework/state/declaration.ts'
 import { parseAddress } from '../destination/address.ts'
 import { withDestination } from '../destination/open.ts'
 import { announcedStores, announceStores } from '../volume/store/announcement.ts'
 import { BackupSettings } from './cluster-settings.ts'
 import { destinationGuard } from './guard.ts'
 import { addDestination, removeDestination, showSettings } from './requests.ts'
-import { backupSchema, credentialsSchema, earlierObjects, settingsChecks } from './schema.ts'
+import { backupSchema, credentialsSchema, earlierObjects, state } from './schema.ts'
 import { confirmedSchedule, storeSettings } from './stored.ts'
 
 const { schedule, volumes } = earlierObjects
@@ -40,7 +41,13 @@ const open = (practiceKey?: string) =>
   })
 
 beforeEach(async () => {
-  localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p', checks: settingsChecks() })
+  localApi = await startLocalApi({
+    store: new MemoryStore({ clock }),
+    clock,
+    log,
+    peer: 'p',
+    checks: collectState(state()).checks,
+  })
   localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
   client = localApi.client('system:skein:test')
   await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })

@@ -69,7 +69,7 @@ const status = object(
   },
 )
 
-export const volumeCrdRevision = 1
+export const revision = 1
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },
@@ -107,3 +107,5 @@ export const volumeCrd: CustomResourceDefinition = {
     ],
   },
 }
+
+export const crds = [volumeCrd]

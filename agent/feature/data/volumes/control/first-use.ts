@@ -8,7 +8,7 @@ import {
 import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { nextBackoffMs } from '../../../../../mesh/clock/backoff.ts'
-import { crdNameOf, whenServed, writeCrd } from '../../../../control/controller-runtime/built-in-crd.ts'
+import { crdNameOf, whenServed } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { ControlContext, ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import {
   Controller,
@@ -16,10 +16,12 @@ import {
   watch,
   watchMetadata,
 } from '../../../../control/controller-runtime/controller.ts'
+import { writeCrds } from '../../../../control/controller-runtime/crd-installer.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../../control/object/volume-match.ts'
 import type { VolumeServices } from './services.ts'
+import { volumeCrds } from './settings.ts'
 
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'
@@ -46,7 +48,7 @@ export function volumeControllers(services: VolumeServices): ControllerFactory[]
   ]
 }
 
-function installer({ informers, clock }: ControlContext, { raiseLevel }: VolumeServices): ControllerDefinition {
+function installer({ client, informers, clock }: ControlContext, { raiseLevel }: VolumeServices): ControllerDefinition {
   const crdName = crdNameOf(replicatedVolumes)
   const classes = informers.of(storageclasses)
   const isWaiting = (claim: PersistentVolumeClaim): boolean =>
@@ -74,9 +76,8 @@ function installer({ informers, clock }: ControlContext, { raiseLevel }: VolumeS
         ...classes.list().filter(({ metadata }) => metadata?.annotations?.[inUseAnnotation]),
       ]
       if (!stored && waiting.length === 0) return undefined
-      const steps = await raiseLevel()
-      if (steps) {
-        const message = `Copied and mirrored volumes need this release on every node: ${steps}`
+      const message = await raiseLevel()
+      if (message) {
         const [earlier, atMs] = [reported, clock.nowMs()]
         reported = new Map()
         for (const object of waiting) {
@@ -89,8 +90,7 @@ function installer({ informers, clock }: ControlContext, { raiseLevel }: VolumeS
         }
         return upgradeCheckMs
       }
-      const { volumeCrd, volumeCrdRevision } = await import('./crd.ts')
-      await writeCrd(writer, stored, volumeCrd, volumeCrdRevision)
+      await writeCrds(client, volumeCrds)
       return undefined
     },
   }

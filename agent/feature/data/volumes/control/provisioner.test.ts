@@ -16,7 +16,7 @@ test('the first PVC waits for the upgrade, then gets a volume that can grow', as
   scene = await VolumeScene.start()
   scene.upgrade = 'upgrade node-2'
   await scene.run('copied')
-  expect(await scene.events()).toContain('need this release on every node: upgrade node-2')
+  expect(await scene.events()).toContain('ProvisioningFailed: upgrade node-2')
   expect((await scene.of(customresourcedefinitions).list()).items).toEqual([])
   await scene.pass(120)
   const { items } = await scene.of(events).list()

@@ -1,13 +1,37 @@
 import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
-import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
+import { replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { invalidValue } from '../../../../framework/settings-checks.ts'
+import { type Declaration, type DeclaredCrds, levelUse } from '../../../../framework/state/declaration.ts'
+import { snapshotClasses, snapshotContents, volumeSnapshots } from '../snapshot/kinds.ts'
 
-export function settingsChecks(): ObjectCheck[] {
+export const volumeCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [replicatedVolumes],
+  load: () => import('./crd.ts'),
+  installedBy: 'The first copied or mirrored volume',
+}
+
+export const snapshotCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [volumeSnapshots, snapshotContents, snapshotClasses],
+  load: () => import('../snapshot/definitions.ts'),
+  installedBy: '`skein volume enable-snapshots`',
+}
+
+export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')
+
+export function state(): Declaration[] {
   const inspect: ObjectCheck['inspect'] = async (object) => {
     const { problems } = (await import('./parameters.ts')).readClass(object as unknown as StorageClass)
     return problems.map(({ field, value, message }) => invalidValue(field, value, message))
   }
-  return [{ resources: [storageclasses], matches: ({ provisioner }) => provisioner === volumeDriver, inspect }]
+  return [
+    replicatedVolumesUse,
+    snapshotCrds,
+    volumeCrds,
+    { resources: [storageclasses], matches: ({ provisioner }) => provisioner === volumeDriver, inspect },
+  ]
 }

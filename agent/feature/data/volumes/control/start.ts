@@ -1,8 +1,6 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
-import { replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
-import { upgradeSteps } from '../../../../cluster/level-gate.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { nodeDataCall } from '../../../../cluster/rpc.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
@@ -10,22 +8,20 @@ import type { Started } from '../../../../framework/feature.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { volumeControllers } from './first-use.ts'
 import { verifySuccessorsCall } from './rpc.ts'
+import { replicatedVolumesUse } from './settings.ts'
 
 interface Needs {
-  mesh: Mesh
+  cluster: { levels: LevelGate }
   localApi: LocalApi
   holderReports: HolderReports
 }
 
 export async function start({
-  mesh,
+  cluster,
   localApi,
   holderReports,
 }: Needs): Promise<Started<{ volumeControllers: ControllerFactory[] }>> {
-  async function raiseLevel(): Promise<string | undefined> {
-    const lagging = await mesh.consensus.requireLevel(replicatedVolumesLevel)
-    return lagging.length === 0 ? undefined : upgradeSteps(lagging, (key) => mesh.nameOf(key) ?? key)
-  }
+  const raiseLevel = () => cluster.levels.tryRaise(replicatedVolumesUse)
   const check =
     (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
     async ({ name }: { name: string }): Promise<string[]> => {

@@ -117,7 +117,9 @@ function definitionOf(
   } as CustomResourceDefinition
 }
 
-export const snapshotDefinitions: CustomResourceDefinition[] = [
+export const revision = 1
+
+export const crds: CustomResourceDefinition[] = [
   definitionOf(volumeSnapshots, ['vs'], object(snapshot, 'spec'), {
     ReadyToUse: '.status.readyToUse',
     SourcePVC: '.spec.source.persistentVolumeClaimName',

@@ -1,15 +1,13 @@
 import type { Client } from '../../../../../api/client/client.ts'
-import { objectWhen } from '../../../../../api/client/object-when.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
-import { clusterroles, customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
-import { isEstablished } from '../../../../control/controller-runtime/built-in-crd.ts'
+import { clusterroles } from '../../../../../api/schema/generated/resources.ts'
+import { installCrds } from '../../../../control/controller-runtime/crd-installer.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { snapshotCrds } from '../control/settings.ts'
 import { isDefaultClass } from './binding.ts'
-import { snapshotDefinitions } from './definitions.ts'
 import { defaultClassAnnotation, snapshotApiVersion, snapshotClasses, snapshotGroup, volumeSnapshots } from './kinds.ts'
 
 const verbsByRole = {
@@ -19,7 +17,7 @@ const verbsByRole = {
 
 /** Creates what is missing of the CRDs, a default class, and permissions like those for PVCs. Returns what it created. */
 export async function installSnapshotApi(client: Client): Promise<string[]> {
-  const created: string[] = []
+  const created = (await installCrds(client, snapshotCrds)).map((name) => `CustomResourceDefinition/${name}`)
   const create = async <T extends KubernetesObject>(ref: ResourceRef<T>, object: T) => {
     try {
       await client.resource(ref).create(object)
@@ -27,11 +25,6 @@ export async function installSnapshotApi(client: Client): Promise<string[]> {
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
     }
-  }
-  for (const crd of snapshotDefinitions) await create(customresourcedefinitions, crd)
-  for (const name of snapshotDefinitions.map(nameOf)) {
-    if (await objectWhen(client.resource(customresourcedefinitions), name, isEstablished)) continue
-    throw new AdminRefusal(`a CRD is not served yet: see kubectl describe crd ${name}, and run this again`)
   }
   for (const [role, verbs] of Object.entries(verbsByRole)) {
     const labels = { [`rbac.authorization.k8s.io/aggregate-to-${role}`]: 'true' }

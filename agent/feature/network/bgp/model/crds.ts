@@ -63,7 +63,9 @@ const peerCrd = definitionOf(peersRef, schemaOf(peerFields), {
 // The fields of the older version are a subset, so it needs no conversion.
 peerCrd.spec.versions.push({ ...peerCrd.spec.versions[0]!, name: 'v1beta1', storage: false })
 
-export const bgpCrds = [
+export const revision = 1
+
+export const crds = [
   definitionOf(profilesRef, schemaOf(profileFields), accepted),
   definitionOf(communitiesRef, schemaOf({ communities: list(object({ name: text, value: text })) }), accepted),
   definitionOf(bgpAdvertisementsRef, schemaOf(advertisementFields), {

@@ -48,7 +48,9 @@ const advertisementSpec = object({
   interfaces: list(text, "Interfaces to announce on; default: the interface on the address's network."),
 })
 
-export const poolCrds = [
+export const revision = 1
+
+export const crds = [
   definitionOf(poolsRef, object({ spec: object(poolSpec, 'addresses'), status: poolStatus }, 'spec'), {
     Addresses: '.spec.addresses',
     Accepted: '.status.conditions[0].status',

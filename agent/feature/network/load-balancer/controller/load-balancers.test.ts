@@ -9,7 +9,7 @@ import {
 import type { ServiceSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
 import { planName } from '../../../../network/ownership/announcement-plan.ts'
-import { poolCrds } from './crds.ts'
+import { crds as poolCrds } from './crds.ts'
 import { advertisementsRef, poolsRef } from './kinds.ts'
 
 let cluster: SimulatedCluster

@@ -1,7 +1,7 @@
-import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
 import { siteNamePattern } from '../../../../../api/object/site.ts'
 import { type Reject, SettingsSchema } from '../../../../framework/settings.ts'
 import { secretSettings } from '../../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../../framework/state/declaration.ts'
 import { parseAddress } from '../../../../network/address/address.ts'
 import { isHostName, plainName, splitPort } from '../../../../network/address/host-name.ts'
 import { parseTsigKey } from '../../../../network/dns-update/tsig-key.ts'
@@ -78,4 +78,4 @@ export const zoneSchema = new SettingsSchema({
 
 export type ZoneSettings = ReturnType<typeof zoneSchema.read>
 
-export const settingsChecks = (): ObjectCheck[] => [secretSettings(zoneSecrets, zoneSchema, 'warning')]
+export const state = (): Declaration[] => [secretSettings(zoneSecrets, zoneSchema, 'warning')]

@@ -23,7 +23,7 @@ const spec = {
 
 const { group, version, resource, kind } = upgrades
 
-export const upgradeCrd = {
+const upgradeCrd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: `${resource}.${group}` },
@@ -63,3 +63,6 @@ export const upgradeCrd = {
     ],
   },
 } as CustomResourceDefinition
+
+export const revision = 1
+export const crds = [upgradeCrd]

@@ -5,6 +5,7 @@ import { parseWindow } from '../../../../framework/bulk/windows.ts'
 import { durationMs } from '../../../../framework/duration.ts'
 import { lines, SettingsSchema, settingsNamespace } from '../../../../framework/settings.ts'
 import { configMapSettings } from '../../../../framework/settings-checks.ts'
+import type { Declaration, DeclaredCrds } from '../../../../framework/state/declaration.ts'
 import { verifyRelease } from '../../../../release/manifest.ts'
 import { parseSigningKey, type SigningKey } from '../../../../release/signature.ts'
 import { type Upgrade, type UpgradeSpec, upgrades } from '../shared/kind.ts'
@@ -65,7 +66,14 @@ export function specProblems(spec: UpgradeSpec, trusted: readonly SigningKey[]):
   return problems
 }
 
-export function settingsChecks(): ObjectCheck[] {
+export const upgradeCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [upgrades],
+  load: () => import('./crd.ts'),
+  installedBy: 'The first trusted release key',
+}
+
+export function state(): Declaration[] {
   const inspect: ObjectCheck['inspect'] = (object, _exists, view) => {
     const { spec } = object as unknown as Upgrade
     return specProblems(spec, view ? trustedKeysIn(view) : []).map(
@@ -79,6 +87,7 @@ export function settingsChecks(): ObjectCheck[] {
     )
   }
   return [
+    upgradeCrds,
     configMapSettings(settingsName, upgradeSchema),
     { resources: [upgrades], matches: (object) => 'spec' in object, inspect },
   ]

@@ -1,11 +1,9 @@
 /** Carries out the plan on the leader. */
 
-import { isReason } from '../../../../../api/object/api-error.ts'
-import { customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
+import { writeCrds } from '../../../../control/controller-runtime/crd-installer.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
 import { parseManifest } from '../../../../release/manifest.ts'
-import { upgradeCrd } from '../model/crd.ts'
-import { configMapIn, rebootLockName, trustedKeysIn } from '../model/settings.ts'
+import { configMapIn, rebootLockName, trustedKeysIn, upgradeCrds } from '../model/settings.ts'
 import { goalOf, isConfirmed, isRollback, releaseIdOf } from '../plan/goal.ts'
 import { planRollout } from '../plan/plan.ts'
 import { type Progress, type Upgrade, upgradeName, upgrades } from '../shared/kind.ts'
@@ -16,13 +14,7 @@ const silenceMs = 10_000
 
 /** A cluster that trusts no key does not carry the CRD. */
 export async function ensureCrd({ view, client }: Context): Promise<void> {
-  if (view.get(customresourcedefinitions, '', upgradeCrd.metadata!.name!) || trustedKeysIn(view).length === 0) return
-  await client
-    .resource(customresourcedefinitions)
-    .create(structuredClone(upgradeCrd))
-    .catch((error) => {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    })
+  if (trustedKeysIn(view).length > 0) await writeCrds(client, upgradeCrds)
 }
 
 /** Returns the reconcile function for one term. */

@@ -4,15 +4,17 @@ import { AutonomyLevel } from './level.ts'
 
 test('the first autonomous namespace raises the level, once no node lags', async () => {
   let isWanted = false
-  let lagging = [{ id: 'till', isOlder: true }]
-  const status = { role: 'leader' as const, featureLevel: 3 }
-  const requireLevel = async (wanted: number) => {
-    if (lagging.length === 0) status.featureLevel = wanted
-    return lagging
-  }
+  let obstacle: string | undefined = 'upgrade till'
+  const status = { featureLevel: 3 }
   const level = new AutonomyLevel({
-    consensus: { status, requireLevel },
-    nameOf: (key) => key,
+    levels: {
+      has: (wanted) => status.featureLevel >= wanted,
+      async tryRaise(use) {
+        if (!obstacle) status.featureLevel = use.level
+        return obstacle
+      },
+    },
+    isLeader: () => true,
     isWanted: () => isWanted,
     changed() {},
     log: silentLogger,
@@ -24,7 +26,7 @@ test('the first autonomous namespace raises the level, once no node lags', async
   expect(await state()).toEqual([false, 3])
   isWanted = true
   expect(await state()).toEqual([false, 3, 'upgrade till'])
-  lagging = []
+  obstacle = undefined
   expect(await state()).toEqual([true, 4])
   await level.reconciler.stop()
 })

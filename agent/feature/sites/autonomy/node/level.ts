@@ -1,14 +1,13 @@
-import type { Consensus } from '../../../../../mesh/consensus/consensus.ts'
-import { autonomyLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { upgradeSteps } from '../../../../cluster/level-gate.ts'
+import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Warning } from '../../../../framework/warning.ts'
+import { autonomyUse } from '../settings.ts'
 import { autonomyBlocked } from './warnings.ts'
 
 interface LevelOptions {
-  consensus: Pick<Consensus, 'requireLevel'> & { status: Pick<Consensus['status'], 'role' | 'featureLevel'> }
-  nameOf(key: string): string
+  levels: Pick<LevelGate, 'has' | 'tryRaise'>
+  isLeader(): boolean
   /** Whether any namespace is autonomous. Wake the reconciler when that changes. */
   isWanted(): boolean
   /** Called when `isEnabled` may have changed. */
@@ -35,14 +34,14 @@ export class AutonomyLevel {
   }
 
   get isEnabled(): boolean {
-    return this.#options.isWanted() && this.#options.consensus.status.featureLevel >= autonomyLevel
+    return this.#options.isWanted() && this.#options.levels.has(autonomyUse.level)
   }
 
   async #reconcile(): Promise<number | undefined> {
-    const { consensus, nameOf, isWanted, changed } = this.#options
+    const { levels, isLeader, isWanted, changed } = this.#options
     const isWaiting = () => isWanted() && !this.isEnabled
-    const lagging = isWaiting() && consensus.status.role === 'leader' ? await consensus.requireLevel(autonomyLevel) : []
-    this.warnings = lagging.length > 0 ? [autonomyBlocked(upgradeSteps(lagging, nameOf))] : []
+    const obstacle = isWaiting() && isLeader() ? await levels.tryRaise(autonomyUse) : undefined
+    this.warnings = obstacle ? [autonomyBlocked(obstacle)] : []
     changed()
     return isWaiting() ? recheckMs : undefined
   }

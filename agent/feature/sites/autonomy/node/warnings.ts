@@ -6,10 +6,11 @@ export const autonomyBlocked = defineWarning(
     code: 'autonomy-blocked',
     severity: 'warning',
     scope: 'cluster',
-    summary: 'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy.',
+    summary:
+      'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy, or the snapshot before it failed.',
     remedy: 'Upgrade, start or remove the named nodes.',
   },
-  (remedy: string) => ({ text: 'site autonomy is off until every node runs this release', remedy }),
+  (remedy: string) => ({ text: 'site autonomy is not on yet', remedy }),
 )
 
 export const autonomyLabelInvalid = defineWarning(

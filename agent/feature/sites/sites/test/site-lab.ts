@@ -7,9 +7,10 @@ import { Membership } from '../../../../../mesh/identity/membership.ts'
 import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
 import { startControl } from '../../../../control/control.ts'
+import { crdInstaller } from '../../../../control/controller-runtime/crd-installer.ts'
 import { addNodes, fakeNode } from '../../../../control/test/fake-worker.ts'
 import { SiteController } from '../controller.ts'
-import { controllers } from '../crd.ts'
+import { siteCrds } from '../state.ts'
 
 /** The real API and controllers in memory. The nodes a and b share one network, and c and d another. */
 export async function siteLab({ voters = ['a'], allowsCrds = true, joinedMs = [0, 1, 2, 3] } = {}) {
@@ -31,7 +32,7 @@ export async function siteLab({ voters = ['a'], allowsCrds = true, joinedMs = [0
     await announce(name)
     await addNodes(client, [fakeNode(name)])
   }
-  const features = { featureControllers: controllers, allowsCustomObjects: () => allowsCrds }
+  const features = { featureControllers: [crdInstaller([siteCrds])], allowsCustomObjects: () => allowsCrds }
   const control = startControl({ client, term: 1, clock, log, clusterCaPem: '', ...features })
   await control.ready()
   const onChange = (changed: () => void) => membership.onChange(changed)

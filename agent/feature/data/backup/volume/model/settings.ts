@@ -1,9 +1,9 @@
-import type { ObjectCheck } from '../../../../../../api/object/object-check.ts'
 import { persistentvolumeclaims, pods } from '../../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
 import { SettingsSchema, settingsNamespace } from '../../../../../framework/settings.ts'
 import { configMapSettings, type MetadataRule, metadataSettings } from '../../../../../framework/settings-checks.ts'
+import type { Declaration } from '../../../../../framework/state/declaration.ts'
 import { backupAnnotation } from '../../shared/volume.ts'
 import { podAnnotations, podPolicy } from './pod-policy.ts'
 
@@ -43,7 +43,7 @@ const podRule =
     }
   }
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const state = (): Declaration[] => [
   configMapSettings(settingsObject.name, settingsSchema),
   metadataSettings([persistentvolumeclaims], 'annotations', {
     [backupAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),
