@@ -13,7 +13,7 @@ test('nodes whose local network overlaps the pod range stay reachable, and recov
   const edge = await lab.publicServer('edge', 3, { images: [] })
   const clash = (verb: string) =>
     Promise.all(
-      [peer, edge].map(({ host }) => output(host.command(['ip', 'address', verb, '10.42.200.1/24', 'dev', 'eth0']))),
+      [peer, edge].map(({ host }) => output(host.command(['ip', 'address', verb, '10.42.200.1/24', 'dev', 'wan']))),
     )
   await Promise.all([hub.up(), clash('add')])
   await peer.start(['--join', await hub.token()])
