@@ -1,4 +1,4 @@
-import type { CommandEntry } from '../framework/command.ts'
+import type { CommandEntry, CommandGroup } from '../framework/command.ts'
 import { nodeFeatures } from '../node/features.ts'
 
 /** The commands that belong to no feature. */
@@ -95,16 +95,22 @@ const nodeCommands: readonly CommandEntry[] = [
     summary: 'show the version of Skein',
     load: () => import('./commands/version.ts'),
   },
-  {
-    name: 'volumes',
-    aliases: ['volume'],
-    summary: 'list, back up and restore local-path volumes',
-    load: () => import('./commands/volumes.ts'),
-  },
 ]
+
+function withAddedSubcommands(entry: CommandEntry): CommandEntry {
+  const loaders = nodeFeatures.features.flatMap(({ subcommands }) => subcommands?.[entry.name] ?? [])
+  const load = async () => {
+    const group = (await entry.load()).command as CommandGroup
+    const parts = [group, ...(await Promise.all(loaders.map((load) => load())))]
+    return { command: { ...group, subcommands: parts.flatMap(({ subcommands }) => subcommands) } }
+  }
+  return loaders.length === 0 ? entry : { ...entry, load }
+}
 
 /** Every command, in the order of `skein help`. */
 export const commandTable: readonly CommandEntry[] = [
   ...nodeCommands,
   ...nodeFeatures.features.flatMap(({ commands = [] }) => commands),
-].sort((a, b) => (a.name < b.name ? -1 : 1))
+]
+  .map(withAddedSubcommands)
+  .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -8,7 +8,8 @@ import type { AdmissionPlugin } from '../../api/resource/admission.ts'
 import type { Registry } from '../../api/resource/registry.ts'
 import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminRegistry } from './admin-rpc.ts'
-import type { CommandEntry } from './command.ts'
+import type { CommandEntry, CommandGroup } from './command.ts'
+import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
 import type { SettingsModule } from './settings-checks.ts'
@@ -23,6 +24,10 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   readiness?: ComponentName
   /** The commands that it adds to `skein`. */
   commands?: readonly CommandEntry[]
+  /** The subcommands that it adds to other commands, by the name of the command. */
+  subcommands?: Record<string, () => Promise<Pick<CommandGroup, 'subcommands'>>>
+  /** For each hook, imports the module that exports a function of that name. */
+  hooks?: { [Name in keyof Hooks]?: () => Promise<Pick<Hooks, Name>> }
   /** Its flags of `skein start`, which are also keys of the configuration file. `start` finds their values in `options`. */
   flags?: Flags<Options>
   /** Imports the `settings.ts` that declares its ConfigMaps, Secrets and annotations, so that writes to them are validated. */
@@ -81,6 +86,39 @@ export interface RunningNode {
   readonly inactive: readonly InactiveFeature[]
   /** Calls the listener when `inactive` may have changed. Returns the function that unsubscribes. */
   onChange(listener: () => void): () => void
+}
+
+/** One line of `skein check`. */
+export interface RequirementResult {
+  /** What was checked, such as `cgroups`. */
+  item: string
+  /** `ok`: present. `lack`: missing, and Skein works with the limitation in `cost`. `fail`: Skein cannot work here. */
+  state: 'ok' | 'lack' | 'fail'
+  /** What was found. */
+  found: string
+  /** The consequence of a missing requirement. Empty if there is none. */
+  cost: string
+}
+
+/** What a feature adds to the commands that belong to no feature. Hooks run in the command's process, without a node. */
+export interface Hooks {
+  /** Its rows of `skein check`. */
+  checkHost(): Promise<RequirementResult[]>
+  /** Its rows of `skein status`: name, state and text. The status may come from an agent of another release. */
+  statusRows(status: NodeStatus): string[][]
+  /** Stops sending traffic to the pods. Both uninstall hooks keep all data, and may run twice or for a feature that never ran. */
+  uninstallBeforePods(directory: DataDirectory): Promise<void>
+  /** Releases what the pods used, while the network still exists. `payload` is undefined if it cannot be unpacked. */
+  uninstallAfterPods(directory: DataDirectory, payload: { path(name: string): string } | undefined): Promise<void>
+}
+
+/** In the start order of the features. */
+export async function loadHooks<Name extends keyof Hooks>(
+  features: readonly Feature[],
+  name: Name,
+): Promise<Hooks[Name][]> {
+  const modules = features.flatMap(({ hooks }) => hooks?.[name]?.() ?? []) as Promise<Hooks>[]
+  return (await Promise.all(modules)).map((module) => module[name])
 }
 
 /** Declares a feature. What it needs and provides is inferred from its `start`. */

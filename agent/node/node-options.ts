@@ -1,5 +1,5 @@
 import { type CoreOptions, coreFlags } from '../cluster/component-options.ts'
-import { parseWithK3sNames } from '../feature/applications/k3s/aliases.ts'
+import { parseWithK3sNames } from '../feature/applications/k3s/index.ts'
 import { type GivenFlags, mergeFlags } from '../framework/flags.ts'
 import { nodeFeatures } from './features.ts'
 

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ImportRule } from './import-graph.ts'
-import { root } from './source-files.ts'
+import { root, sourceFiles } from './source-files.ts'
 
 /** The top folders; whatever else is imported is a package. */
 export const areas = ['agent', 'api', 'mesh', 'scripts', 'test', 'package.json']
@@ -51,7 +51,16 @@ export const compiledPackages = [
 ]
 
 /** The utilities in mesh/ that all code may use. They know nothing of consensus or storage. */
-const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/concurrency', 'mesh/outbound']
+const common = [
+  'mesh/logger',
+  'mesh/clock',
+  'mesh/thread',
+  'mesh/removal',
+  'mesh/concurrency',
+  'mesh/program',
+  'mesh/file',
+  'mesh/outbound',
+]
 
 /** All that control, worker and network may use of api/: the kinds' types, the client and metrics. */
 const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/metrics.ts']
@@ -79,6 +88,7 @@ const below = (folder: string): string[] => agentOrder.slice(0, agentOrder.index
 const foldersIn = (folder: string) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`)
 const features = foldersIn('agent/feature').flatMap(foldersIn)
 const featureIndexes = features.map((folder) => `${folder}/index.ts`)
+const featureManifests = sourceFiles().filter((file) => /^agent\/feature\/.*\/feature\.ts$/.test(file))
 
 const browserSafe = ['api/object', 'api/schema']
 const viewApi = 'agent/feature/operations/dashboard/browser/view-api.ts'
@@ -149,6 +159,16 @@ export const importRules: readonly ImportRule[] = [
       'agent/payload',
     ],
   },
+  // These know a feature only by its manifests and its index.
+  ...['agent/node', 'agent/host', 'agent/cli'].map((from) => ({
+    from,
+    to: [
+      ...ofAgent,
+      ...below(from).filter((folder) => folder !== 'agent/feature'),
+      ...featureManifests,
+      ...featureIndexes,
+    ],
+  })),
   ...agentOrder.map((from) => ({ from, to: [...ofAgent, ...below(from)] })),
   ...features.map((from) => ({ from, to: [...ofAgent, ...below('agent/feature'), ...featureIndexes] })),
   // What runs in a browser. A feature's `shared` folder holds what both its view and its server code import.

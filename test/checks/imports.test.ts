@@ -74,6 +74,11 @@ test.each([
   expect(check(`agent/feature/${file}`, `import { a } from '${target}'`)).toHaveLength(isAllowed ? 0 : 1)
 })
 
+test.each(['cli', 'host', 'node'])("agent/%s imports no feature's internals", (folder) => {
+  const problems = (file: string) => check(`agent/${folder}/a.ts`, `import '../feature/network/bgp/${file}'`).length
+  expect(['feature.ts', 'index.ts', 'rpc.ts'].map(problems)).toEqual([0, 0, 1])
+})
+
 test('consensus may not even import a package', () => {
   expect(check('mesh/raft/raft.ts', "import { b } from './log.ts'\n")).toEqual([])
   expect(check('mesh/raft/raft.ts', "import b4a from 'b4a'\n")).toHaveLength(1)

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { resolve } from 'node:path'
-import type { RequirementResult } from '../../agent/host/check/result.ts'
+import type { RequirementResult } from '../../agent/framework/feature.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { Machine } from '../lab/machine.ts'
 

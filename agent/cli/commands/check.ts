@@ -3,12 +3,13 @@ import { resolve } from 'node:path'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
+import { loadHooks } from '../../framework/feature.ts'
 import { checkFirewall } from '../../host/check/firewall.ts'
 import { checkMachine } from '../../host/check/machine.ts'
 import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
 import { resultsTable } from '../../host/check/table.ts'
-import { checkVolumes } from '../../host/check/volumes.ts'
+import { nodeFeatures } from '../../node/features.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
 async function clusterCidrOf(assignmentFile: string): Promise<string> {
@@ -35,7 +36,8 @@ export const command: CommandModule<{ dataDir: string }> = {
     const parts = await checkPayload(directories.root, directories.payload, context.log)
     const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.assignment))
     const machine = checkMachine(await probeMachine(directories.root, parts.payload))
-    const findings = [...parts.findings, ...machine, ...(await checkVolumes()), ...firewall]
+    const ofFeatures = await Promise.all((await loadHooks(nodeFeatures.features, 'checkHost')).map((check) => check()))
+    const findings = [...parts.findings, ...machine, ...ofFeatures.flat(), ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))
     else context.print(resultsTable(findings, context.color))
     return findings.some(({ state }) => state === 'fail') ? 1 : 0

@@ -21,7 +21,7 @@ import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.
 import { changeText, type PlannedChange, planChange } from '../../config/plan-change.ts'
 import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
 import { isSameValue, type SettingValue, settingsOf } from '../../config/setting.ts'
-import { StoredRoster } from '../../feature/sites/edge/node/stored-roster.ts'
+import { StoredRoster } from '../../feature/sites/edge/index.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { nearestKey } from '../../framework/nearest-key.ts'

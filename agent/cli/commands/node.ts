@@ -8,7 +8,6 @@ import {
   type VotersView,
   votersCall,
 } from '../../cluster/rpc.ts'
-import { rejoinSubcommands } from '../../feature/operations/rejoin/subcommands.ts'
 import {
   askNode,
   declareDataDirectory,
@@ -95,7 +94,7 @@ const voters: Subcommand<RunningNodeFlags> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, remove, voters, ...rejoinSubcommands],
+  subcommands: [list, remove, voters],
 }
 
 function votersText({ wanted, members, voters }: VotersView): string {

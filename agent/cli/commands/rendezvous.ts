@@ -3,7 +3,7 @@ import { parseEndpoint, resolveEndpoints } from '../../../mesh/swarm/endpoint.ts
 import { globalAddress } from '../../../mesh/swarm/open-node.ts'
 import { Rendezvous } from '../../../mesh/swarm/rendezvous.ts'
 import { raisePriority } from '../../../mesh/thread/priority.ts'
-import { openForRendezvous, parseClusterAllowance } from '../../feature/network/publish/rendezvous.ts'
+import { openForRendezvous, parseClusterAllowance } from '../../feature/network/publish/index.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 

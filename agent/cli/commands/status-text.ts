@@ -1,8 +1,6 @@
 import { sizeText } from '../../../api/schema/size-text.ts'
 import type { RetainedHistory } from '../../../mesh/store/replicated/retention.ts'
-import { lockRows } from '../../feature/access/lock/command/text.ts'
-import { statusRow } from '../../feature/data/backup/scheduled/report.ts'
-import { autonomyRows } from '../../feature/sites/autonomy/node/status.ts'
+import type { Hooks } from '../../framework/feature.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import { warningIdOf, warningKey, warningName } from '../../framework/warning.ts'
 import { componentFailed, componentStarting } from '../../framework/warnings.ts'
@@ -10,20 +8,18 @@ import type { Upkeep } from '../../node/status/upkeep.ts'
 import type { PullStatus } from '../../worker/image/images.ts'
 
 /** Formats a node's status as text. */
-export function statusText(status: NodeStatus): string {
+export function statusText(status: NodeStatus, featureRows: Hooks['statusRows'][] = []): string {
   const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [] } = status
   const who = node === '' ? 'this node is not in a cluster yet, and' : `node ${node} of cluster ${cluster}`
   const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
   const rows = parts.map((part) => partRow(part, status))
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
   if (status.edge !== undefined) rows.push(edgeRow(status.edge))
-  rows.push(...lockRows(status.lock))
-  rows.push(...autonomyRows(status.autonomy))
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
   if (status.storageFormat?.canSwitch)
     rows.push(['storage', 'classic', 'the compact format would write less to disk: see skein storage-format status'])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
-  if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
+  rows.push(...featureRows.flatMap((rowsOf) => rowsOf(status)))
   if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])
   const { podCidrs = [] } = status
   if (podCidrs.some((cidr) => cidr.includes(':')))

@@ -2,7 +2,9 @@ import { resolve } from 'node:path'
 import { noNodeText } from '../../framework/command/no-node.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
+import { loadHooks } from '../../framework/feature.ts'
 import { type NodeStatus, readStatus } from '../../framework/status.ts'
+import { nodeFeatures } from '../../node/features.ts'
 import { statusText, unacknowledgedFailures } from './status-text.ts'
 
 /** The polling interval of `--watch`. The status socket has no change events. */
@@ -48,7 +50,9 @@ export const command: CommandModule<StatusFlags> = {
     if (flags.strict && flags.watch)
       throw new CommandError('--strict sets the exit status, and --watch never exits: give only one of them')
     const { root, statusSocket } = dataDirectoryAt(resolve(flags.dataDir))
-    const show = (status: NodeStatus) => (context.output === 'json' ? jsonText(status, flags) : statusText(status))
+    const rows = await loadHooks(nodeFeatures.features, 'statusRows')
+    const show = (status: NodeStatus) =>
+      context.output === 'json' ? jsonText(status, flags) : statusText(status, rows)
     const status = await readStatus(statusSocket)
     if (!flags.watch) {
       if (status === undefined) throw new CommandError(noNodeText(root))

@@ -1,3 +1,5 @@
+import { degraded, fail, ok } from '../../framework/command/check-result.ts'
+import type { RequirementResult } from '../../framework/feature.ts'
 import { familyOfText } from '../../network/address/address.ts'
 import { type AllowRule, placementIn, refusedBy } from '../../network/host-firewall/chain.ts'
 import {
@@ -20,7 +22,6 @@ import { isLoaded } from '../../network/host-firewall/firewalld-policy.ts'
 import { ownedTableRemedy } from '../../network/host-firewall/host-firewall.ts'
 import { NftProgram, packedNft } from '../../network/nftables/nft-program.ts'
 import type { Payload } from '../../payload/payload.ts'
-import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
 const item = 'firewall'
 

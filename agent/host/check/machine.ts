@@ -1,7 +1,8 @@
 /** Evaluates facts about a machine against Skein's requirements. Pure, so that tests can describe any machine. */
 
+import { degraded, fail, ok } from '../../framework/command/check-result.ts'
+import type { RequirementResult } from '../../framework/feature.ts'
 import { type CgroupControllerInfo, missingControllers } from '../../worker/runtime/cgroup-controllers.ts'
-import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
 /** What was read from a machine. */
 export interface MachineFacts {

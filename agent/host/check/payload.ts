@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { tryProgram } from '../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { degraded, fail, ok } from '../../framework/command/check-result.ts'
+import type { RequirementResult } from '../../framework/feature.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
-import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
 async function checkPart(item: string, cost: string, part: () => Promise<string>): Promise<RequirementResult> {
   try {

@@ -1,4 +1,4 @@
-import type { RequirementResult } from './result.ts'
+import type { RequirementResult } from '../../framework/feature.ts'
 
 const colors = { ok: '\x1b[32m', lack: '\x1b[33m', fail: '\x1b[31m' }
 

@@ -8,16 +8,13 @@ import { firstAssignment } from '../../cluster/assignment/requested-assignment.t
 import type { CoreOptions } from '../../cluster/component-options.ts'
 import { networkOptions, workerOptions } from '../../cluster/component-options.ts'
 import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
-import { destroyLocked, removeUnusedLock } from '../../feature/access/lock/boot/removal.ts'
-import { releaseImages } from '../../feature/data/volumes/image/loop.ts'
-import { removeMirrors } from '../../feature/data/volumes/mirror/removal.ts'
-import { birdPaths, endBird } from '../../feature/network/bgp/speaker/bird-process.ts'
-import { programDirectory } from '../../feature/network/ingress/haproxy/paths.ts'
-import { endProxy } from '../../feature/network/ingress/haproxy/processes.ts'
+import { loadLockRemoval } from '../../feature/access/lock/index.ts'
 import { type DataDirectory, dataDirectoryAt, isLocked, lockNames } from '../../framework/data-directory.ts'
+import { loadHooks } from '../../framework/feature.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
 import { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 import { removeNetwork } from '../../network/host-setup.ts'
+import { nodeFeatures } from '../../node/features.ts'
 import { nameInUse } from '../../node/storage/data-directory-path.ts'
 import { DiskReserve } from '../../node/storage/disk-reserve.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
@@ -66,7 +63,7 @@ export async function uninstall(options: CoreOptions, wishes: UninstallOptions, 
   // First, while the directory still resolves. Until the data is gone, the record inside it stops a start.
   await forgetNode(options.dataDirectory)
   const stays = await (wishes.data ? removeData(directory, wishes.volumes ? volumes : []) : removeState(directory))
-  return hasLock ? [...stays, ...(await removeUnusedLock(directory.root))] : stays
+  return hasLock ? [...stays, ...(await (await loadLockRemoval()).removeUnusedLock(directory.root))] : stays
 }
 
 /** A locked node has no pods. Its data can only be kept or deleted as a whole. */
@@ -77,7 +74,7 @@ async function uninstallLocked({ root, statusSocket }: DataDirectory, wishes: Un
     return [`${root} is kept: it is encrypted, and skein unlock opens it with the recovery key`]
   }
   await forgetNode(root)
-  await destroyLocked(root)
+  await (await loadLockRemoval()).destroyLocked(root)
   return []
 }
 
@@ -111,12 +108,10 @@ async function removeParts(
   const addresses = clusterAddresses(assignment, assignment.nodeNumber)
   const ranges = new ClusterRanges(assignment, assignment.nodeNumber)
   const sources = { options, assignment, directory, addresses, ranges, payload, log }
-  await endBird(birdPaths(directory))
-  await endProxy(programDirectory(directory.network))
+  for (const step of await loadHooks(nodeFeatures.features, 'uninstallBeforePods')) await step(directory)
   // If the node never got this far, containerd would create the folder for all to read, and it would not count as the node's.
   if (!lstatSync(directory.network, { throwIfNoEntry: false })) mkdirSync(directory.network, { mode: 0o700 })
   await removeWorker({ ...workerOptions(sources), clock: systemClock, isGraceful })
-  await removeMirrors(directory, payload)
-  await releaseImages(directory.volumeImages)
+  for (const step of await loadHooks(nodeFeatures.features, 'uninstallAfterPods')) await step(directory, payload)
   await removeNetwork(networkOptions(sources))
 }

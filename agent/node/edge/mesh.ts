@@ -1,7 +1,8 @@
 import { anyRole } from '../../../mesh/link/links.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
-import { EdgeMesh, type EdgeMeshSources } from '../../feature/sites/edge/node/edge-mesh.ts'
+import { edgeNode } from '../../feature/sites/edge/feature.ts'
+import type { EdgeMesh, EdgeMeshSources } from '../../feature/sites/edge/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { refusedAddress } from '../components/refused-address.ts'
@@ -14,7 +15,7 @@ export async function start(
 ): Promise<Started<{ mesh: EdgeMesh; attribution: TrafficAttribution }>> {
   const restart = () => node.ended(new RestartRequested())
   const diskGuard = await DiskGuard.open({ ...node, role: 'edge', halt() {}, restart })
-  const mesh = await EdgeMesh.open({ ...node, diskGuard }).catch((error) => {
+  const mesh = await (await edgeNode.mesh()).EdgeMesh.open({ ...node, diskGuard }).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })
   const nameOf = (key: string) => mesh.nameOf(key)

@@ -23,6 +23,7 @@ export const lock = defineFeature({
     },
   ],
   warnings: () => [import('./state/warnings.ts')],
+  hooks: { statusRows: () => import('./command/text.ts') },
   load: () => import('./node/start.ts'),
   edge: 'same',
 })

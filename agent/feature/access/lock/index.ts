@@ -9,3 +9,6 @@ export async function unlockAtStart(directory: DataDirectory, options: BootOptio
   if (!existsSync(join(directory.root, lockNames.boot)) && !isLocked(directory.root)) return
   await (await import('./boot/boot.ts')).boot(directory, options)
 }
+
+/** Deleting encrypted data replaces the usual steps of `skein uninstall`, so it is no hook. */
+export const loadLockRemoval = () => import('./boot/removal.ts')

@@ -15,6 +15,7 @@ export const backup = defineFeature({
     },
   ],
   warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts')],
+  hooks: { statusRows: () => import('./scheduled/report.ts') },
   load: () => import('./start.ts'),
   admission: () => import('./settings/guard.ts'),
   edge: { note: 'Stores no snapshots of the cluster.' },
@@ -32,6 +33,7 @@ export const volumeBackup = defineFeature({
   name: 'backup-volumes',
   settings: () => import('./volume/model/settings.ts'),
   warnings: () => [import('./volume/model/warnings.ts')],
+  subcommands: { volumes: () => import('./volume/command/subcommands.ts') },
   load: () => import('./volume/start.ts'),
   edge: { note: 'Full peers back up and restore its volumes.', load: () => import('./volume/edge/start.ts') },
 })

@@ -45,3 +45,9 @@ export const reversal = defineFeature({
   load: async () => ({ start: (await import('./start.ts')).startReversal }),
   edge: servedByPeers,
 })
+
+/** The same commands for `kubectl skein`. */
+export const pluginCommands = history.commands!.map((entry) => ({
+  ...entry,
+  load: async () => ({ command: await (await import('./commands/kubectl-plugin.ts')).throughKubectl(entry) }),
+}))

@@ -1,6 +1,7 @@
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { VolumeFolder } from '../../../worker/volume/local-path/folder-report.ts'
 import type { TrashedVolume } from '../../../worker/volume/local-path/trash-policy.ts'
+import type { DeletedSummary } from './shared/summary.ts'
 
 export interface VolumeListing {
   volumes: (VolumeFolder & { node: string })[]
@@ -26,4 +27,10 @@ export function findTrashed(listing: VolumeListing, name: string): VolumeListing
   if (first.id !== name && listing.unanswered.some(({ reason }) => reason === 'unreachable'))
     throw refusal(`another node may also have a deleted volume of ${name}: specify ${choices}`)
   return first
+}
+
+export function summarizeTrashedFolder(folder: VolumeListing['trash'][number]): DeletedSummary {
+  const { id, owner, namespaceUid, node, deletedAt, remainingMs } = folder
+  const [namespace, pvc] = [owner?.namespace ?? '', owner?.name ?? '']
+  return { name: id, namespace, pvc, mode: 'local-path', nodes: [node], namespaceUid, deletedAt, remainingMs }
 }

@@ -9,6 +9,7 @@ export const bgp = defineFeature({
   ],
   warnings: () => [import('./speaker/warnings.ts')],
   controllers: () => import('./controller/controllers.ts'),
+  hooks: { uninstallBeforePods: () => import('./speaker/bird-process.ts') },
   load: () => import('./start.ts'),
   edge: { note: 'Announces no routes.' },
 })

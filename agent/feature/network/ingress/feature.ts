@@ -12,6 +12,7 @@ export const ingress = defineFeature({
     },
   ],
   warnings: () => [import('./warnings.ts')],
+  hooks: { uninstallBeforePods: () => import('./haproxy/processes.ts') },
   load: () => import('./start.ts'),
   edge: 'same',
 })

@@ -1,5 +1,6 @@
 /** What other features may import. */
 
 export { attachedNetworks } from './host-facts.ts'
-export { trafficCall } from './rpc.ts'
-export { type NodeTraffic, purposes, sumOf, totalOf } from './usage.ts'
+export { clusterTrafficCall, trafficCall } from './rpc.ts'
+export { trafficText } from './text.ts'
+export { maxDays, type NodeTraffic, purposes, sumOf, totalOf } from './usage.ts'

@@ -4,6 +4,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 export const rejoin = defineFeature({
   name: 'rejoin',
   warnings: () => [import('./warnings.ts')],
+  subcommands: { node: () => import('./subcommands.ts') },
   load: () => import('./start.ts'),
   edge: { note: 'Rejoins a restored cluster, but admits no other node.', load: () => import('./edge.ts') },
 })

@@ -53,4 +53,4 @@ const rejoin: Subcommand<RunningNodeFlags> = {
   },
 }
 
-export const rejoinSubcommands = [admit, rejoin]
+export const subcommands = [admit, rejoin]

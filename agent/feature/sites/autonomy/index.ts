@@ -1,2 +1,3 @@
+export type { ApiServers } from './api/api-servers.ts'
 export { journalRecordName } from './record/encrypted-rules.ts'
 export { decodeRecord } from './record/record.ts'

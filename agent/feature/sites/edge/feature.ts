@@ -18,6 +18,7 @@ export const edge = defineFeature({
 /** What an edge node runs in place of the core components that need the keyring or the store. */
 export const edgeNode = {
   identity: () => import('./node/identity.ts'),
+  mesh: () => import('./node/edge-mesh.ts'),
   membership: () => import('./node/membership.ts'),
   client: () => import('./node/client.ts'),
   passThrough: () => import('./node/pass-through.ts'),

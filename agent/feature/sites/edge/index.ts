@@ -1,1 +1,2 @@
-export type { EdgeMesh } from './node/edge-mesh.ts'
+export type { EdgeMesh, EdgeMeshSources } from './node/edge-mesh.ts'
+export { StoredRoster } from './node/stored-roster.ts'

@@ -1,8 +1,9 @@
+import type { NodeStatus } from '../../../../framework/status.ts'
 import { unlockerText } from '../shared/summary.ts'
 import type { LockStatus } from '../state/rpc.ts'
 
 /** The rows of `skein status`. */
-export function lockRows(lock: LockStatus | undefined): string[][] {
+export function statusRows({ lock }: NodeStatus): string[][] {
   if (lock === undefined) return []
   const { state, step = '', unlockers } = lock
   if (state === 'encrypting') return [['disk', state, step]]

@@ -1,5 +1,6 @@
 /** The status, listing and warnings of a cluster's snapshots. Pure. */
 
+import type { NodeStatus } from '../../../../framework/status.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Listed, Listing } from '../shared/snapshots.ts'
 import { snapshotsAmong } from './name.ts'
@@ -75,12 +76,14 @@ export function snapshotWarnings(situation: PlanInput, overdueMs: number): Warni
 }
 
 /** State and text of the row in `skein status`. */
-export function statusRow({ everyMs, newest, checked, surplus }: SnapshotStatus): [state: string, text: string] {
+export function statusRows({ snapshots }: NodeStatus): string[][] {
+  if (snapshots === undefined) return []
+  const { everyMs, newest, checked, surplus } = snapshots
   const state = everyMs === undefined ? 'off' : 'on'
-  if (newest === undefined) return [state, 'none was taken yet']
+  if (newest === undefined) return [['snapshots', state, 'none was taken yet']]
   const trial = checked === undefined ? 'no trial restore has passed yet' : `last trial restore passed at ${checked}`
   const places = [...newest.nodes, ...newest.destinations].join(', ')
   const more =
     surplus === undefined ? '' : `; ${surplus} more than --keep (skein snapshot schedule --prune removes them)`
-  return [state, `newest of ${newest.taken} on ${places}; ${trial}${more}`]
+  return [['snapshots', state, `newest of ${newest.taken} on ${places}; ${trial}${more}`]]
 }

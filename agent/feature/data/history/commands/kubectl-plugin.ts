@@ -6,14 +6,8 @@ import { KubectlHistory } from './kubectl-history.ts'
 const kubectlFlags = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as', 'as-group']
 
 /** A history command as `kubectl skein` runs it: it queries the API as kubectl's user instead of the node on this machine. */
-export function throughKubectl(entry: CommandEntry): CommandEntry {
-  return {
-    ...entry,
-    load: async () => ({ command: pluginCommand((await entry.load()).command as ReturnType<typeof onNode>) }),
-  }
-}
-
-function pluginCommand({ of }: ReturnType<typeof onNode>): CommandModule {
+export async function throughKubectl(entry: CommandEntry): Promise<CommandModule> {
+  const { of } = (await entry.load()).command as ReturnType<typeof onNode>
   const words: string[] = []
   return {
     description: of.description,

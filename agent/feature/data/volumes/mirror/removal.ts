@@ -1,10 +1,9 @@
 import { existsSync, realpathSync } from 'node:fs'
-import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { Hooks } from '../../../../framework/feature.ts'
 import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.ts'
 import { drbdProgramsIn } from '../../../../payload/drbd-programs.ts'
-import type { Payload } from '../../../../payload/payload.ts'
 import { unmountBelow } from '../../../../worker/host/mount.ts'
-import { loopsBelow } from '../image/loop.ts'
+import { loopsBelow, releaseImages } from '../image/loop.ts'
 import { Drbd } from './drbd.ts'
 import { isModuleOurs, releaseModule } from './host.ts'
 import { guardScript } from './port-guard.ts'
@@ -21,10 +20,12 @@ export async function removeDevices(workerDirectory: string, folder: string): Pr
   for (const device of configured) await device.down()
 }
 
-/** For uninstalling. The images stay. */
-export async function removeMirrors(directory: DataDirectory, payload: Payload | undefined): Promise<void> {
-  if (!existsSync(drbdProgramsIn(directory.worker).drbdsetup)) return
-  await removeDevices(directory.worker, directory.volumeImages)
-  await releaseModule()
-  await new NftProgram(payload && packedNft(payload)).run(guardScript([]))
+/** The images stay. */
+export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory, payload) => {
+  if (existsSync(drbdProgramsIn(directory.worker).drbdsetup)) {
+    await removeDevices(directory.worker, directory.volumeImages)
+    await releaseModule()
+    await new NftProgram(payload && packedNft(payload)).run(guardScript([]))
+  }
+  await releaseImages(directory.volumeImages)
 }

@@ -116,26 +116,6 @@ function copyState(node: string, primary?: HolderReport, own?: HolderReport): Om
   return { ...known, state: lagSeconds === 0 && primary && own ? 'current' : 'unknown' }
 }
 
-export function summarizeTrashedFolder({
-  id,
-  owner,
-  namespaceUid,
-  node,
-  deletedAt,
-  remainingMs,
-}: VolumeListing['trash'][number]): DeletedSummary {
-  return {
-    name: id,
-    namespace: owner?.namespace ?? '',
-    pvc: owner?.name ?? '',
-    mode: 'local-path',
-    nodes: [node],
-    namespaceUid,
-    deletedAt,
-    remainingMs,
-  }
-}
-
 export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVolume): DeletedSummary {
   return {
     name: metadata!.name!,

@@ -8,17 +8,11 @@ import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import type { HolderReport } from '../holder/report.ts'
-import type { VolumeListing } from '../listing.ts'
+import { summarizeTrashedFolder, type VolumeListing } from '../listing.ts'
 import { pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
 import { pvcOf } from './health.ts'
 import { holderNodes, locally, type Sources } from './sources.ts'
-import {
-  summarizeFolder,
-  summarizeReplicated,
-  summarizeStored,
-  summarizeTrashedFolder,
-  summarizeTrashedVolume,
-} from './summarize.ts'
+import { summarizeFolder, summarizeReplicated, summarizeStored, summarizeTrashedVolume } from './summarize.ts'
 
 const slots = new Semaphore(64)
 const otherNodeMs = 3000

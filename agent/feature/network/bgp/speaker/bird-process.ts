@@ -36,3 +36,5 @@ export async function endBird(paths: BirdPaths): Promise<void> {
   await killBird(paths, 'SIGTERM')
   for (const name of [socketName, configurationName]) await rm(join(paths.run, name), { force: true })
 }
+
+export const uninstallBeforePods = (directory: DataDirectory): Promise<void> => endBird(birdPaths(directory))

@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises'
 import { processesOf, signal } from '../../../../payload/processes.ts'
+import { programDirectory } from './paths.ts'
 
 /** The one with the fewest connections. */
 export async function leastBusy(pids: readonly number[]): Promise<number> {
@@ -11,3 +12,6 @@ export async function leastBusy(pids: readonly number[]): Promise<number> {
 export async function endProxy(program: string): Promise<void> {
   signal(await processesOf(program), 'SIGTERM')
 }
+
+export const uninstallBeforePods = ({ network }: { network: string }): Promise<void> =>
+  endProxy(programDirectory(network))

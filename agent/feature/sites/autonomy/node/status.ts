@@ -1,3 +1,5 @@
+import type { NodeStatus } from '../../../../framework/status.ts'
+
 export interface AutonomyStatus {
   /** `off`: no namespace is autonomous. `waiting`: for the feature level. `connected`: the node follows main. */
   state: 'off' | 'waiting' | 'connected' | 'branch'
@@ -24,7 +26,7 @@ declare module '../../../../framework/status.ts' {
 }
 
 /** The row of `skein status`, if autonomy is in use. */
-export function autonomyRows(status: AutonomyStatus | undefined): string[][] {
+export function statusRows({ autonomy: status }: NodeStatus): string[][] {
   if (status === undefined || status.state === 'off') return []
   return [['autonomy', status.state, detailsOf(status)]]
 }

@@ -114,4 +114,4 @@ const password: Subcommand<{ recoveryKeyFile: string; keyId?: string; snapshotsC
 }
 
 /** Subcommands of `skein volume`. */
-export const volumeBackupSubcommands: CommandGroup['subcommands'] = [backup, backups, restore, forget, password]
+export const subcommands: CommandGroup['subcommands'] = [backup, backups, restore, forget, password]

@@ -1,8 +1,9 @@
-import { imageObstacle } from '../../feature/data/volumes/image/host-support.ts'
-import { mirrorObstacle } from '../../feature/data/volumes/mirror/host.ts'
-import { degraded, ok, type RequirementResult } from './result.ts'
+import { degraded, ok } from '../../../../framework/command/check-result.ts'
+import type { RequirementResult } from '../../../../framework/feature.ts'
+import { imageObstacle } from '../image/host-support.ts'
+import { mirrorObstacle } from '../mirror/host.ts'
 
-export async function checkVolumes(): Promise<RequirementResult[]> {
+export async function checkHost(): Promise<RequirementResult[]> {
   const obstacle = await imageObstacle()
   if (obstacle) return [degraded('volumes', obstacle, 'this node holds no volumes of the classes copied and mirrored')]
   // Many kernels lack DRBD, and most clusters do not need it.

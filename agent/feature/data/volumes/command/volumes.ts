@@ -1,13 +1,12 @@
 import { basename } from 'node:path'
-import { volumeBackupSubcommands } from '../../feature/data/backup/index.ts'
-import { describe } from '../../feature/data/volumes/command/describe.ts'
-import { list } from '../../feature/data/volumes/command/list.ts'
-import { promote } from '../../feature/data/volumes/command/promote.ts'
-import { purge, undelete } from '../../feature/data/volumes/command/trash.ts'
-import { sourceSubcommands } from '../../feature/data/volumes/source/subcommands.ts'
-import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
-import { volumeManifestCall } from '../../worker/rpc.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../../framework/command.ts'
+import { volumeManifestCall } from '../../../../worker/rpc.ts'
+import { sourceSubcommands } from '../source/subcommands.ts'
+import { describe } from './describe.ts'
+import { list } from './list.ts'
+import { promote } from './promote.ts'
+import { purge, undelete } from './trash.ts'
 
 const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
   name: 'manifest',
@@ -31,5 +30,5 @@ const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, describe, promote, undelete, purge, manifest, ...sourceSubcommands, ...volumeBackupSubcommands],
+  subcommands: [list, describe, promote, undelete, purge, manifest, ...sourceSubcommands],
 }

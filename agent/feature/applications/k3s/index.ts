@@ -1,0 +1,2 @@
+export { parseWithK3sNames } from './aliases.ts'
+export { localKubeconfigCall } from './rpc.ts'

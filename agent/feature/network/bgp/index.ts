@@ -1,0 +1,2 @@
+export { listSessionsCall } from './rpc.ts'
+export { sessionsText } from './text.ts'

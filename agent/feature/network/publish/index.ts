@@ -1,0 +1,1 @@
+export { openForRendezvous, parseClusterAllowance } from './rendezvous.ts'

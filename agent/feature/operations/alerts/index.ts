@@ -1,0 +1,2 @@
+export type { WarningSelector } from './acknowledgement.ts'
+export { acknowledgeCall, unacknowledgeCall } from './rpc.ts'
