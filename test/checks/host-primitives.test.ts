@@ -32,8 +32,7 @@ const primitives: Record<string, Primitive> = {
     file: 'mesh/file/atomic-file.ts',
     pattern: { test: writesAndRenames },
     exceptions: {
-      'agent/feature/operations/upgrade/switch/executables.ts':
-        'keeps a partial download, and clones executables by path',
+      'agent/feature/operations/upgrade/switch/executables.ts': 'keeps a partial download, to resume it',
       'agent/feature/access/audit/audit-files.ts': 'rotates a log',
       'agent/feature/network/ingress/haproxy/access-log.ts': 'rotates a log',
       'mesh/hypercore-store/table/table.worker.ts': "the storage engine's Workers call libc directly",

@@ -1,6 +1,6 @@
 import { dlopen, FFIType, type Pointer, ptr, read } from 'bun:ffi'
 import { pinned } from '../../../mesh/udx/udp-sender.ts'
-import { errnoText } from '../netlink/libc.ts'
+import { checked } from '../netlink/libc.ts'
 
 const { ptr: pointer, i32, u32, u64, i64_fast } = FFIType
 
@@ -23,12 +23,6 @@ const libc = dlopen('libc.so.6', {
 export const errnos = { EINTR: 4, EIO: 5, EAGAIN: 11, EINVAL: 22, EMSGSIZE: 90 }
 
 const errno = (): number => read.i32(libc.__errno_location() as Pointer, 0)
-
-function checked(what: string, result: number): number {
-  if (result >= 0) return result
-  const code = errno()
-  throw new Error(`${what}: ${errnoText(code)}`)
-}
 
 const nonBlocking = 0x800
 const closeOnExec = 0x80000

@@ -39,7 +39,10 @@ const farthestYears = 5
 export function parseSchedule(text: string): Schedule {
   const trimmed = text.trim()
   if (trimmed.startsWith(every)) {
-    return { ...parseFields('* * * * *'), everyMs: durationMs(trimmed.slice(every.length).trim()) }
+    const period = trimmed.slice(every.length).trim()
+    const periodMs = goDurationMs(period)
+    if (periodMs === undefined) throw new Error(`failed to parse duration: ${every}${period}`)
+    return { ...parseFields('* * * * *'), everyMs: Math.max(1000, Math.floor(periodMs / 1000) * 1000) }
   }
   if (trimmed.startsWith('@') && !Object.hasOwn(named, trimmed)) throw new Error(`unrecognized descriptor: ${trimmed}`)
   return parseFields(named[trimmed] ?? trimmed)
@@ -59,13 +62,6 @@ function parseFields(text: string): Schedule {
     isAnyDay: isAny(day),
     isAnyWeekday: isAny(weekday),
   }
-}
-
-/** Whole seconds, at least one. */
-function durationMs(text: string): number {
-  const sum = goDurationMs(text)
-  if (sum === undefined) throw new Error(`failed to parse duration: ${every}${text}`)
-  return Math.max(1000, Math.floor(sum / 1000) * 1000)
 }
 
 function parseField(text: string, least: number, most: number, names: string[], firstName = 0): Set<number> {

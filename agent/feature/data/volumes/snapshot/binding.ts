@@ -64,7 +64,9 @@ export function nextBindingStep(facts: BindingFacts): BindingStep {
       readyToUse,
       ...(error && { error }),
       ...(creationTime && { creationTime: timestamp(Math.round(creationTime / 1e6)) }),
-      ...(restoreSize && { restoreSize: quantityOf(restoreSize) }),
+      ...(restoreSize && {
+        restoreSize: formatQuantity({ nanos: BigInt(restoreSize) * 10n ** 9n, format: 'BinarySI' }),
+      }),
     },
   }
 }
@@ -122,8 +124,4 @@ export function isDefaultClass({ driver, metadata }: VolumeSnapshotClass): boole
 
 function failed({ status }: VolumeSnapshot, message: string): BindingStep {
   return { status: { ...status, readyToUse: false, error: { message } } }
-}
-
-function quantityOf(bytes: number): string {
-  return formatQuantity({ nanos: BigInt(bytes) * 10n ** 9n, format: 'BinarySI' })
 }

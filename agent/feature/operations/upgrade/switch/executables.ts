@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto'
 import { constants, createReadStream, existsSync } from 'node:fs'
-import { access, copyFile, open, readdir, rename, rm, stat, statfs, truncate } from 'node:fs/promises'
+import { access, appendFile, copyFile, open, readdir, rename, rm, stat, statfs, truncate } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
-import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
+import { syncDirectory, writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { createPrivateDirectory } from '../../../../../mesh/identity/private-file.ts'
 import { packedToken, tokenTail } from '../../../../payload/packed-token.ts'
 import { type ReleaseFile, verifyFile } from '../../../../release/manifest.ts'
@@ -125,20 +125,10 @@ export async function install(source: string, content: Content, installed: strin
   const temporary = unfinishedInstall(installed)
   const { mode, uid, gid } = await stat(installed)
   const token = packedToken(installed)
-  try {
-    await rm(temporary, { force: true })
-    await copyFile(source, temporary, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE)
+  const fill = async () => {
+    await copyFile(source, temporary, constants.COPYFILE_FICLONE)
     await verifyFile(temporary, content)
-    {
-      await using file = await open(temporary, constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW)
-      if (token) await file.appendFile(tokenTail(token.text))
-      await file.chown(uid, gid)
-      await file.chmod(mode & 0o777)
-      await file.sync()
-    }
-    await rename(temporary, installed)
-  } finally {
-    await rm(temporary, { force: true })
+    if (token) await appendFile(temporary, tokenTail(token.text))
   }
-  await syncDirectory(dirname(installed))
+  await writeAtomically(installed, fill, { temporary, mode: mode & 0o777, owner: { uid, gid } })
 }
