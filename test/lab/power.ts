@@ -116,7 +116,16 @@ async function forgetNetwork({ host }: Server): Promise<void> {
   await output(host.command(['ip', 'addr', 'flush', 'dev', 'lo']))
   await host.output(['ip', 'addr', 'add', '127.0.0.1/8', 'dev', 'lo'])
   const routes = (await host.output(['ip', 'route'])).split('\n').filter((line) => / proto (?!kernel)/.test(line))
-  for (const route of routes) await host.run(['ip', 'route', 'delete', ...route.trim().split(/\s+/).slice(0, 1)])
+  for (const route of routes)
+    await host.run([
+      'ip',
+      'route',
+      'delete',
+      ...route
+        .trim()
+        .split(/\s+/)
+        .slice(0, route.startsWith('blackhole') ? 2 : 1),
+    ])
 }
 
 function read(file: string): string {

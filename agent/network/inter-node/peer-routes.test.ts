@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { addressOf, parseCidr } from '../address/address.ts'
+import { uncoverLocalNetworks } from '../netlink/blackholes.ts'
+import { withRouteNetlink } from '../pod-network/pod-network.ts'
 import { type Echo, echo, source } from '../test/echo.ts'
 import { join, Namespace } from '../test/namespace.ts'
 import { chooseUnprobedTransport, type Peer, peerOf, type TransportKind } from './peer.ts'
@@ -225,3 +227,51 @@ describe('choosing by Node objects alone', () => {
     expect(peerOf({ metadata, spec: { podCIDR: '10.42.2.0/24' } })).toBeUndefined()
   })
 })
+
+test.each([
+  {
+    own: '10.44.0.1',
+    other: '10.44.0.2',
+    range: '10.42.2.0/24',
+    pod: '10.42.2.2',
+    lan: '10.0.0.9/8',
+    printer: '10.42.200.1',
+  },
+  {
+    own: 'fd00:44::1',
+    other: 'fd00:44::2',
+    range: 'fd00:42:0:2::/64',
+    pod: 'fd00:42:0:2::2',
+    lan: 'fd00::9/16',
+    printer: 'fd00:42:0:99::1',
+  },
+])(
+  'without the tunnel, $pod has no route, and an overlapping LAN keeps its own',
+  ({ own, other, range, pod, lan, printer }) => {
+    using cleanup = new DisposableStack()
+    const host = cleanup.adopt(new Namespace('stopped'), (one) => one.remove())
+    host.sh('sysctl -qw net.ipv6.conf.default.accept_dad=0')
+    for (const name of ['eth0', 'skt-test'])
+      host.sh(`ip link add ${name} up type veth peer name ${name}p; ip link set ${name}p up`)
+    host.sh(`ip addr add ${lan} dev eth0; ip addr add ${own} dev lo ${own.includes(':') ? 'nodad' : ''}`)
+    const routes = host.enter(
+      () => new PeerRoutes({ nodeAddress: addressOf(own), instance: 'test', log: silentLogger }),
+    )
+    cleanup.defer(() => routes.close())
+    const devices = () =>
+      [pod, other, printer].map((to) => /dev (\S+)/.exec(host.sh(`ip route get ${to} 2>&1 || true`))?.[1])
+    const far = { name: 'far', nodeAddress: addressOf(other), podCidrs: [parseCidr(range)], outerAddresses: [] }
+    routes.set(
+      [far],
+      new Map([['far', { kind: 'link', link: Number.parseInt(host.sh('ip -o link show skt-test'), 10) }]]),
+    )
+    expect(devices()).toEqual(['skt-test', 'skt-test', 'eth0'])
+    host.sh('ip link del skt-test')
+    for (const remove of [() => removePeerRoutes('test'), () => withRouteNetlink(uncoverLocalNetworks)]) {
+      expect(devices()).toEqual([undefined, undefined, 'eth0'])
+      host.enter(remove)
+      expect(devices()).toEqual(['eth0', 'eth0', 'eth0'])
+      routes.set([far], new Map())
+    }
+  },
+)

@@ -1,5 +1,6 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { type Address, formatAddress, formatCidr, hostCidr, minIpv6Mtu } from '../address/address.ts'
+import { type Address, type Cidr, formatAddress, formatCidr, hostCidr, minIpv6Mtu } from '../address/address.ts'
+import { setBlackholes } from '../netlink/blackholes.ts'
 import { serviceDeviceNames, tunnelName, vxlanName } from '../netlink/device-names.ts'
 import { type Link, type Route, RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { type VxlanNeighbour, VxlanNetlink } from '../netlink/vxlan.ts'
@@ -57,6 +58,8 @@ export class PeerRoutes {
     for (const [name, transport] of transports)
       if (describe(transport) !== describe(this.#transports.get(name)))
         log.info('path to node', { node: name, way: describe(transport) })
+    const isCarried = ({ address }: Cidr) => sources.some(({ length }) => length === address.length)
+    setBlackholes(this.#netlink, peers.flatMap(destinationsOf).filter(isCarried))
     const present = routesToPeers(this.#netlink)
     const kept = new Set(
       peers
@@ -182,6 +185,7 @@ export function removePeerRoutes(instance: string): void {
   const vxlan = new VxlanNetlink()
   try {
     for (const route of routesToPeers(netlink)) netlink.removeRoute(route)
+    setBlackholes(netlink, [])
     vxlan.removeLink(vxlanName(instance))
   } finally {
     netlink.close()

@@ -26,6 +26,8 @@ export interface Route {
   /** rtnetlink's `protocol`: who made the route. */
   protocol: number
   mtu?: number
+  /** Drops packets. It has the lowest priority, so it applies only while no other route has the same destination. */
+  isBlackhole?: boolean
 }
 
 export interface LinkAddress {
@@ -66,6 +68,7 @@ const routeAttributes = {
   destination: 1,
   outputLink: 4,
   gateway: 5,
+  priority: 6,
   preferredSource: 7,
   metrics: 8,
   table: 15,
@@ -74,6 +77,8 @@ const routeAttributes = {
 const [lockMetric, mtuMetric] = [1, 2]
 const linkAttributes = { hardware: 1, name: 3, mtu: 4, info: 18, namespace: 28 }
 const tentativeFlag = 0x40
+const routeTypes = { unicast: 1, blackhole: 6 }
+const lowestPriority = 2 ** 31 - 1
 const mainTable = 254
 const scopes = { universe: 0, link: 253 }
 
@@ -186,8 +191,8 @@ export class RouteNetlink {
     )
   }
 
-  /** Unicast routes of the main table, without what the kernel remembers of single paths (their MTU). */
-  routes(): Route[] {
+  /** Routes of the main table, without what the kernel remembers of single paths (their MTU). */
+  routes(type: keyof typeof routeTypes = 'unicast'): Route[] {
     return this.#socket
       .request('list routes', messageTypes.getRoute, flags.dump, new Uint8Array(12))
       .flatMap((message) => {
@@ -196,9 +201,10 @@ export class RouteNetlink {
         const table = attributes.has(routeAttributes.table)
           ? readUint32(attributes.get(routeAttributes.table)!)
           : body[4]!
-        const [unicast, cloned] = [1, 0x200]
+        const cloned = 0x200
         const isCloned = (readUint32(body.subarray(8)) & cloned) !== 0
-        if (message.type !== messageTypes.newRoute || table !== mainTable || body[7] !== unicast || isCloned) return []
+        if (message.type !== messageTypes.newRoute || table !== mainTable || body[7] !== routeTypes[type] || isCloned)
+          return []
         const any = new Uint8Array(body[0] === 2 ? 4 : 16)
         const link = attributes.get(routeAttributes.outputLink)
         const metrics = attributes.get(routeAttributes.metrics)
@@ -261,9 +267,8 @@ function addressBody({ link, address, prefixLength }: LinkAddress): Uint8Array {
 }
 
 function routeBody(route: Route): Uint8Array {
-  const { destination, gateway, link, source, protocol, mtu } = route
-  const scope = gateway === undefined ? scopes.link : scopes.universe
-  const unicast = 1
+  const { destination, gateway, link, source, protocol, mtu, isBlackhole } = route
+  const scope = gateway === undefined && !isBlackhole ? scopes.link : scopes.universe
   const onLink = gateway !== undefined && link !== undefined ? 4 : 0
   const fixed = Uint8Array.of(
     familyNumber(destination.address),
@@ -273,12 +278,13 @@ function routeBody(route: Route): Uint8Array {
     mainTable,
     protocol,
     scope,
-    unicast,
+    isBlackhole ? routeTypes.blackhole : routeTypes.unicast,
   )
   const attributes: Attributes = [[routeAttributes.destination, destination.address]]
   if (gateway?.length === destination.address.length) attributes.push([routeAttributes.gateway, gateway])
   else if (gateway) attributes.push([routeAttributes.via, Uint8Array.of(familyNumber(gateway), 0, ...gateway)])
   if (link !== undefined) attributes.push([routeAttributes.outputLink, uint32(link)])
+  if (isBlackhole) attributes.push([routeAttributes.priority, uint32(lowestPriority)])
   if (source !== undefined) attributes.push([routeAttributes.preferredSource, source])
   // Linux applies an IPv6 route's MTU to forwarded packets only if it is locked.
   const lock: Attributes = destination.address.length === 16 ? [[lockMetric, uint32(1 << mtuMetric)]] : []

@@ -10,6 +10,7 @@ import {
   hostCidr,
   parseCidr,
 } from '../address/address.ts'
+import { uncoverLocalNetworks } from '../netlink/blackholes.ts'
 import { serviceDeviceNames } from '../netlink/device-names.ts'
 import { type Link, RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { removeCniConfiguration, writeCniConfiguration } from './cni-configuration.ts'
@@ -63,7 +64,10 @@ export function preparePodNetwork(options: PodNetworkOptions): void {
  */
 export function prepareFamily(options: PodNetworkOptions, ranges: HostRanges): void {
   const { errors, warnings } = checkHost(ranges)
-  if (errors.length > 0) throw new UnusableRangeError(errors[0])
+  if (errors.length > 0) {
+    withRouteNetlink(uncoverLocalNetworks)
+    throw new UnusableRangeError(errors[0])
+  }
   for (const warning of warnings) options.log.warn(warning)
   withRouteNetlink((netlink) => {
     const links = netlink.links()

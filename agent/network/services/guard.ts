@@ -66,17 +66,20 @@ export function guardDeclarations(
   { family, podCidr, clusterCidrs, alwaysEncrypts }: NodeFacts,
   instance: string,
 ): string[] {
-  // While the agent is down there is no tunnel, and packets for other nodes would follow the default route.
-  const encryptedOnly = `chain guard-encryption { type filter hook postrouting priority raw;
-      ip daddr { ${clusterCidrs.join(', ')} } ip daddr != ${podCidr} oifname != { "lo", "${tunnelName(instance)}" } drop
-    }`
+  // Covers what netlink/blackholes.ts cannot: packets for a removed node, and routes that a network manager has deleted.
+  // Replies pass, because a Service's client may be in a local network that overlaps the cluster's ranges.
+  const unlessCleartext = alwaysEncrypts
+    ? ''
+    : `ct direction original ip saddr ${podCidr} ip daddr != @plain-sources oifname != "${vxlanName(instance)}"`
   return [
-    ...(alwaysEncrypts ? [encryptedOnly] : []),
     'set plain-links { typeof iif; }',
     'set plain-sources { typeof ip saddr; flags interval; auto-merge; }',
     'set pod-clients { typeof ip saddr; flags interval; auto-merge; }',
     'set routed-services { typeof ip daddr; flags interval; auto-merge; }',
     ...hostGuard.declarations,
+    `chain guard-encryption { type filter hook postrouting priority raw;
+      ip daddr { ${clusterCidrs.join(', ')} } ip daddr != ${podCidr} oifname != { "lo", "${tunnelName(instance)}" } ${unlessCleartext} drop
+    }`,
     `chain guard-pods {
       iifname { "lo", "${tunnelName(instance)}", "${vxlanName(instance)}" } return
       ip saddr ${podCidr} fib saddr . iif oif exists return

@@ -45,6 +45,17 @@ test("pods reach NodePorts at a node's address in another site, and nothing else
   for (const server of listening) server.stop()
 })
 
+test("a pod's packets for a range without a node stay on the host, and the host's own reach an overlapping network", async () => {
+  client.sh('ip addr add 10.42.9.9/32 dev lo')
+  node.sh('ip route add 10.42.9.9 via 192.168.9.2')
+  client.sh(
+    `nft 'add table ip seen; add chain ip seen in { type filter hook input priority 0; ip saddr 10.42.1.2 counter; }'`,
+  )
+  await source(podA, '10.42.9.9', 9, 300)
+  expect(await source(node, '10.42.9.9', 9)).toBe('ECONNREFUSED')
+  expect(client.sh('nft list table ip seen')).toContain('packets 0 ')
+})
+
 test('a pod begins connections by its own address alone', async () => {
   const sender = new RawSender(podA)
   const lost = () => Number(/packets (\d+)/.exec(node.sh('nft list chain ip skein-test guard-senders'))![1])
