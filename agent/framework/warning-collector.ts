@@ -3,6 +3,7 @@ import type { HealthFailure } from './health.ts'
 import { gauge } from './metrics.ts'
 import type { ComponentName, ComponentStatus, InactiveFeature, NodeStatus, NodeWarning } from './status.ts'
 import { type Acknowledgement, type Warning, warningIdOf, warningKey } from './warning.ts'
+import { listedAndCounted } from './warning-shares.ts'
 import { componentFailed, componentStarting } from './warnings.ts'
 
 /** What a started feature contributes. */
@@ -65,7 +66,7 @@ export class WarningCollector {
     const ofFeatures = lists.flat().sort((a, b) => Number(b.isHealthCheck ?? 0) - Number(a.isHealthCheck ?? 0))
     return {
       failures: lists.flatMap((warnings, index) => failuresIn(warnings, this.#entries[index]!.component)),
-      remarks: ofFeatures.map(({ line }) => line),
+      remarks: listedAndCounted(ofFeatures).map(({ line }) => line),
       warnings: this.#marked([...componentWarnings(this.#components()), ...ofFeatures]),
       acknowledgements: this.#acknowledgements(),
     }
@@ -74,18 +75,20 @@ export class WarningCollector {
   /** A scrape cannot wait, so a source that answers asynchronously shows what it answered last, usually to the scrape before. */
   metrics(): MetricSample[] {
     const all = [...componentWarnings(this.#components()), ...this.#entries.flatMap(withoutWaiting)]
-    const labels = this.#marked(all).map(({ code, subject, severity, acknowledged }) => ({
-      code,
-      subject,
-      severity,
-      acknowledged: String(acknowledged),
-    }))
-    const series = [...new Map(labels.map((one) => [warningKey(one), one])).values()]
-    const critical = series.filter(({ severity }) => severity === 'critical')
-    const listed = [...new Set([...critical, ...series])].slice(0, maxSeries)
+    const series = [...new Map(this.#marked(all).map((one) => [warningKey(one), one])).values()]
+    const listed = listedAndCounted(series)
+      .slice(0, maxSeries)
+      .map(({ code, subject, severity, acknowledged }) => ({
+        code,
+        subject,
+        severity,
+        acknowledged: String(acknowledged),
+      }))
     const counts = ['critical', 'warning'].flatMap((severity) =>
       ['false', 'true'].map((acknowledged) => {
-        const { length } = series.filter((one) => one.severity === severity && one.acknowledged === acknowledged)
+        const { length } = series.filter(
+          (one) => one.severity === severity && String(one.acknowledged) === acknowledged,
+        )
         return gauge('skein_warnings', 'Active health warnings of this node.', length, { severity, acknowledged })
       }),
     )

@@ -2,6 +2,7 @@
  * Health warnings. Each kind is defined once, in the `warnings.ts` beside the code that raises it, and its feature's manifest lists that
  * file. Programs identify a warning by its code and subject, never by its text. Pure.
  */
+import { printable } from '../../api/object/short-text.ts'
 
 /** `critical`: workloads, data or the control plane are affected now. `warning`: everything else. */
 export type Severity = 'critical' | 'warning'
@@ -29,6 +30,8 @@ export interface WarningKind {
 export interface Warning extends Omit<WarningKind, 'summary'> {
   /** Tells occurrences of one code apart, such as a disk or an object's key. Empty if there can be only one. */
   subject: string
+  /** Of the object that it is about. Each namespace has a share of the listed warnings. */
+  namespace?: string
   /** What is wrong. */
   text: string
   /** The text, followed by the remedy if that is specific to this occurrence: the line in `skein status`, alerts and logs. */
@@ -40,6 +43,8 @@ export interface Warning extends Omit<WarningKind, 'summary'> {
 interface Occurrence {
   /** Must stay the same while the problem lasts. */
   subject?: string
+  /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
+  object?: string
   text: string
   remedy?: string
   /** Between text and remedy in the line; `: ` by default. */
@@ -59,16 +64,18 @@ export function defineWarning<Args extends unknown[]>(
 ): WarningDefinition<Args> {
   const { code, severity, scope, isHealthCheck } = kind
   const raise = (...args: Args): Warning => {
-    const { subject = '', text, remedy, separator = ': ', peer } = describe(...args)
+    const { object = '', subject = object, text, remedy, separator = ': ', peer } = describe(...args)
+    const namespace = /^(?:\w+ )?([a-z0-9-]+)\//.exec(object)?.[1]
     return {
       code,
       // The end is kept, because paths and keys differ there.
-      subject: subject.replace(/\p{Cc}+/gu, ' ').slice(-maxSubjectLength),
+      subject: printable(subject).slice(-maxSubjectLength),
       severity,
       scope,
-      text,
-      remedy: remedy ?? kind.remedy,
-      line: remedy === undefined ? text : text + separator + remedy,
+      text: printable(text),
+      remedy: printable(remedy ?? kind.remedy),
+      line: printable(remedy === undefined ? text : text + separator + remedy),
+      ...(namespace && { namespace }),
       ...(isHealthCheck && { isHealthCheck }),
       ...(peer !== undefined && { peer }),
     }

@@ -11,6 +11,21 @@ export const componentFailed = defineWarning(
   (name: string, message: string) => ({ subject: name, text: `this node's ${name} has failed: ${message}` }),
 )
 
+export const moreInNamespace = defineWarning(
+  {
+    code: 'namespace-warnings-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A namespace has more than the 10 warnings that a node lists for it.',
+    remedy: 'Run skein status --output json on the node to see all of them.',
+  },
+  (namespace: string, count: number) => ({
+    subject: namespace,
+    text: `${count} more ${count === 1 ? 'warning is' : 'warnings are'} active in the namespace ${namespace}`,
+    remedy: 'see skein status --output json',
+  }),
+)
+
 export const componentStarting = defineWarning(
   {
     code: 'component-starting',

@@ -23,3 +23,6 @@ export function shortenedJson<T>(value: T, maxLength: number, maxItems: number):
   const entries = Object.entries(value).slice(0, maxItems)
   return Object.fromEntries(entries.map(([key, item]) => [shortened(key, maxLength), short(item)])) as T
 }
+
+/** Untrusted text as one line for a terminal or an alert: without control characters, line separators and changes of direction. */
+export const printable = (text: string): string => text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]+/gu, ' ')

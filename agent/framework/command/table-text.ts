@@ -1,6 +1,8 @@
+import { printable } from '../../../api/object/short-text.ts'
+
 /** Formats a table with a header row and aligned columns. */
 export function tableText(heads: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [heads, ...rows]
+  const all = [heads, ...rows.map((row) => row.map(printable))]
   const widths = heads.map((_, column) => Math.max(...all.map((row) => row[column]!.length)))
   return all
     .map((row) =>

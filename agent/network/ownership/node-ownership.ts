@@ -15,7 +15,7 @@ import { proxyStateOf } from './ingress-state.ts'
 import { hostNetworkPorts, hostPortClaims, type Permit, podPermit, servicePermit } from './node-permits.ts'
 import { type Listener, type NodeReport, ownershipFieldsOf, reportAnnotation, reportOf } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
-import { morePortsRefused, nodeIpMissing, portRefused } from './warnings.ts'
+import { nodeIpMissing, portRefused } from './warnings.ts'
 
 export interface NodeOwnershipOptions extends HostFactsOptions {
   client: Client
@@ -33,7 +33,6 @@ const [watchfulMs, idleMs] = [2000, 30_000]
 /** Of listeners and of hostPorts in the Node's annotation. This node's own rules go by all of them. */
 const maxReported = 512
 const firstEphemeralPort = 32_768
-const maxWarnings = 5
 
 /** Applies `PortOwners` on this node: what each Service and pod may have here. Tells the cluster what the host uses itself. */
 export class NodeOwnership {
@@ -106,11 +105,7 @@ export class NodeOwnership {
     const all = [...refusals('Service', this.#services), ...refusals('pod', this.#pods)].sort((a, b) =>
       a.line < b.line ? -1 : 1,
     )
-    return [
-      ...this.#host.missingAddresses.map((address) => nodeIpMissing(address, this.#options.nodeName)),
-      ...all.slice(0, maxWarnings),
-      ...(all.length > maxWarnings ? [morePortsRefused(all.length - maxWarnings)] : []),
-    ]
+    return [...this.#host.missingAddresses.map((address) => nodeIpMissing(address, this.#options.nodeName)), ...all]
   }
 
   /** How many objects of each kind do not get a port or address that they ask for. */

@@ -25,17 +25,7 @@ export const portRefused = defineWarning(
   },
   (kind: 'Service' | 'pod', key: string, reason: string) => ({
     subject: `${kind.toLowerCase()}/${key}`,
+    object: key,
     text: `the ${kind} ${key} is not fully served: ${reason}`,
   }),
-)
-
-export const morePortsRefused = defineWarning(
-  {
-    code: 'port-refused-more',
-    severity: 'warning',
-    scope: 'cluster',
-    summary: 'More Services and pods are refused a port than are listed.',
-    remedy: 'Read their events.',
-  },
-  (count: number) => ({ text: `${count} more Services and pods do not get a port`, remedy: 'see their events' }),
 )

@@ -10,7 +10,7 @@ import { PolicyBudget } from './policy-budget.ts'
 import { hasRunning, policyPod } from './policy-pod.ts'
 import { PolicyRules, type PolicyRulesOptions } from './policy-rules.ts'
 import type { PolicyPod } from './policy-table.ts'
-import { morePoliciesUnsupported, policiesNotEnforced, policyTooLarge, policyUnsupported } from './warnings.ts'
+import { policiesNotEnforced, policyTooLarge, policyUnsupported } from './warnings.ts'
 
 export interface NetworkPoliciesOptions extends PolicyRulesOptions {
   client: Client
@@ -59,12 +59,10 @@ export class NetworkPolicies {
 
   get warnings(): Warning[] {
     const { refusal } = this.#rules
-    const [first, ...others] = this.#unknown
     return [
       ...(refusal === undefined ? [] : [policiesNotEnforced(refusal)]),
-      ...[...this.#budget.closed].slice(0, 3).map(([key, { why }]) => policyTooLarge(key, why)),
-      ...(first === undefined ? [] : [policyUnsupported(...first)]),
-      ...(others.length === 0 ? [] : [morePoliciesUnsupported(others.length)]),
+      ...[...this.#budget.closed].map(([key, { why }]) => policyTooLarge(key, why)),
+      ...[...this.#unknown].map((entry) => policyUnsupported(...entry)),
     ]
   }
 

@@ -20,7 +20,7 @@ export const policyTooLarge = defineWarning(
     remedy: 'Reduce the peers or ports of the policy.',
   },
   (policy: string, reason: string) => ({
-    subject: policy,
+    object: policy,
     text: `the network policy ${policy} is too large, so it allows no traffic: ${reason}`,
   }),
 )
@@ -34,18 +34,7 @@ export const policyUnsupported = defineWarning(
     remedy: 'Remove the stated fields, or upgrade the node.',
   },
   (policy: string, fields: readonly string[]) => ({
-    subject: policy,
+    object: policy,
     text: `the network policy ${policy} allows no traffic by rules with fields that this release does not support: ${fields.join(', ')}`,
   }),
-)
-
-export const morePoliciesUnsupported = defineWarning(
-  {
-    code: 'network-policy-unsupported-more',
-    severity: 'warning',
-    scope: 'cluster',
-    summary: 'More NetworkPolicies are unsupported than are listed.',
-    remedy: "Read the agent's log.",
-  },
-  (count: number) => ({ text: `${count} more network policies are not understood either`, remedy: 'see the log' }),
 )

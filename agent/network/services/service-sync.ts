@@ -30,7 +30,6 @@ export interface ServiceSyncOptions {
   }
 }
 
-const maxWarnings = 5
 const noCheck: [undefined, number] = [undefined, 0]
 
 /** Carries what changed in the cluster into names and rules: all of one turn of the loop in one transaction. */
@@ -69,8 +68,8 @@ export class ServiceSync {
 
   get warnings(): Warning[] {
     return [
-      ...[...this.#budget.skipped].slice(0, maxWarnings).map(([key, why]) => serviceNotServed(key, why)),
-      ...[...this.#options.names.withoutSrv].slice(0, maxWarnings).map((key) => serviceWithoutSrv(key, maxSrvRecords)),
+      ...[...this.#budget.skipped].map(([key, why]) => serviceNotServed(key, why)),
+      ...[...this.#options.names.withoutSrv].map((key) => serviceWithoutSrv(key, maxSrvRecords)),
       ...this.ownership.warnings,
     ]
   }

@@ -9,7 +9,7 @@ export const serviceNotServed = defineWarning(
     remedy: 'Reduce the ports, addresses or endpoints of the Service.',
   },
   (service: string, reason: string) => ({
-    subject: service,
+    object: service,
     text: `the Service ${service} is not served on this node: ${reason}`,
   }),
 )
@@ -23,7 +23,7 @@ export const serviceWithoutSrv = defineWarning(
     remedy: 'Reduce the ports or endpoints of the Service.',
   },
   (service: string, limit: number) => ({
-    subject: service,
+    object: service,
     text: `the Service ${service} has no SRV records: its addresses times its ports exceed ${limit}`,
   }),
 )

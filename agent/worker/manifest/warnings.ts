@@ -1,8 +1,5 @@
 import { defineWarning } from '../../framework/warning.ts'
 
-/** File names and file contents must not break the line. */
-const plain = (text: string): string => text.replace(/\p{Cc}+/gu, ' ')
-
 export const tooManyManifests = defineWarning(
   {
     code: 'manifest-folder-full',
@@ -22,7 +19,7 @@ export const manifestFolderUnreadable = defineWarning(
     summary: 'The folder of static pods cannot be read.',
     remedy: "Correct the folder's permissions.",
   },
-  (path: string, reason: string) => ({ text: plain(`the manifests in ${path} are not read: ${reason}`) }),
+  (path: string, reason: string) => ({ text: `the manifests in ${path} are not read: ${reason}` }),
 )
 
 export const manifestInvalid = defineWarning(
@@ -33,7 +30,7 @@ export const manifestInvalid = defineWarning(
     summary: 'A static pod manifest is not run.',
     remedy: 'Correct or remove the file.',
   },
-  (path: string, reason: string) => ({ subject: path, text: plain(`the manifest ${path} is not run: ${reason}`) }),
+  (path: string, reason: string) => ({ subject: path, text: `the manifest ${path} is not run: ${reason}` }),
 )
 
 export const manifestFieldsIgnored = defineWarning(
@@ -46,6 +43,6 @@ export const manifestFieldsIgnored = defineWarning(
   },
   (path: string, fields: readonly string[]) => ({
     subject: path,
-    text: plain(`the manifest ${path} runs with unknown fields ignored: ${fields.join(', ')}`),
+    text: `the manifest ${path} runs with unknown fields ignored: ${fields.join(', ')}`,
   }),
 )

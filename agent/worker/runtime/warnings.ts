@@ -35,7 +35,7 @@ export const cniAddOnUnused = defineWarning(
     remedy: 'Set --cni-conf-dir to that directory and restart the agent, or remove the add-on.',
   },
   ({ pod, directory }: { pod: string; directory: string }) => ({
-    subject: pod,
+    object: pod,
     text: `pod ${pod} mounts ${directory}, but this node never calls CNI plugins that are configured there`,
   }),
 )

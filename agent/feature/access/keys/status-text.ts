@@ -1,3 +1,4 @@
+import { printable } from '../../../../api/object/short-text.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type KeyStatus, phaseTexts, reasonTexts } from './shared/key-status.ts'
 
@@ -31,5 +32,5 @@ function itemLines(items: readonly string[]): string[] {
   const more =
     items.length > maxItems ? [`and ${items.length - maxItems} more: see skein keys status --output json`] : []
   // Whoever requests a certificate chooses its name.
-  return [...items.slice(0, maxItems), ...more].map((item) => `     ${item.replace(/\p{Cc}/gu, ' ')}`)
+  return [...items.slice(0, maxItems), ...more].map((item) => `     ${printable(item)}`)
 }

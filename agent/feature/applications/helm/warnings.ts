@@ -13,7 +13,7 @@ export const helmChartFailed = defineWarning(
     remedy: 'Read the reason with kubectl describe helmchart, and correct the HelmChart or its values.',
   },
   (namespace: string, name: string) => ({
-    subject: `${namespace}/${name}`,
+    object: `${namespace}/${name}`,
     text: `the HelmChart ${namespace}/${name} has failed`,
     remedy: `read the reason with skein kubectl -n ${namespace} describe helmchart ${name}${namespace === trustedNamespace ? '' : tenantAdvice}`,
   }),

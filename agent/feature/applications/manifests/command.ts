@@ -1,8 +1,8 @@
+import { printable } from '../../../../api/object/short-text.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { applyManifestCall, listManifestsCall } from './rpc.ts'
-import { oneLine } from './warnings.ts'
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
@@ -10,7 +10,7 @@ const list: Subcommand<RunningNodeFlags> = {
   examples: { 'skein manifests list': 'Show the state of each file, and any errors.' },
   async run(flags, _args, { print, output }) {
     const { directory, files } = await askNode(flags, listManifestsCall, {})
-    const rows = files.map(({ file, state, node = '-', time = '-' }) => [oneLine(file), state, node, time])
+    const rows = files.map(({ file, state, node = '-', time = '-' }) => [file, state, node, time])
     const notes = files.flatMap(({ file, reason, orphans = [] }) => [
       ...(reason ? [`${file}: ${reason}`] : []),
       ...orphans.map((object) => `${file}: ${object} was removed from the file and still exists`),
@@ -19,7 +19,7 @@ const list: Subcommand<RunningNodeFlags> = {
     else if (files.length === 0) print(`there are no manifests in ${directory}`)
     else
       print(
-        [tableText(['FILE', 'STATE', 'FROM NODE', 'CHANGED'], rows), '', ...notes.map(oneLine)].join('\n').trimEnd(),
+        [tableText(['FILE', 'STATE', 'FROM NODE', 'CHANGED'], rows), '', ...notes.map(printable)].join('\n').trimEnd(),
       )
     return 0
   },

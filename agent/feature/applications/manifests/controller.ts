@@ -1,4 +1,5 @@
 import { join, relative, resolve } from 'node:path'
+import { printable } from '../../../../api/object/short-text.ts'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -9,7 +10,7 @@ import type { Applier, ApplierOptions } from './applier.ts'
 import { type FoundFile, ManifestDirectory } from './directory.ts'
 import type { ManifestReader } from './reader.ts'
 import type { FileStatus, ListedFile } from './rpc.ts'
-import { autoApplyFailed, autoApplyHeld, oneLine } from './warnings.ts'
+import { autoApplyFailed, autoApplyHeld } from './warnings.ts'
 
 export interface ControllerOptions {
   path: string
@@ -67,7 +68,7 @@ export class ManifestController {
     if (status === undefined)
       throw new AdminRefusal(`there is no manifest ${name} in ${path}: see skein manifests list`)
     if (status.state === 'applied') return status
-    throw new AdminRefusal(oneLine(`cannot apply ${file}: ${status.reason ?? 'it has just changed: try again'}`))
+    throw new AdminRefusal(printable(`cannot apply ${file}: ${status.reason ?? 'it has just changed: try again'}`))
   }
 
   async stop(): Promise<void> {

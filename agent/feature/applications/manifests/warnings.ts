@@ -1,8 +1,5 @@
 import { defineWarning } from '../../../framework/warning.ts'
 
-/** File names and the API's messages must not break the line. */
-export const oneLine = (text: string): string => text.replace(/\p{Cc}+/gu, ' ')
-
 export const autoApplyFailed = defineWarning(
   {
     code: 'auto-apply-failed',
@@ -11,7 +8,7 @@ export const autoApplyFailed = defineWarning(
     summary: 'A file in /etc/skein/manifests could not be applied, or only in part.',
     remedy: 'Correct the stated problem. The node then applies the file automatically.',
   },
-  (path: string, reason: string) => ({ subject: path, text: oneLine(`cannot apply ${path}: ${reason}`) }),
+  (path: string, reason: string) => ({ subject: path, text: `cannot apply ${path}: ${reason}` }),
 )
 
 export const autoApplyHeld = defineWarning(
@@ -24,7 +21,7 @@ export const autoApplyHeld = defineWarning(
   },
   (path: string, reason: string) => ({
     subject: path,
-    text: oneLine(`${path} is not applied, because ${reason}`),
-    remedy: oneLine(`update or remove the file, or confirm this version with skein manifests apply ${path}`),
+    text: `${path} is not applied, because ${reason}`,
+    remedy: `update or remove the file, or confirm this version with skein manifests apply ${path}`,
   }),
 )

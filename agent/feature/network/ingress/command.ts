@@ -1,3 +1,4 @@
+import { printable } from '../../../../api/object/short-text.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
@@ -55,7 +56,7 @@ function overviewText(all: Overview[]): string {
   ])
   // A problem can quote a tenant's text, so control characters must not reach the terminal.
   const sentences = all.flatMap(({ kind, name, problems }) =>
-    problems.map((problem) => `${kind} ${name}: ${problem.replace(/\p{Cc}/gu, '?')}`),
+    problems.map((problem) => `${kind} ${name}: ${printable(problem)}`),
   )
   return [
     tableText(['KIND', 'NAME', 'STATE', 'HOSTS', 'ADDRESSES'], rows),

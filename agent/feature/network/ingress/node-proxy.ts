@@ -146,7 +146,7 @@ export class NodeProxy {
   get warnings(): Warning[] {
     return [
       ...this.#state.taken.map(({ port, by }) => ingressPortTaken(port, by)),
-      ...this.#unloadable.backendsOf(this.#endpoints.configuration).slice(0, 3).map(routeRefused),
+      ...this.#unloadable.backendsOf(this.#endpoints.configuration).map(routeRefused),
       ...planWarnings(this.#plan, this.#objects),
       ...(this.#failure ? [ingressFailed(this.#failure)] : []),
     ]

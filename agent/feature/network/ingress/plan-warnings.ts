@@ -7,8 +7,6 @@ import { activeAccessKeys } from './nginx/config-map.ts'
 import type { Plan } from './plan/plan.ts'
 import { proxyOutdated, routeClosed, routeSetAside } from './warnings.ts'
 
-const maxOfEachKind = 3
-
 /** The problems of a plan that `skein status` shows. */
 export function planWarnings(plan: Plan | undefined, objects: Objects): Warning[] {
   const closed = new Set(plan?.problems.filter(({ reason }) => reason === 'Closed').map(({ object }) => nameOf(object)))
@@ -17,7 +15,7 @@ export function planWarnings(plan: Plan | undefined, objects: Objects): Warning[
   const setAside = plan?.problems.filter(({ reason }) => reason === 'SetAside') ?? []
   return [
     ...setAside.map(({ object, message }) => routeSetAside(nameOf(object), message)),
-    ...[...closed].slice(0, maxOfEachKind).map(routeClosed),
-    ...outdated.slice(0, maxOfEachKind).map(proxyOutdated),
+    ...[...closed].map(routeClosed),
+    ...outdated.map(proxyOutdated),
   ]
 }

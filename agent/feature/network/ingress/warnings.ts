@@ -24,6 +24,8 @@ export const routeRefused = defineWarning(
   },
   (route: string) => ({
     subject: route,
+    // The name of a backend begins with `NAMESPACE_`.
+    object: route.replace('_', '/'),
     text: `the route ${route} answers 503: HAProxy refuses one of its annotations or filters`,
   }),
 )
@@ -48,7 +50,7 @@ export const routeClosed = defineWarning(
     remedy: 'Run `skein ingress list` to see the reason.',
   },
   (route: string) => ({
-    subject: route,
+    object: route,
     text: `the ${route} responds with 503: an access rule or Middleware cannot be applied`,
   }),
 )
@@ -77,5 +79,5 @@ export const routeSetAside = defineWarning(
       'This node does not serve an Ingress or route, because planning it failed, blocked the agent or crashed it.',
     remedy: 'Correct or delete the object. A change of its spec or annotations makes the node try again.',
   },
-  (name: string, message: string) => ({ subject: name, text: `the ${name} is not served: ${message}` }),
+  (name: string, message: string) => ({ object: name, text: `the ${name} is not served: ${message}` }),
 )

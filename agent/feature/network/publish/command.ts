@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { printable } from '../../../../api/object/short-text.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -33,7 +34,7 @@ const add: Subcommand<Flags> = {
   async run(flags, [object = '', ...hostsOrPorts], context) {
     const as = hostsOrPorts.join() || 'true'
     const state = await askNode(flags, setPublishedCall, { object, namespace: flags.namespace, as })
-    printResult(context, state, `${state.object}: ${plain(state.status)}`)
+    printResult(context, state, `${state.object}: ${printable(state.status)}`)
     return state.isReached ? 0 : 1
   },
 }
@@ -46,7 +47,7 @@ const list: Subcommand<RunningNodeFlags> = {
   ignoredArguments: Infinity,
   async run(flags, _args, context) {
     const { published } = await askNode(flags, listPublishedCall)
-    const rows = published.map(({ namespace, object, status }) => [namespace, object, plain(status)])
+    const rows = published.map(({ namespace, object, status }) => [namespace, object, status])
     printResult(
       context,
       published,
@@ -65,7 +66,7 @@ const remove: Subcommand<Flags> = {
   declare: declareObject,
   async run(flags, [object = ''], context) {
     const state = await askNode(flags, setPublishedCall, { object, namespace: flags.namespace })
-    printResult(context, state, `${state.object}: ${plain(state.status)}`)
+    printResult(context, state, `${state.object}: ${printable(state.status)}`)
     return 0
   },
 }
@@ -84,6 +85,3 @@ const key: Subcommand<RunningNodeFlags> = {
 }
 
 export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, remove, key] }
-
-/** Anyone who can edit the object can write its status, so control characters must not reach the terminal. */
-const plain = (text: string): string => text.replace(/\p{Cc}/gu, ' ')

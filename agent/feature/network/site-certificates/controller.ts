@@ -19,13 +19,12 @@ import type { Issuer } from './settings.ts'
 import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 import { followSources, type Sources } from './sources.ts'
-import { certificateNotRenewed, moreCertificatesNotRenewed } from './warnings.ts'
+import { certificateNotRenewed } from './warnings.ts'
 
 /** Events expire after an hour and clocks can jump, so problems are reported again and certificates rechecked. */
 const lookAgainMs = 50 * 60_000
 /** The delay that batches changes. */
 const gatherMs = 100
-const maxWarnings = 5
 
 /** At the leader: fills and renews the Secrets that Ingresses and Gateways ask for. */
 export class CertificateController {
@@ -65,8 +64,7 @@ export class CertificateController {
     const failing = [...this.#problems.keys()]
       .filter((key) => this.endsMs.has(key))
       .sort((a, b) => this.endsMs.get(a)! - this.endsMs.get(b)!)
-    const listed = failing.slice(0, maxWarnings).map((key) => certificateNotRenewed(key, this.endsMs.get(key)!))
-    return failing.length > maxWarnings ? [...listed, moreCertificatesNotRenewed(failing.length - maxWarnings)] : listed
+    return failing.map((key) => certificateNotRenewed(key, this.endsMs.get(key)!))
   }
 
   async stop(): Promise<void> {

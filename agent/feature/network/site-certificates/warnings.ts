@@ -9,19 +9,8 @@ export const certificateNotRenewed = defineWarning(
     remedy: "Read the events in the certificate's namespace.",
   },
   (secret: string, endMs: number) => ({
-    subject: secret,
+    object: secret,
     text: `the certificate in the Secret ${secret} ends on ${new Date(endMs).toISOString().slice(0, 10)}, and has not been renewed`,
     remedy: `see kubectl events -n ${secret.split('/')[0]}`,
   }),
-)
-
-export const moreCertificatesNotRenewed = defineWarning(
-  {
-    code: 'certificate-not-renewed-more',
-    severity: 'warning',
-    scope: 'cluster',
-    summary: 'More certificates cannot be renewed than are listed.',
-    remedy: 'Run skein certificate list.',
-  },
-  (count: number) => ({ text: `${count} more certificates are not renewed` }),
 )

@@ -1,7 +1,7 @@
 /** How an acknowledgement is stored, which warnings it is for, and when it ends. Pure. */
 import { field } from '../../../framework/request-schema.ts'
 import { type Acknowledgement, type WarningId, warningKey } from '../../../framework/warning.ts'
-import type { ClusterWarning } from './report.ts'
+import { type ClusterWarning, mayBeUnlisted } from './report.ts'
 
 /** What the user gave: a code, optionally narrowed. */
 export interface WarningSelector {
@@ -60,9 +60,13 @@ export class AcknowledgementExpiry {
   #absentSinceMs = new Map<string, number>()
 
   expired({ acknowledgements, active, uncertain, nowMs }: Observation): Acknowledgement[] {
-    const activeKeys = new Set(active.map(({ id }) => warningKey(id)))
+    const ids = active.map(({ id }) => id)
+    const activeKeys = new Set(ids.map(warningKey))
     const absent = acknowledgements.filter(
-      (one) => !activeKeys.has(warningKey(one)) && !one.reporters.some((node) => uncertain.includes(node)),
+      (one) =>
+        !activeKeys.has(warningKey(one)) &&
+        !one.reporters.some((node) => uncertain.includes(node)) &&
+        !mayBeUnlisted(one, ids),
     )
     this.#absentSinceMs = new Map(absent.map(warningKey).map((key) => [key, this.#absentSinceMs.get(key) ?? nowMs]))
     return absent.filter((one) => nowMs - this.#absentSinceMs.get(warningKey(one))! >= clearedMs)

@@ -1,4 +1,5 @@
 import { type ActiveAlert, isSameAlert, publicFields, type TrackedAlert } from './alert.ts'
+import { mayBeUnlisted } from './report.ts'
 
 /** The alerts to open (`wrong`) and to resolve (`over`), named as in the webhook's JSON. */
 export interface AlertChanges {
@@ -28,7 +29,9 @@ export class Debouncer {
   /** Undefined while nothing is due. An alert that is acknowledged after it was sent stays open until it clears. */
   due({ active, open, uncertain, lastedMs, nowMs }: Observation, afterMs: number): AlertChanges | undefined {
     const isCleared = (sent: TrackedAlert) =>
-      !active.some((alert) => isSameAlert(alert, sent)) && !sent.nodes.some((node) => uncertain.includes(node))
+      !active.some((alert) => isSameAlert(alert, sent)) &&
+      !sent.nodes.some((node) => uncertain.includes(node)) &&
+      !mayBeUnlisted(sent, active)
     const changes = {
       wrong: active.filter((alert) => !alert.isAcknowledged && !open.some((sent) => isSameAlert(alert, sent))),
       over: open.filter(isCleared),

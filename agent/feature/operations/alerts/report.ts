@@ -1,7 +1,9 @@
 /** What nodes report to the node that coordinates alerts, and the warnings of the whole cluster that follow from it. Pure. */
+
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../framework/warning.ts'
-import { componentStarting } from '../../../framework/warnings.ts'
+import { withinShares } from '../../../framework/warning-shares.ts'
+import { componentStarting, moreInNamespace } from '../../../framework/warnings.ts'
 import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 
@@ -27,13 +29,14 @@ const maxTextLength = 1000
 const shortened = (text: string): string => (text.length > maxTextLength ? `${text.slice(0, maxTextLength)}...` : text)
 
 export function reportOf(node: string, all: readonly Warning[], linked: string[]): Report {
-  const warnings = all.slice(0, maxWarnings).map((one) => ({
+  const { listed, counts } = withinShares(all)
+  const warnings = listed.slice(0, maxWarnings).map((one) => ({
     ...one,
     text: shortened(one.text),
     remedy: shortened(one.remedy),
     line: shortened(one.line),
   }))
-  if (all.length > maxWarnings) warnings.push(tooManyWarnings(all.length - maxWarnings))
+  warnings.push(...(listed.length > maxWarnings ? [tooManyWarnings(all.length - maxWarnings)] : counts))
   return { node, warnings, linked, ...legacyFieldsOf(warnings.filter(isAlertedFromReports)) }
 }
 
@@ -70,4 +73,13 @@ const incompleteCodes = [componentStarting, statusUnavailable, tooManyWarnings].
 export function uncertainNodes(reports: readonly Report[], members: readonly string[]): string[] {
   const complete = reports.filter(({ warnings = [] }) => !warnings.some(({ code }) => incompleteCodes.includes(code)))
   return members.filter((name) => !complete.some(({ node }) => node === name))
+}
+
+/** Whether a warning may be missing from the reports only because its namespace exceeds its share. */
+export function mayBeUnlisted(
+  { subject = '' }: { subject?: string },
+  active: readonly { code?: string; subject?: string }[],
+): boolean {
+  const parts = subject.split(/[ /]/).slice(0, -1)
+  return active.some((one) => one.code === moreInNamespace.kind.code && parts.includes(one.subject!))
 }

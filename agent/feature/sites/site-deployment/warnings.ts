@@ -9,7 +9,7 @@ export const rolloutFailed = defineWarning(
     remedy: 'See the cause with "skein rollouts". Then correct the SiteDeployment, or revert it with "skein undo".',
   },
   (key: string) => ({
-    subject: key,
+    object: key,
     text: `the rollout of SiteDeployment ${key} has stopped at a failure`,
     remedy: 'see the cause with "skein rollouts"',
   }),

@@ -39,7 +39,7 @@ async function refusalOf(
   const key = `pod/${project.namespace}/${metadata!.name}`
   const warning = warnings.find(({ code, subject }) => code === 'port-refused' && subject === key)
   if (warning) return warning.text
-  // An Event can expire or outlast the refusal, so it counts only if the list of warnings is incomplete.
+  // An Event can expire or outlast the refusal, so it counts only if the list of warnings is incomplete, as in 0.3.0.
   const isIncomplete = warnings.some(({ code }) => code === 'port-refused-more')
   return isIncomplete ? warningOf(project, 'PortInUse', metadata!.uid) : undefined
 }

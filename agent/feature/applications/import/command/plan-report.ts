@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { printable } from '../../../../../api/object/short-text.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import { bytesText } from '../../../data/volumes/index.ts'
 import type { VolumeMover, VolumeState } from '../apply/volumes.ts'
@@ -76,7 +77,7 @@ function counted(words: string[]): string {
 }
 
 export function notesText(title: string, notes: readonly Note[]): string[] {
-  const lines = notes.map(({ subject, text }) => `  ${subject}: ${text}`.replaceAll(/\p{Cc}/gu, ' '))
+  const lines = notes.map(({ subject, text }) => printable(`  ${subject}: ${text}`))
   return lines.length > 0 ? ['', title, ...lines] : []
 }
 

@@ -9,9 +9,6 @@ import * as warn from './warnings.ts'
 
 export type NodeLookup = (name: string) => KubernetesObject | undefined
 
-/** Tenants decide how many volumes there are. `skein volumes list` shows the state of all. */
-const maxPerCode = 20
-
 export const pvcOf = ({ spec: { claim } }: ReplicatedVolume): string => `${claim.namespace}/${claim.name}`
 export const staleAfterSeconds = ({ spec }: ReplicatedVolume): number => Math.max(300, 3 * spec.policy.everySeconds)
 
@@ -37,7 +34,7 @@ export function nodeWarnings(
       .filter(({ role }) => role === 'orphan')
       .map(({ volume, node, pvc }) => warn.volumeImageOrphaned(volume, node, pvc)),
   ].sort((a, b) => a.subject.localeCompare(b.subject))
-  return [...Map.groupBy(all, ({ code }) => code).values()].flatMap((same) => same.slice(0, maxPerCode))
+  return [...Map.groupBy(all, ({ code }) => code).values()].flat()
 }
 
 function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup): Generator<Warning> {

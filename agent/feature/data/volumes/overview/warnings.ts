@@ -10,7 +10,7 @@ export const volumeWithoutCopy = defineWarning(
       'Add a server, or free disk space on another node. Run skein check there to see whether it can hold volumes.',
   },
   (pvc: string, count: number, wanted: number) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} has ${count === 0 ? 'no copy' : `only ${count} of ${wanted} copies`}`,
     remedy: 'add a server, or free disk space on another node',
   }),
@@ -25,7 +25,7 @@ export const volumeCopyStale = defineWarning(
     remedy: "Check the copy's node, the connection to it, and the rate limit of the StorageClass.",
   },
   (pvc: string, node: string, state: string, error?: string) => ({
-    subject: `${pvc}@${node}`,
+    object: `${pvc}@${node}`,
     text: `the copy of the PVC ${pvc} on ${node} is ${state}${error ? `: ${error}` : ''}`,
   }),
 )
@@ -39,7 +39,7 @@ export const volumeMirrorDegraded = defineWarning(
     remedy: "Bring the mirror's node back, or add a server to the site. The mirror resynchronizes automatically.",
   },
   (pvc: string, peer?: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
   }),
 )
@@ -53,7 +53,7 @@ export const volumeMirrorFrozen = defineWarning(
     remedy: 'Restore either connection. If the other server is off, run skein volumes promote --force on this node.',
   },
   (pvc: string, node: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `writes to the PVC ${pvc} wait, because ${node} reaches neither the mirror nor quorum`,
     remedy: `if the other server is off, run skein volumes promote ${pvc} --to ${node} --force on ${node}`,
   }),
@@ -67,7 +67,7 @@ export const volumeSplitBrain = defineWarning(
     summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
     remedy: 'Wait until the mirror has set its version aside, then see skein volumes describe.',
   },
-  (pvc: string) => ({ subject: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
+  (pvc: string) => ({ object: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
 )
 
 export const volumePrimaryDead = defineWarning(
@@ -79,7 +79,7 @@ export const volumePrimaryDead = defineWarning(
     remedy: 'Start the server, or run skein volumes promote.',
   },
   (pvc: string, node: string, hasCopy: boolean) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} is unavailable, because its primary ${node} is dead`,
     remedy: `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
@@ -96,7 +96,7 @@ export const volumeImageMissing = defineWarning(
       'Correct the stated cause, and check that the data disk is mounted. If the image is lost, run skein volumes promote.',
   },
   (pvc: string, node: string, error?: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `the image of the PVC ${pvc} is missing or unusable on ${node}${error ? `: ${error}` : ''}`,
   }),
 )
@@ -112,7 +112,7 @@ export const volumeAwaitsHolder = defineWarning(
       'Start that node, and promote its copy if it is newer. The warning names the commands that give its data up instead.',
   },
   (pvc: string, node: string, reason = 'another holder may have newer data') => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} is not served by ${node}: ${reason}`,
   }),
 )
@@ -126,7 +126,7 @@ export const volumeImageFailed = defineWarning(
     remedy: 'Correct the stated cause. The node retries automatically.',
   },
   (pvc: string, node: string, error: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} has a problem on ${node}: ${error}`,
   }),
 )
@@ -141,7 +141,7 @@ export const volumeDiverged = defineWarning(
     remedy: 'Read the version with skein volumes clone --diverged, then delete it with skein volumes purge --diverged.',
   },
   (pvc: string, node: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `${node} keeps a diverged version of the PVC ${pvc}, with writes that the primary lacks`,
     remedy: `see skein volumes describe ${pvc}`,
   }),
@@ -172,7 +172,7 @@ export const volumeNearlyFull = defineWarning(
     remedy: 'Increase spec.resources.requests.storage of the PVC, or delete files.',
   },
   (pvc: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} is more than 90% full`,
     remedy: 'increase its storage request, or delete files',
   }),

@@ -24,7 +24,6 @@ interface Needs {
   clusterVolumes: SourceContext['clusterVolumes']
 }
 
-const maxWarnings = 20
 const conversions = () => import('../convert/requests.ts')
 
 /** Only registers the calls. Their code is loaded at first use. */
@@ -53,7 +52,7 @@ export async function start({
   })
   return {
     gives: { fills: context.fills, replicatedData: replicatedData(context) },
-    warnings: () => (context.fills.holder?.allHeld() ?? []).flatMap(orphanedSnapshots).slice(0, maxWarnings),
+    warnings: () => (context.fills.holder?.allHeld() ?? []).flatMap(orphanedSnapshots),
     admin: [
       handle(definitionsCall, async () => ({
         created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),

@@ -10,7 +10,7 @@ export const volumeSnapshotOrphaned = defineWarning(
     remedy: 'To use or delete a snapshot, create a VolumeSnapshotContent with its handle.',
   },
   (pvc: string, handles: string[]) => ({
-    subject: pvc,
+    object: pvc,
     text: `the PVC ${pvc} has snapshots without a VolumeSnapshot: ${handles.slice(0, 3).join(', ')}${handles.length > 3 ? ' and more' : ''}`,
     remedy: 'to use or delete one, create a VolumeSnapshotContent with that snapshotHandle',
   }),

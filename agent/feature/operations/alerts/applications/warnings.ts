@@ -10,7 +10,7 @@ export interface Named {
 export const subjectOf = ({ kind, namespace, name }: Named): string => `${namespace}/${kind.toLowerCase()}/${name}`
 
 const about = (object: Named, problem: string) => ({
-  subject: subjectOf(object),
+  object: subjectOf(object),
   text: `the ${object.kind} ${object.namespace}/${object.name} ${problem}`,
   remedy: `see kubectl describe -n ${object.namespace} ${object.kind.toLowerCase()}/${object.name}`,
 })
@@ -85,7 +85,7 @@ export const pvcNearlyFull = defineWarning(
     remedy: 'Delete files, or expand the volume or its disk.',
   },
   (pvc: string, resource: string) => ({
-    subject: pvc,
+    object: pvc,
     text: `the file system of the PVC ${pvc} is running out of ${resource}`,
     remedy: 'delete files, or expand the volume or its disk',
   }),

@@ -2,6 +2,7 @@ import { hostAddresses } from '../../../../cluster/own-addresses.ts'
 import { nodeSilent } from '../../../../cluster/warnings.ts'
 import type { RunningNode } from '../../../../framework/feature.ts'
 import type { NamedLink, NodeWarning, QuorumStatus } from '../../../../framework/status.ts'
+import { listedAndCounted } from '../../../../framework/warning-shares.ts'
 import { networkTransportsCall } from '../../../../network/rpc.ts'
 import { type NodeTraffic, purposes, sumOf, totalOf, trafficCall } from '../../../network/traffic/index.ts'
 import type { TrafficSummary } from '../model/protocol.ts'
@@ -44,7 +45,7 @@ export async function ownReport(running: RunningNode): Promise<NodeReport> {
   return {
     version: status.version,
     remarks: [...unready, ...(status.remarks ?? [])],
-    warnings: status.warnings,
+    warnings: status.warnings && listedAndCounted(status.warnings),
     expectedSilent: status.acknowledgements
       ?.filter(({ code }) => code === nodeSilent.kind.code)
       .map(({ subject }) => subject),

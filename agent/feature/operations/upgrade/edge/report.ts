@@ -1,14 +1,11 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
+import { printable } from '../../../../../api/object/short-text.ts'
 import { field } from '../../../../framework/request-schema.ts'
 import { writeReport } from '../rollout/context.ts'
 import { nodePhases } from '../shared/kind.ts'
 
-const text = (value: unknown, path: string): string =>
-  field
-    .string(value, path)
-    .slice(0, 300)
-    .replace(/\p{Cc}/gu, ' ')
+const text = (value: unknown, path: string): string => printable(field.string(value, path).slice(0, 300))
 
 const requestFields = field.object({
   report: field.object({

@@ -1,3 +1,4 @@
+import { printable } from '../../../../../../api/object/short-text.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { tableText } from '../../../../../framework/command/table-text.ts'
 import type { Progress } from '../model/backup.ts'
@@ -26,7 +27,7 @@ export function outcomeText(outcome: Outcome, verb: string): string {
     const paths = [...leftOut.paths.map((path) => JSON.stringify(path)), ...(more > 0 ? [`and ${more} more`] : [])]
     lines.push('! these files and directories are damaged, and were left out:', ...paths.map((path) => `  ${path}`))
   }
-  return lines.join('\n')
+  return lines.map(printable).join('\n')
 }
 
 export function listingText({ volumes, backups, problems }: BackupListing): string {
@@ -48,7 +49,7 @@ export function listingText({ volumes, backups, problems }: BackupListing): stri
   let table = 'no backup was found'
   if (volumes.length > 0) table = tableText(['PVC', 'NODE', 'LAST BACKUP', 'WHERE', 'RUNNING'], ofVolumes)
   if (backups.length > 0) table = tableText(['ID', 'TAKEN', 'SIZE', 'CONSISTENCY', 'PV', 'WHERE'], ofBackups)
-  return [table, ...problems.map((problem) => `! ${problem}`)].join('\n')
+  return [table, ...problems.map((problem) => `! ${printable(problem)}`)].join('\n')
 }
 
 export function verdictText({ claim, repository, destination, damage, incomplete, problem }: Verdict): string {

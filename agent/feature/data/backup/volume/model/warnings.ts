@@ -65,7 +65,7 @@ export const volumeBackupFailed = defineWarning(
     summary: 'The backup of a volume, its retention or its weekly check has failed.',
     remedy: 'Correct the stated cause, and run skein volumes backup.',
   },
-  (claim: string, reason: string) => ({ subject: claim, text: `the backup of the PVC ${claim} has failed: ${reason}` }),
+  (claim: string, reason: string) => ({ object: claim, text: `the backup of the PVC ${claim} has failed: ${reason}` }),
 )
 
 export const volumeBackupDamaged = defineWarning(
@@ -78,7 +78,7 @@ export const volumeBackupDamaged = defineWarning(
       "Run skein volumes backup, which repairs it, and check the destination's disk. For a deleted PVC, save the intact files with skein volumes restore --partial, and run skein volumes forget.",
   },
   (claim: string, destination: string, reason: string) => ({
-    subject: claim,
+    object: claim,
     text: `the backups of the PVC ${claim} in ${destination} are damaged: ${reason}`,
     remedy: `run skein volumes backup ${claim}, which repairs them, or skein volumes forget if the PVC was deleted`,
   }),
@@ -92,5 +92,5 @@ export const volumeRestoreFailed = defineWarning(
     summary: 'A lost volume cannot be restored automatically, so its pods do not start.',
     remedy: 'Correct the stated cause. The restore is retried automatically, or at once by skein volumes restore.',
   },
-  (claim: string, reason: string) => ({ subject: claim, text: `the PVC ${claim} cannot be restored: ${reason}` }),
+  (claim: string, reason: string) => ({ object: claim, text: `the PVC ${claim} cannot be restored: ${reason}` }),
 )

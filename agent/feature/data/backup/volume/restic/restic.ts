@@ -1,5 +1,6 @@
 import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { printable } from '../../../../../../api/object/short-text.ts'
 import { startProgram } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import { linesOf } from '../../../../../framework/admin-socket/client.ts'
@@ -157,9 +158,8 @@ async function readReason(stream: AsyncIterable<Uint8Array>, { onFailedItem }: R
   for await (const line of linesOf(stream)) {
     const message = parsed(line)
     if (message?.item) onFailedItem?.(message.item)
-    const text = (message?.error?.message ?? message?.message ?? line)
+    const text = printable(message?.error?.message ?? message?.message ?? line)
       .slice(0, 300)
-      .replace(/\p{Cc}/gu, ' ')
       .trim()
     if (text !== '') reasons[noSpace.test(text) ? 0 : Math.min(reasons.length, 1)] = text
   }

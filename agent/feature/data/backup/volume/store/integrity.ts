@@ -1,3 +1,4 @@
+import { printable } from '../../../../../../api/object/short-text.ts'
 import type { Clock } from '../../../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
 import type { Health } from '../model/backup.ts'
@@ -133,7 +134,7 @@ function parseRecord(text: string): CheckRecord {
     return {
       checkedMs: Number(checkedMs) || 0,
       count: Number(count) >>> 0,
-      damage: damage?.replace(/\p{Cc}/gu, ' ').slice(0, 300),
+      damage: damage && printable(damage).slice(0, 300),
       packs: packs && ids(packs),
       incomplete: ids(incomplete),
     }
