@@ -12,6 +12,7 @@ import type { CaptureJob } from './capture/capture.ts'
 import { captureSnapshot } from './capture/from-snapshot.ts'
 import type { EngineParts } from './context.ts'
 import { Jobs } from './job/jobs.ts'
+import { backupsPerNode } from './job/turns.ts'
 import { nextLineage, uidLength } from './model/ancestry.ts'
 import { type Findings, type Lineage, type ReportProgress, splitKeyId, withKeyId } from './model/backup.ts'
 import { missingLast } from './model/choice.ts'
@@ -33,7 +34,7 @@ interface Round {
 
 /** Backs up the volumes of this node and of edge nodes to all destinations. */
 export class Backups {
-  readonly jobs = new Jobs(60_000)
+  readonly jobs = new Jobs(60_000, backupsPerNode)
   /** The last outcome in each destination, by the name of the PV. A retry skips the destinations that are up to date. */
   readonly outcomes = new Map<string, (Outcome & { lineage?: Lineage })[]>()
   /** The results of `findMissing`, by the name of the PV. Each applies until the PV records another backup. */

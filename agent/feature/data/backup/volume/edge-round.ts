@@ -1,14 +1,14 @@
-import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
+import { backupsPerNode, Turns } from './job/turns.ts'
 import { agentOf } from './model/placement.ts'
 import { isEdge, nodeFacts } from './node-facts.ts'
 import type { LazyEngine } from './rounds.ts'
 
 /** Only this node's replica is read at that interval: whether the edge node is back, or its site's hours have begun. */
 const recheckMs = 60_000
-/** Further nodes wait. */
-const parallelNodes = 8
+/** Jobs on all edge nodes together. Further jobs wait. */
+const [maxJobs, maxJobsOfNamespace] = [10, 8]
 
 export const edgeVolumes = (context: BackupContext): LocalVolume[] =>
   context.volumes().filter(({ isExcluded, node }) => !isExcluded && isEdge(context, node))
@@ -18,7 +18,8 @@ export class EdgeRound {
   /** By PV, the key of the edge node that was seen with the volume's folder. */
   readonly #holders = new Map<string, string>()
   readonly #busy = new Set<string>()
-  readonly #turn = new Semaphore(parallelNodes)
+  readonly #turns = new Turns(maxJobs, maxJobsOfNamespace)
+  readonly #nodeTurns = new Map<string, Turns>()
 
   constructor(
     private readonly context: BackupContext,
@@ -32,21 +33,24 @@ export class EdgeRound {
     for (const volume of edgeVolumes(context))
       if (!this.#mayBeLost(volume)) this.engine.loaded?.restores.jobs.failures.delete(volume.name)
     if (this.#pending().length === 0) return undefined
-    for (const [node, volumes] of Map.groupBy(this.#pending(), ({ node }) => node)) {
-      if (!this.#busy.has(node)) void this.#workFor(node, volumes)
+    for (const [key, volumes] of Map.groupBy(this.#pending(), ({ node, namespace }) => `${node}/${namespace}`)) {
+      if (!this.#busy.has(key)) void this.#workFor(key, volumes)
     }
     return recheckMs
   }
 
   /** The round does not wait for this, because one node's backup can take days. */
-  async #workFor(node: string, volumes: LocalVolume[]): Promise<void> {
-    this.#busy.add(node)
+  async #workFor(key: string, volumes: LocalVolume[]): Promise<void> {
+    const { node, namespace } = volumes[0]!
+    const ofNode = this.#nodeTurns.getOrInsert(node, new Turns(backupsPerNode))
+    this.#busy.add(key)
     try {
-      for (const { name } of volumes) await this.#turn.run(() => this.#work(name))
+      for (const { name } of volumes)
+        await ofNode.run(namespace, () => this.#turns.run(namespace, () => this.#work(name)))
     } catch (error) {
       this.context.log.info('volume backups were not checked; trying again', { node, error: (error as Error).message })
     } finally {
-      this.#busy.delete(node)
+      this.#busy.delete(key)
     }
   }
 

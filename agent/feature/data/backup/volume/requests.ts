@@ -47,7 +47,8 @@ export async function* backUp(
       const node = nodes.find(({ name }) => name === volume.node)
       if (!node) throw new Error(notMember)
       const agent = agentOf(nodes, node)
-      if (!agent || agent.name === context.nodeName) yield* backups.jobs.follow(node.name, backups.backUp(volume))
+      if (!agent || agent.name === context.nodeName)
+        yield* backups.jobs.follow(node.name, backups.backUp(volume), volume.claim)
       else yield* backUpStream.ask(context.peers.tunnels, agent.key, volume.claim, signal)
     } catch (error) {
       yield { outcome: { claim: volume.claim, problem: problemWith(volume.node, error) } }

@@ -1,25 +1,57 @@
 /** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
+import type { Reconciler } from '../../../../framework/reconciler.ts'
 import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
 import { type BackupContext, hasData, isHere } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Jobs } from './job/jobs.ts'
 import type { Lazy } from './job/lazy.ts'
+import { backupsPerNode, Turns } from './job/turns.ts'
 
 export type LazyEngine = Lazy<Engine>
 
+/** Returns the function that wakes the backup rounds. Each namespace has its own, so that none waits for another's round to end. */
+export function backupRounds(
+  context: BackupContext,
+  engine: LazyEngine,
+  reconcilerOf: (work: () => Promise<number | undefined>) => Reconciler,
+): () => void {
+  const turns = new Turns(backupsPerNode)
+  const rounds = new Map<string, Reconciler>()
+  const keepOnly = (namespaces: ReadonlySet<string>) => {
+    for (const [namespace, round] of rounds)
+      if (!namespaces.has(namespace) && rounds.delete(namespace)) void round.stop()
+  }
+  context.signal.addEventListener('abort', () => keepOnly(new Set()))
+  return () => {
+    forgetRemoved(context, engine)
+    const namespaces = new Set(ownVolumes(context).map(({ namespace }) => namespace))
+    keepOnly(namespaces)
+    for (const namespace of namespaces)
+      rounds
+        .getOrInsertComputed(namespace, () => reconcilerOf(() => backupRound(context, engine, namespace, turns)))
+        .wake()
+  }
+}
+
 /** Backs up the volumes whose last backup is older than the cluster's newest snapshot, or has failed. */
-export async function backupRound(context: BackupContext, engine: LazyEngine): Promise<number | undefined> {
+export async function backupRound(
+  context: BackupContext,
+  engine: LazyEngine,
+  namespace: string,
+  turns: Turns,
+): Promise<number | undefined> {
   const snapshotMs = Date.parse(context.snapshots.status()?.newest?.taken ?? '') || 0
   const hasFailed = (name: string) => engine.loaded?.backups.jobs.failures.has(name)
   const wanted = () =>
     (context.settings().enabled && context.isInHours() ? ownVolumes(context) : []).filter(
       (volume) =>
-        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && hasData(context, volume),
+        volume.namespace === namespace &&
+        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) &&
+        hasData(context, volume),
     )
-  forgetRemoved(context, engine)
   if (wanted().length === 0) return undefined
   const { backups } = await engine.open()
-  return workThrough(wanted, backups.jobs, (volume) => backups.backUp(volume, snapshotMs))
+  return workThrough(wanted, backups.jobs, turns, (volume) => backups.backUp(volume, snapshotMs))
 }
 
 /** Restores the volumes that were lost with an earlier server of this node's name. */
@@ -40,7 +72,7 @@ export async function restoreRound(context: BackupContext, engine: LazyEngine): 
     )
   if (wanted().length === 0) return undefined
   const { restores } = await engine.open()
-  return workThrough(wanted, restores.jobs, async (volume) => {
+  return workThrough(wanted, restores.jobs, new Turns(1), async (volume) => {
     const order = { node: context.nodeName, signal, isAutomatic: true }
     const error = restores.jobs.note(volume.name, await restores.inPlace(volume, order))
     if (error && !signal.aborted)
@@ -52,15 +84,18 @@ export function ownVolumes(context: BackupContext): LocalVolume[] {
   return context.volumes().filter((volume) => !volume.isExcluded && isHere(context, volume))
 }
 
-/** A job can take hours, so each volume is looked up again before its turn. */
+/** A job can take hours, so each volume is looked up again when its turn has come. */
 async function workThrough(
   wanted: () => LocalVolume[],
   jobs: Jobs,
+  turns: Turns,
   work: (volume: LocalVolume) => Promise<unknown>,
 ): Promise<number | undefined> {
-  for (const { name } of wanted()) {
-    const volume = wanted().find((other) => other.name === name)
-    if (volume && jobs.untilRetryMs(name) === 0) await work(volume)
+  for (const { name, namespace } of wanted()) {
+    await turns.run(namespace, async () => {
+      const volume = wanted().find((other) => other.name === name)
+      if (volume && jobs.untilRetryMs(name) === 0) await work(volume)
+    })
   }
   const delays = wanted().flatMap(({ name }) => (jobs.failures.has(name) ? jobs.untilRetryMs(name) : []))
   return delays.length === 0 ? undefined : Math.min(...delays)

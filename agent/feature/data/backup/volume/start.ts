@@ -34,7 +34,7 @@ import { settingsObject, settingsSchema } from './model/settings.ts'
 import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
 import { backUpStream, restoreJob } from './peer-rpc.ts'
-import { backupRound, type LazyEngine, restoreRound } from './rounds.ts'
+import { backupRounds, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
 import { serveStores } from './store/peer-rpc.ts'
 
@@ -73,20 +73,20 @@ export async function start(node: Needs): Promise<Started> {
   }
   const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
   const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
-  const works: (() => Promise<Requeue>)[] = [
+  const failed = ({ message }: Error) => log.info('volume backups were not checked; trying again', { error: message })
+  const reconcilerOf = (reconcile: () => Requeue | Promise<Requeue>) =>
+    new Reconciler({ reconcile, failed, retry: { firstMs: 2000, maxMs: 300_000 } })
+  const works = [
     async () => {
       if (wasInterrupted(context)) await engine.open()
       await announceStores(client, context.nodeName, node.snapshots.destinations)
     },
-    () => backupRound(context, engine),
+    backupRounds(context, engine, reconcilerOf),
     () => restoreRound(context, engine),
     async () => edges.run(),
     () => checks.run(),
   ]
-  const failed = ({ message }: Error) => log.info('volume backups were not checked; trying again', { error: message })
-  const reconcilers = works.map(
-    (reconcile) => new Reconciler({ reconcile, failed, retry: { firstMs: 2000, maxMs: 300_000 } }),
-  )
+  const reconcilers = works.map(reconcilerOf)
   const wake = () => {
     cached = undefined
     for (const reconciler of reconcilers) reconciler.wake()
@@ -164,7 +164,7 @@ function servePeers(context: BackupContext, engine: LazyEngine): void {
   backUpStream.serve(tunnels, async function* (claim) {
     const [{ backups }, { volumeOf }] = await Promise.all([engine.open(), requests()])
     const volume = volumeOf(context, claim)
-    for await (const update of backups.jobs.follow(volume.node, backups.backUp(volume))) yield [update]
+    for await (const update of backups.jobs.follow(volume.node, backups.backUp(volume), volume.claim)) yield [update]
   })
   restoreJob.serve(tunnels, async function* (request, gone) {
     yield* (await restoreRequests()).restoreHere(await engine.open(), request, gone)

@@ -7,7 +7,7 @@ import { openTreeWithoutLinks } from '../../../../../worker/host/mount.ts'
 import { freeze, isFrozen } from '../../../../../worker/pod-freeze.ts'
 import { hierarchies, testCgroup } from '../test/test-cgroup.ts'
 import { markBusyFiles } from './busy-files.ts'
-import { type Exec, type PodHook, recordRelease, releaseRecorded } from './hooks.ts'
+import { type Exec, type PodHook, recordRelease, releaseFileOf, releaseFilesIn, releaseRecorded } from './hooks.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-capture-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -47,19 +47,22 @@ describe.each(hierarchies)('a freeze in %s', (hierarchy) => {
   )
 })
 
-test('the next agent thaws the pods and runs their post-backup commands, once', async () => {
-  await using pod = testCgroup(['sleep', '600'])
-  const file = join(root, 'release.json')
-  await recordRelease(file, {
-    freezers: [pod.freezer],
-    hooks: [{ phase: 'post', pod: { name: 'db' }, timeoutMs: 60_000 } as PodHook],
-  })
-  const thaw = await freeze([{ ...pod, pauseProbes: () => () => {} }], 600_000)
-  const exec: Exec = async () => ({ exit: Promise.resolve({ exitCode: 7 }), resize() {}, close() {} })
-  expect(await releaseRecorded(file, exec)).toEqual(['the post-backup command of pod db failed: exit status 7'])
-  expect([isFrozen(pod.freezer), await releaseRecorded(file, exec)]).toEqual([false, []])
-  await thaw()
-})
+test.each([join(root, 'release.json'), releaseFileOf(root, 'shop')])(
+  'the next agent thaws the pods and runs their post-backup commands, once (%#)',
+  async (file) => {
+    await using pod = testCgroup(['sleep', '600'])
+    await recordRelease(file, {
+      freezers: [pod.freezer],
+      hooks: [{ phase: 'post', pod: { name: 'db' }, timeoutMs: 60_000 } as PodHook],
+    })
+    const thaw = await freeze([{ ...pod, pauseProbes: () => () => {} }], 600_000)
+    expect(releaseFilesIn(root)).toEqual([file])
+    const exec: Exec = async () => ({ exit: Promise.resolve({ exitCode: 7 }), resize() {}, close() {} })
+    expect(await releaseRecorded(file, exec)).toEqual(['the post-backup command of pod db failed: exit status 7'])
+    expect([isFrozen(pod.freezer), await releaseRecorded(file, exec)]).toEqual([false, []])
+    await thaw()
+  },
+)
 
 test('a file that is mapped for writing counts as changed', async () => {
   const file = join(root, 'mapped')

@@ -20,10 +20,8 @@ export interface CaptureOptions {
   restic: Restic
   users: VolumeUsers
   exec: Exec
-  /** Holds the spool. One capture runs at a time. */
+  /** Holds a spool and a `Release` file for each namespace, which runs one capture at a time. */
   directory: string
-  /** See `Release`. */
-  releaseFile: string
   clock: Pick<Clock, 'nowMs'>
   signal: AbortSignal
 }
@@ -55,7 +53,7 @@ export async function capture(
 ): Promise<Captured> {
   const { restic, directory, clock, signal } = options
   const path = await realpath(volume.path)
-  const spool = await openSpool(directory, files)
+  const spool = await openSpool(directory, volume.namespace, files)
   const usersNow = () => options.users.of(volume.namespace, volume.claimName)
   const tree = openTreeWithoutLinks(dirname(path))
   const pass = (step: string, flags: string[]) => {
@@ -71,13 +69,13 @@ export async function capture(
   try {
     // File timestamps are coarse, and a write may have begun earlier.
     const sinceMs = Date.now() - 10_000
-    const first = new Quiescence(options, usersNow).disturbsPods
+    const first = new Quiescence(options, volume.namespace, usersNow).disturbsPods
       ? await pass('copying', [baseFlag(volume.baseId)])
       : undefined
     for (const { freezer } of usersNow()) await markBusyFiles(dirname(freezer), (await stat(path)).dev, sinceMs)
     const { bavail, bsize } = await statfs(directory)
     if (first) spool.holdData(Math.min(maxSpoolBytes, (bavail * bsize) / 8))
-    const pods = new Quiescence(options, usersNow)
+    const pods = new Quiescence(options, volume.namespace, usersNow)
     spool.beforeReading = () => pods.freeze()
     spool.afterReading = () => pods.thaw()
     const flags = [`--tag=${pods.expected},${volume.tags}`, baseFlag(first?.id ?? volume.baseId)]
@@ -94,15 +92,15 @@ export async function capture(
     }
   } finally {
     closeSync(tree)
-    await clearSpool(directory)
+    await clearSpool(directory, volume.namespace)
   }
 }
 
-export const clearSpool = (directory: string): Promise<void> =>
-  new OwnDirectory(directory).remove(join(directory, 'spool'))
+export const clearSpool = (directory: string, namespace: string): Promise<void> =>
+  new OwnDirectory(directory).remove(join(directory, 'spool', namespace))
 
-export async function openSpool(directory: string, files: RepositoryFiles): Promise<Spool> {
-  await clearSpool(directory)
-  await mkdir(join(directory, 'spool'))
-  return new Spool(files, join(directory, 'spool'))
+export async function openSpool(directory: string, namespace: string, files: RepositoryFiles): Promise<Spool> {
+  await clearSpool(directory, namespace)
+  await mkdir(join(directory, 'spool', namespace), { recursive: true })
+  return new Spool(files, join(directory, 'spool', namespace))
 }

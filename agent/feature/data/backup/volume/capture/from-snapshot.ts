@@ -16,10 +16,10 @@ export async function captureSnapshot(
   progress: ReportProgress,
 ): Promise<Captured> {
   const { restic, clock, users, replicatedData, directory, signal } = options
-  const pods = new Quiescence(options, () => users.of(volume.namespace, volume.claimName))
+  const pods = new Quiescence(options, volume.namespace, () => users.of(volume.namespace, volume.claimName))
   progress('taking a snapshot')
   await using snapshot = await pods.withHooks(() => replicatedData.snapshot(volume.name))
-  const spool = await openSpool(directory, files)
+  const spool = await openSpool(directory, volume.namespace, files)
   const tree = openTreeWithoutLinks(dirname(snapshot.path))
   try {
     const { id, isIncomplete, ...facts } = await backUpFolder(restic, spool, {
@@ -36,6 +36,6 @@ export async function captureSnapshot(
     return { backup: { ...facts, consistency, uploadedBytes: spool.uploadedBytes, frozenMs: 0 }, problem: pods.problem }
   } finally {
     closeSync(tree)
-    await clearSpool(directory)
+    await clearSpool(directory, volume.namespace)
   }
 }

@@ -1,4 +1,6 @@
+import { existsSync, readdirSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { PodRef, PodStreams } from '../../../../../../api/server/pod/pod-streams.ts'
 import { within } from '../../../../../../mesh/clock/deadline.ts'
 import { thawAll } from '../../../../../worker/pod-freeze.ts'
@@ -30,6 +32,15 @@ export interface Release {
   freezers: string[]
   hooks: PodHook[]
 }
+
+export const releaseFileOf = (directory: string, namespace: string): string =>
+  join(directory, `release-${namespace}.json`)
+
+/** Includes `release.json`, the only such file of release 0.3.0. */
+export const releaseFilesIn = (directory: string): string[] =>
+  (existsSync(directory) ? readdirSync(directory) : [])
+    .filter((name) => /^release.*\.json$/.test(name))
+    .map((name) => join(directory, name))
 
 export const recordRelease = (file: string, release: Release): Promise<void> =>
   writeFile(file, JSON.stringify(release), { mode: 0o600 })

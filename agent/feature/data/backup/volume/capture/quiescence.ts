@@ -2,7 +2,7 @@ import { freeze, type Thaw } from '../../../../../worker/pod-freeze.ts'
 import type { VolumeUser } from '../../../../../worker/volume-users.ts'
 import type { Consistency } from '../model/backup.ts'
 import { type Hook, type PodPolicy, podPolicy } from '../model/pod-policy.ts'
-import { type Exec, type PodHook, recordRelease, release, runHook } from './hooks.ts'
+import { type Exec, type PodHook, recordRelease, release, releaseFileOf, runHook } from './hooks.ts'
 
 type User = VolumeUser & PodPolicy
 
@@ -21,8 +21,8 @@ export class Quiescence {
   #thawing: Promise<void> | undefined
 
   /** Throws if a pod's annotations are invalid. */
-  constructor(options: { exec: Exec; releaseFile: string }, usersNow: () => VolumeUser[]) {
-    this.#options = options
+  constructor({ exec, directory }: { exec: Exec; directory: string }, namespace: string, usersNow: () => VolumeUser[]) {
+    this.#options = { exec, releaseFile: releaseFileOf(directory, namespace) }
     this.#usersNow = usersNow
     this.#users = usersNow().map((user) => ({ ...user, ...podPolicy(user.pod) }))
     this.#frozen = this.#users.filter(({ isWriter, freezeMs }) => isWriter && freezeMs > 0)
@@ -42,10 +42,9 @@ export class Quiescence {
     const pending = { freezers: this.#frozen.map(({ freezer }) => freezer), hooks: this.#hooks('post') }
     await recordRelease(releaseFile, pending)
     try {
-      for (const hook of this.#hooks('pre')) {
-        const problem = await runHook(exec, hook)
-        if (problem) throw new Error(problem)
-      }
+      // Concurrently, so that more pods do not make the turn longer.
+      const problem = (await Promise.all(this.#hooks('pre').map((hook) => runHook(exec, hook)))).find(Boolean)
+      if (problem) throw new Error(problem)
       return await work()
     } finally {
       await this.thaw().finally(async () => {

@@ -48,10 +48,11 @@ export interface Disk {
   install(job: InstallJob, transfer: Transfer, approve: (path: string) => Promise<void>): Promise<Installed>
 }
 
-/** The caller runs one capture and one installation at a time. */
+/** The caller runs one installation, and one capture of each namespace, at a time. */
 export class LocalDisk implements Disk {
   readonly #context: DiskContext & { restic: Restic }
-  #reading: { name: string; ended: Promise<unknown> } | undefined
+  /** The ends of the running captures, by the name of the PV. */
+  readonly #reading = new Map<string, Promise<unknown>>()
 
   constructor(context: DiskContext & { restic: Restic }) {
     this.#context = context
@@ -64,10 +65,8 @@ export class LocalDisk implements Disk {
   async capture(job: CaptureJob, { files, progress }: Transfer): Promise<Captured> {
     if (!(await this.has(job))) throw new Error(`${job.path} is missing, or is not in the node's data directory`)
     const result = advanceFolder(job).then(() => capture(this.#context, job, files, progress))
-    const forget = () => {
-      this.#reading = undefined
-    }
-    this.#reading = { name: job.name, ended: result.then(forget, forget) }
+    const forget = () => this.#reading.delete(job.name)
+    this.#reading.set(job.name, result.then(forget, forget))
     return result
   }
 
@@ -93,7 +92,7 @@ export class LocalDisk implements Disk {
       resetFolder(folder)
       this.#assertFree(job, path)
       await approve(path)
-      while (this.#reading?.name === job.name) await this.#reading.ended
+      while (this.#reading.has(job.name)) await this.#reading.get(job.name)
       // Nothing is awaited from this check to the rename, so that no pod or backup starts in between.
       this.#assertFree(job, path)
       const trashed = existsSync(path) ? `${job.name}-${crypto.randomUUID().slice(0, 4)}` : undefined

@@ -1,10 +1,13 @@
 /** Runs on an edge node. */
+
 import { RateLimit } from '../../../../../../mesh/concurrency/rate-limit.ts'
+import { Semaphore } from '../../../../../../mesh/concurrency/semaphore.ts'
 import type { Tunnels } from '../../../../../../mesh/tunnel/tunnels.ts'
 import type { DiskContext } from '../disk/context.ts'
 import { LocalDisk } from '../disk/disk.ts'
 import { openWorkspace } from '../disk/workspace.ts'
 import { Jobs } from '../job/jobs.ts'
+import { backupsPerNode } from '../job/turns.ts'
 import type { ReportProgress } from '../model/backup.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
 import { Restic, ResticError } from '../restic/restic.ts'
@@ -14,9 +17,13 @@ import { askSession, type EdgeRequest, type EdgeUpdate, type SessionRequest } fr
 /** On a metered line, a report every second would cost more than a small backup. */
 const reportEveryMs = 5000
 
-/** Does what full peers order, one job at a time. */
+/** Does what full peers order, one job of a namespace at a time. */
 export class EdgeJobs {
-  readonly jobs = new Jobs(0)
+  readonly jobs = new Jobs(0, backupsPerNode)
+  readonly #installing = new Semaphore(1)
+  /** Concurrent backups share the rate of the last request. */
+  #rate: number | undefined
+  readonly #limit = new RateLimit(() => this.#rate)
 
   private constructor(
     private readonly context: DiskContext,
@@ -33,7 +40,8 @@ export class EdgeJobs {
     const offsetMs = request.nowMs - performance.now()
     const clock = { nowMs: () => Math.ceil(offsetMs + performance.now()) }
     let last: EdgeUpdate = {}
-    const job = this.jobs.run('', `${namespace}/${claimName}`, async (progress) => {
+    const claim = `${namespace}/${claimName}`
+    const job = this.jobs.run('', claim, async (progress) => {
       last = await this.#work(request, peer, progress, {
         clock,
         signal: AbortSignal.any([gone, this.context.signal]),
@@ -45,7 +53,7 @@ export class EdgeJobs {
       )
       return []
     })
-    yield* this.jobs.follow('', job, reportEveryMs)
+    yield* this.jobs.follow('', job, claim, reportEveryMs)
     yield last
   }
 
@@ -58,9 +66,9 @@ export class EdgeJobs {
     const { session, password } = request
     const restic = new Restic({ ...this.context, signal, program: this.program, password: () => password })
     const disk = new LocalDisk({ ...this.context, clock, signal, restic })
-    const limit = new RateLimit(() => ('capture' in request ? request.rate : undefined))
+    if ('capture' in request) this.#rate = request.rate
     const ask = (what: SessionRequest, content?: Uint8Array) =>
-      askSession(this.tunnels, { peer, session }, what, content && limit.paced(content))
+      askSession(this.tunnels, { peer, session }, what, content && this.#limit.paced(content))
     const json = async (what: SessionRequest, content?: Uint8Array) =>
       JSON.parse((await ask(what, content)).toString()) ?? undefined
     const files: RepositoryFiles = withRetries({
@@ -72,6 +80,8 @@ export class EdgeJobs {
     })
     const transfer = { files, progress, signal }
     if ('capture' in request) return disk.capture(request.capture, transfer)
-    return disk.install(request.install, transfer, (name) => json({ action: 'approve', name }))
+    return this.#installing.run(() =>
+      disk.install(request.install, transfer, (name) => json({ action: 'approve', name })),
+    )
   }
 }
