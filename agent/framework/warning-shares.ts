@@ -7,12 +7,14 @@ const maxPerNamespace = 10
 
 type Marked = Warning & Partial<NodeWarning>
 
-const urgency = (a: Marked, b: Marked): number =>
-  Number(a.acknowledged ?? 0) - Number(b.acknowledged ?? 0) ||
+const bySeverity = (a: Marked, b: Marked): number =>
   Number(b.severity === 'critical') - Number(a.severity === 'critical')
+/** Acknowledging a warning frees its place in the share. */
+const urgency = (a: Marked, b: Marked): number =>
+  Number(a.acknowledged ?? 0) - Number(b.acknowledged ?? 0) || bySeverity(a, b)
 
 /**
- * Critical warnings come first, and acknowledged ones last. Among equals, those without a namespace lead, and then the namespaces
+ * Critical warnings come first. Among equals, those without a namespace lead, and then the namespaces
  * take turns. `counts` has a warning for each namespace that exceeds its share.
  */
 export function withinShares<One extends Marked>(all: readonly One[]): { listed: One[]; counts: NodeWarning[] } {
@@ -25,7 +27,7 @@ export function withinShares<One extends Marked>(all: readonly One[]): { listed:
     if (!namespace || rest.length === 0) return []
     return { ...moreInNamespace(namespace, rest.length), acknowledged: rest.every(({ acknowledged }) => acknowledged) }
   })
-  return { listed: turns.sort((a, b) => urgency(a.one, b.one) || a.turn - b.turn).map(({ one }) => one), counts }
+  return { listed: turns.sort((a, b) => bySeverity(a.one, b.one) || a.turn - b.turn).map(({ one }) => one), counts }
 }
 
 /** The listed warnings, followed by the counts of the rest. */

@@ -3,6 +3,7 @@ import type { RetainedHistory } from '../../../mesh/store/replicated/retention.t
 import type { Hooks } from '../../framework/feature.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import { warningIdOf, warningKey, warningName } from '../../framework/warning.ts'
+import { listedAndCounted } from '../../framework/warning-shares.ts'
 import { componentFailed, componentStarting } from '../../framework/warnings.ts'
 import type { Upkeep } from '../../node/status/upkeep.ts'
 import type { PullStatus } from '../../worker/image/images.ts'
@@ -42,10 +43,11 @@ const componentCodes = [componentFailed.kind.code, componentStarting.kind.code]
 function warningLines({ node, parts, warnings, remarks = [], acknowledgements = [] }: NodeStatus): string[] {
   // An agent of an older release has no codes.
   if (warnings === undefined) return remarks.map((remark) => `! ${remark}`)
-  const listed = warnings.filter(
+  const all = warnings.filter(
     ({ code, subject }) => !componentCodes.includes(code) || !parts.some(({ name }) => name === subject),
   )
-  const keys = new Set(listed.map((warning) => warningKey(warningIdOf(warning, node))))
+  const listed = listedAndCounted(all)
+  const keys = new Set(all.map((warning) => warningKey(warningIdOf(warning, node))))
   return [
     ...listed.filter(({ acknowledged }) => !acknowledged).map((one) => `! ${one.line} [${warningName(one)}]`),
     ...listed

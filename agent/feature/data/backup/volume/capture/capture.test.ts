@@ -35,7 +35,7 @@ describe.each(hierarchies)('a freeze in %s', (hierarchy) => {
     'ends after the agent gets %s',
     async (signal, limitMs) => {
       await using pod = testCgroup(['sleep', '600'], hierarchy)
-      const script = `const { freeze } = await import('${import.meta.dir}/../../../../worker/pod-freeze.ts')
+      const script = `const { freeze } = await import('${import.meta.dir}/../../../../../worker/pod-freeze.ts')
       await freeze([{ freezer: '${pod.freezer}', pauseProbes: () => () => {} }], ${limitMs})
       console.log('frozen')
       process.kill(process.pid, '${signal}')`
