@@ -49,7 +49,7 @@ test("a pod's packets for a range without a node stay on the host, and the host'
   client.sh('ip addr add 10.42.9.9/32 dev lo')
   node.sh('ip route add 10.42.9.9 via 192.168.9.2')
   client.sh(
-    `nft 'add table ip seen; add chain ip seen in { type filter hook input priority 0; ip saddr 10.42.1.2 counter; }'`,
+    `nft "add table ip seen; add chain ip seen in { type filter hook input priority 0; ip saddr 10.42.1.2 counter; }"`,
   )
   await source(podA, '10.42.9.9', 9, 300)
   expect(await source(node, '10.42.9.9', 9)).toBe('ECONNREFUSED')
