@@ -103,8 +103,7 @@ function connect(url: string, socket: WebSocket, isProxied: boolean): OpeningStr
   stream.isProxied = isProxied
   // Only this event has the proxy's response.
   if (isProxied)
-    socket.onerror = (event) =>
-      opened.reject(new Error(`${url} cannot be reached (${(event as ErrorEvent).message.split(' failed: ').at(-1)})`))
+    socket.onerror = (event) => opened.reject(new Error(`${url} cannot be reached (${(event as ErrorEvent).message})`))
   socket.onopen = () => {
     stream.isOpen = true
     opened.resolve()
