@@ -113,6 +113,7 @@ test('a warning ends with its code, and an acknowledged one is listed but does n
   })
   expect(statusText(withCheck(true)).split('\n')).toEqual([
     'node server-2 of cluster home is ready; its failing health checks are acknowledged (skein 0.1.0, pid 7)',
+    "! this node's network has failed: no nftables [component-failed network]",
     '! bad disk [disk-failing sda]',
     '- acknowledged: no path [pod-to-pod]',
     '- acknowledged: [disk-failing sda on server-3]',
