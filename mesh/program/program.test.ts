@@ -1,7 +1,8 @@
-import { expect, test } from 'bun:test'
+import { expect, spyOn, test } from 'bun:test'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import * as priority from '../thread/priority.ts'
 import { runProgram, streamProgram, tryProgram } from './program.ts'
 
 const shell = (script: string): string[] => ['sh', '-c', script]
@@ -59,4 +60,13 @@ test('a stream reports a late failure, and leaves no process if its reader stops
   expect(existsSync(path)).toBe(true)
   await stream.return(undefined)
   expect(existsSync(path)).toBe(false)
+})
+
+test("only an urgent program keeps the agent's priority", async () => {
+  using lowered = spyOn(priority, 'withUsualPriority')
+  await runProgram(['true'], { isUrgent: true })
+  expect(lowered).toHaveBeenCalledTimes(0)
+  await runProgram(['true'])
+  await Array.fromAsync(streamProgram(['true']))
+  expect(lowered).toHaveBeenCalledTimes(2)
 })

@@ -82,7 +82,7 @@ test("of a node's directory only what is the node's goes; volumes go when it is 
   expect({ ...first, err: '' }).toEqual({
     exitCode: 0,
     err: '',
-    out: expect.stringMatching(`${data}/${volume}  [\\d.]+ k?B\n`),
+    out: expect.stringMatching(new RegExp(`${data}/${volume}  [\\d.]+ k?B\n`)),
   })
   expect(first.out).toContain(`${data}/images/share is mounted: it is kept`)
   expect(first.out).toContain(`${data}/worker/storage is kept: by-hand in it is not Skein's`)
