@@ -247,7 +247,7 @@ export class Consensus {
   }
 
   /** Throws until `open` has resolved. */
-  get log(): Pick<MemberLog, 'readIndex' | 'flush' | 'find' | 'scrub'> {
+  get log(): Pick<MemberLog, 'readIndex' | 'flush' | 'find' | 'scrub' | 'transferLeadership'> {
     return this.#openLog
   }
 

@@ -36,11 +36,11 @@ async function inject(faults: string) {
   await rename(`${faultFile()}.new`, faultFile())
 }
 
-async function restart(server: Server) {
+async function restart(server: Server, faults = faultFile()) {
   await server.end('SIGTERM')
   await rm(server.executable)
   await copyFile(faulty, server.executable)
-  server.env.FAULT = faultFile()
+  server.env.FAULT = faults
   await server.start()
 }
 
@@ -87,6 +87,18 @@ test('an upgrade reaches a cluster that has neither a pod network nor backups', 
   expect(await scene.checksums()).toEqual([await checksumOf(release)])
   await inject('')
   for (const server of cluster.servers) await server.ready()
+})
+
+test('a leader with a failed feature hands over to a healthy voter', async () => {
+  await inject('ingress throws')
+  for (const server of cluster.servers) await restart(server)
+  await untilWritten()
+  const leader = async () => (await node.status().catch(() => undefined))?.quorum?.leader
+  const before = await leader()
+  const healthy = cluster.servers.find(({ name }) => name !== before)!
+  await restart(healthy, '/dev/null')
+  await until('the healthy voter leads', async () => (await leader()) === healthy.name)
+  await inject('')
 })
 
 test('a feature that keeps crashing the agent is held back', async () => {

@@ -96,6 +96,12 @@ export const runtimeOutage = defineFeature({
   edge: 'same',
 })
 
+export const leaderHandover = defineFeature({
+  name: 'leader-handover',
+  load: () => import('../repair/leader-handover.ts'),
+  edge: servedByPeers,
+})
+
 export const control = defineFeature({
   name: 'control',
   readiness: 'control',

@@ -17,7 +17,7 @@ export interface Crashes {
 const shortRunMs = 60_000
 const holdMs = 600_000
 
-const forRepair = ['upgrade', 'backup-save', 'support-bundle', 'runtime-outage']
+const forRepair = ['upgrade', 'backup-save', 'support-bundle', 'runtime-outage', 'leader-handover']
 const forPods = [...forRepair, 'runtime', 'volume-holder', 'alerts', 'bandwidth']
 const forServing = [...forPods, 'ingress', 'load-balancer', 'bgp', 'publish', 'site-dns', 'failover']
 /** The features that still start after this many crashes in a row. */
