@@ -1,6 +1,13 @@
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
-import { type HelmChartConfigSpec, type HelmChartSpec, helmChartConfigs, helmCharts } from './shared/kind.ts'
+import * as typed from '../../../framework/object-work/status-schema.ts'
+import {
+  type HelmChart,
+  type HelmChartConfigSpec,
+  type HelmChartSpec,
+  helmChartConfigs,
+  helmCharts,
+} from './shared/kind.ts'
 
 const text = (description: string) => ({ type: 'string', description })
 const choice = (description: string, ...values: string[]) => ({ ...text(description), enum: values })
@@ -86,6 +93,12 @@ function definition(
   }
 }
 
+const status = typed.fieldsOf<NonNullable<HelmChart['status']>>({
+  jobName: typed.text,
+  observedGeneration: typed.integer,
+  conditions: typed.conditions,
+})
+
 const ready = '.status.conditions[?(@.type=="Ready")]'
 
 export const revision = 1
@@ -98,7 +111,7 @@ export const crds: CustomResourceDefinition[] = [
       description: 'Installs a Helm chart, and upgrades the release when this object changes.',
       properties: {
         spec: { type: 'object', properties: chartFields },
-        status: open('The Job, and the conditions Ready, Failed and JobCreated.'),
+        status: { ...status, description: 'The Job, and the conditions Ready, Failed and JobCreated.' },
       },
     },
     {

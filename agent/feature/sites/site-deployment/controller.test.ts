@@ -162,3 +162,35 @@ test("somebody else's Deployment of the same name is left alone", async () => {
   await untilPhase('Failed')
   expect(await images()).toEqual(['other', 'v1', 'v1'])
 })
+
+test.each([
+  ['in one site', 5, 'x'.repeat(4096)],
+  ['bytes of Deployments', 4, 'x'.repeat(3500)],
+  // Each `$` is doubled, which the estimate leaves to the API.
+  ['exceeds the limit', 3, '$'.repeat(4096)],
+])(
+  'a version that expands too far says "%s", keeps its Deployments, and can be corrected',
+  async (why, length, value) => {
+    await create({})
+    await untilPhase('Complete')
+    const containers = Array.from({ length }, (_, at) => ({ name: `c${at}`, image: 'v2' }))
+    const values = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`V${at}`, value]))
+    await change({ values, template: { spec: { containers } } })
+    await untilPhase('Failed')
+    expect((await of(siteDeployments).get('till')).status?.conditions?.[0]?.message).toContain(why)
+    expect(await images()).toEqual(['v1', 'v1', 'v1'])
+    await change({ values: null })
+    await untilPhase('Complete')
+  },
+)
+
+test('a status with wrong types is refused, and one that an earlier release stored is replaced', async () => {
+  await create({})
+  const spoil = () =>
+    of(siteDeployments).patch('till', { status: { sites: 'a', phase: 'b' } }, { type: 'merge' }, 'status')
+  await expect(spoil()).rejects.toMatchObject({ code: 422 })
+  const untyped = [{ op: 'remove', path: '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties' }]
+  await of(customresourcedefinitions).patch('sitedeployments.skein.local', untyped, { type: 'json' })
+  await until(spoil)
+  await untilPhase('Complete')
+})

@@ -1,6 +1,6 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
 import { shortened } from '../../../../api/object/short-text.ts'
-import { siteLabel, siteOf } from '../../../../api/object/site.ts'
+import { siteOf } from '../../../../api/object/site.ts'
 import { sites as sitesRef } from '../../../../api/object/site-kind.ts'
 import { deployments as deploymentsRef, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
@@ -12,12 +12,14 @@ import type { Writer } from '../../../control/controller-runtime/writer.ts'
 import { putCondition } from '../../../control/object/condition.ts'
 import { isEquivalent } from '../../../control/object/equal.ts'
 import { controllerOf, isControlledBy, isDeleting, keyFor, keyOf, nameOf } from '../../../control/object/meta.ts'
-import { labelPredicate } from '../../../control/object/selector.ts'
-import { renderDeployment } from './render.ts'
+import { SetAside } from '../../../framework/object-work/budget.ts'
+import { withTypedStatus } from '../../../framework/object-work/status-schema.ts'
+import { statusSchema } from './definition.ts'
+import { Expansion } from './expansion.ts'
 import { planRollout, type SiteTarget } from './rollout.ts'
 import { ownerLabel, type SiteDeployment, type SiteDeploymentStatus, siteDeployments } from './shared/kind.ts'
 
-/** A quota or policy that refused a Deployment may have changed by then. */
+/** A quota, budget or policy that refused a Deployment may have changed by then. */
 const retryMs = 60_000
 const ownerIndex = 'siteDeployment'
 
@@ -34,6 +36,7 @@ export function siteDeploymentController({ informers, clock }: ControlContext): 
   const deployments = informers.indexed(deploymentsRef, ownerIndex, ownerKeys)
   const all = (): string[] => owners.list().map(keyOf)
   const place = (node: Node): string => `${siteOf(node)} ${readiness(node)}`
+  let expansion = new Expansion([])
   return {
     name: 'site-deployment-controller',
     watches: [
@@ -43,18 +46,30 @@ export function siteDeploymentController({ informers, clock }: ControlContext): 
       { ...watch(nodesRef, all), updated: (was, is) => (place(was as Node) === place(is as Node) ? [] : all()) },
     ],
     async reconcile(key, writer) {
-      const owner = owners.get(key)
-      if (owner === undefined || isDeleting(owner)) return undefined
+      const stored = owners.get(key)
+      if (stored === undefined || isDeleting(stored)) return undefined
+      const owner = withTypedStatus(stored, statusSchema)
       const bySite = Map.groupBy(nodes.list(), siteOf)
-      const isSelected = labelPredicate(owner.spec.siteSelector ?? {})
+      const withNodes = sites.list().filter((site) => bySite.has(nameOf(site)))
+      if (!expansion.isFor(withNodes)) expansion = new Expansion(withNodes)
+      const rendered = expansion.render(stored, owners.list(owner.metadata.namespace))
+      if (rendered instanceof SetAside) {
+        // Its Deployments stay as they are. Failed sites stay listed, because the rollout must remember them.
+        const { selectedSites = 0, sites = [] } = owner.status ?? {}
+        const status = {
+          phase: 'Failed' as const,
+          message: rendered.message,
+          selectedSites,
+          readySites: 0,
+          sites: sites.filter(({ phase }) => phase === 'Failed'),
+        }
+        await report(owner, status, writer, clock.nowMs(), rendered.reason)
+        return retryMs
+      }
       const progress = new Map(owner.status?.sites?.map((one) => [one.site, one]))
-      const targets = sites.list().flatMap((site): SiteTarget | [] => {
-        const members = bySite.get(nameOf(site))
-        if (!members || !isSelected({ ...site.metadata?.labels, [siteLabel]: nameOf(site) })) return []
-        const wanted = renderDeployment(owner, nameOf(site), site.spec?.values)
-        const isOnline = members.some((node) => readiness(node) === 'True')
-        const reported = progress.get(nameOf(site))
-        return { site: nameOf(site), isOnline, wanted, reported, ...claim(owner, deployments.get(keyOf(wanted))) }
+      const targets = rendered.map(({ site, wanted }): SiteTarget => {
+        const isOnline = bySite.get(site)!.some((node) => readiness(node) === 'True')
+        return { site, isOnline, wanted, reported: progress.get(site), ...claim(owner, deployments.get(keyOf(wanted))) }
       })
       for (const target of targets) await adopt(target, writer)
       for (const target of planRollout(owner.spec, targets).writes) await write(owner, target, writer)
@@ -102,14 +117,20 @@ async function write(owner: SiteDeployment, target: SiteTarget, writer: Writer):
       : writer.create(deploymentsRef, wanted))
     writer.event(owner, 'Normal', 'UpdatingSite', `Rolling out to site ${target.site}`)
   } catch (error) {
-    if (!(error instanceof ApiError && [400, 403, 422].includes(error.code))) throw error
+    if (!(error instanceof ApiError && [400, 403, 413, 422].includes(error.code))) throw error
     target.obstacle = shortened(error.message, 1024)
   }
 }
 
-async function report(owner: SiteDeployment, next: SiteDeploymentStatus, writer: Writer, nowMs: number): Promise<void> {
+async function report(
+  owner: SiteDeployment,
+  next: SiteDeploymentStatus,
+  writer: Writer,
+  nowMs: number,
+  reason: string = next.phase,
+): Promise<void> {
   const { phase, message } = next
-  const ready = { type: 'Ready', status: phase === 'Complete' ? 'True' : 'False', reason: phase, message }
+  const ready = { type: 'Ready', status: phase === 'Complete' ? 'True' : 'False', reason, message }
   const observedGeneration = owner.metadata.generation
   const conditions = putCondition(owner.status?.conditions, ready, nowMs)
   const status = { ...next, observedGeneration, conditions }

@@ -1,6 +1,7 @@
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { JsonSchema } from '../../../../api/schema/validation/structural/schema.ts'
-import { siteDeployments } from './shared/kind.ts'
+import * as typed from '../../../framework/object-work/status-schema.ts'
+import { type SiteDeploymentStatus, type SiteProgress, siteDeployments } from './shared/kind.ts'
 
 const text = (description: string): JsonSchema => ({ type: 'string', description })
 const count = (description: string): JsonSchema => ({ type: 'integer', format: 'int32', minimum: 0, description })
@@ -56,6 +57,18 @@ const spec: JsonSchema = {
   },
 }
 
+export const statusSchema: JsonSchema = typed.fieldsOf<SiteDeploymentStatus>({
+  observedGeneration: typed.integer,
+  phase: typed.text,
+  message: typed.text,
+  selectedSites: typed.integer,
+  readySites: typed.integer,
+  sites: typed.listOf(
+    typed.fieldsOf<SiteProgress>({ site: typed.text, phase: typed.text, updated: typed.flag, message: typed.text }),
+  ),
+  conditions: typed.conditions,
+})
+
 const { group, version, resource, kind } = siteDeployments
 
 const siteDeploymentDefinition = {
@@ -84,7 +97,10 @@ const siteDeploymentDefinition = {
             type: 'object',
             description: 'Runs a number of replicas in each selected site, and rolls changes out site by site.',
             required: ['spec'],
-            properties: { spec, status: open('The progress of the rollout, in total and for each site.') },
+            properties: {
+              spec,
+              status: { ...statusSchema, description: 'The progress of the rollout, in total and for each site.' },
+            },
           },
         },
       },

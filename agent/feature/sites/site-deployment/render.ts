@@ -22,16 +22,31 @@ const references = new Map([
   ['persistentVolumeClaim', ['claimName']],
 ])
 
+export function variablesOf(
+  { spec: { values = {}, overrides = [] } }: SiteDeployment,
+  site: string,
+  siteValues: Readonly<Record<string, string>> = {},
+): Record<string, string> {
+  // Only declared names are taken from the Site, so that a value for one application does not restart the others.
+  const declared = Object.keys(values).map((name) => [
+    name,
+    (Object.hasOwn(siteValues, name) ? siteValues : values)[name],
+  ])
+  return {
+    ...Object.fromEntries(declared),
+    ...overrides.find((one) => one.site === site)?.values,
+    [siteVariable]: site,
+  }
+}
+
 export function renderDeployment(
   owner: SiteDeployment,
   site: string,
   siteValues: Readonly<Record<string, string>> = {},
 ): Deployment {
-  const { template, strategy, minReadySeconds, progressDeadlineSeconds, values = {}, overrides = [] } = owner.spec
+  const { template, strategy, minReadySeconds, progressDeadlineSeconds, overrides = [] } = owner.spec
   const override = overrides.find((one) => one.site === site)
-  // Only declared names are taken from the Site, so that a value for one application does not restart the others.
-  const ofSite = Object.entries(siteValues).filter(([name]) => Object.hasOwn(values, name))
-  const variables = { ...values, ...Object.fromEntries(ofSite), ...override?.values, [siteVariable]: site }
+  const variables = variablesOf(owner, site, siteValues)
   const labels = { [ownerLabel]: nameOf(owner), [siteLabel]: site }
   const pod = withSiteInReferences(template.spec ?? {}, site) as PodSpec
   const spec = {

@@ -23,3 +23,9 @@ test.each([
   )
   expect(findings.map(({ severity, field }) => `${severity} ${field}`)).toEqual(expected)
 })
+
+test('values that are too large for all containers together are refused', () => {
+  const containers = Array.from({ length: 400 }, (_, at) => ({ name: `c${at}`, image: 'till' }))
+  const spec = { template: { spec: { containers } }, overrides: [{ site: 'a', values: { A: 'x'.repeat(4096) } }] }
+  expect(inspectSiteDeployment({ metadata: {}, spec }, () => true)[0]?.message).toContain('1,500,000 bytes in one site')
+})

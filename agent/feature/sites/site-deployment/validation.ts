@@ -1,4 +1,5 @@
 /** Checks a SiteDeployment at admission, with the rules of the Deployments that it would create. */
+
 import { conformValue } from '../../../../api/codec/body.ts'
 import { ApiError } from '../../../../api/object/api-error.ts'
 import { copyJson, type JsonObject } from '../../../../api/object/json-value.ts'
@@ -11,6 +12,7 @@ import { validateObject } from '../../../../api/schema/validation/validation.ts'
 import { invalidValue, warningAbout } from '../../../framework/settings-checks.ts'
 import { siteVariable, withSiteInReferences } from './render.ts'
 import type { SiteDeployment, SiteDeploymentSpec } from './shared/kind.ts'
+import { deploymentBytes, oversize } from './size.ts'
 
 /** The name becomes a label's value. */
 const maxNameLength = 63
@@ -20,6 +22,11 @@ const error = (field: string, message: string): Finding => ({ ...warningAbout(fi
 export function inspectSiteDeployment({ metadata, spec }: SiteDeployment, exists: ObjectExists): Finding[] {
   const { name = '' } = metadata
   const { overrides = [], firstSites = [] } = spec
+  const sizes = [undefined, ...overrides].map((one) =>
+    deploymentBytes({ metadata, spec }, { ...spec.values, ...one?.values }),
+  )
+  const refusal = oversize({ metadata, spec }, Math.max(...sizes))
+  if (refusal) return [error('spec', refusal.message)]
   const findings = [...templateFindings(spec), ...selectorFindings(spec), ...valueFindings('spec.values', spec.values)]
   if (name.length > maxNameLength)
     findings.push(invalidValue('metadata.name', name, `must be no more than ${maxNameLength} characters`))

@@ -1,4 +1,14 @@
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseAllDocuments, type YAMLMap } from 'yaml'
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseAllDocuments,
+  type YAMLMap,
+} from 'yaml'
 import { ComposeError } from './findings.ts'
 
 /** Scalars stay text, because any of them can come from a variable, and `0440` or `1.10` must keep their digits. */
@@ -11,9 +21,11 @@ export class Mapping extends Map<string, Tree> {
 
 const maxValues = 100_000
 const maxDepth = 64
+const tooDeep = `the YAML is nested more than ${maxDepth} levels deep, or its aliases refer to themselves`
 
 const explanations: Record<string, string> = {
   TAB_AS_INDENT: 'YAML does not allow tabs for indentation; use spaces',
+  RESOURCE_EXHAUSTION: tooDeep,
   DUPLICATE_KEY: 'this key appears twice; remove one',
   BLOCK_AS_IMPLICIT_KEY: 'check the indentation, and put quotes around a value that contains a colon and a space',
 }
@@ -28,14 +40,15 @@ export function parseTrees(text: string, file: string, substitute: Substitute): 
   const lineCounter = new LineCounter()
   const placeAt = (offset = 0) => `${file}:${lineCounter.linePos(offset).line}`
   let count = 0
-  return parseAllDocuments(text, { lineCounter, prettyErrors: false, merge: true }).flatMap((document) => {
+  return documentsOf(text, file, lineCounter).flatMap((document) => {
     const error = document.errors.find(({ code }) => code === 'TAB_AS_INDENT') ?? document.errors[0]
     // After a colon, the library quotes the input.
     if (error) throw new ComposeError(placeAt(error.pos[0]), explanations[error.code] ?? error.message.split(': ')[0]!)
 
     function convert(node: Node | null, depth: number): Tree {
       const place = placeAt(node?.range?.[0])
-      if (++count > maxValues || depth > maxDepth)
+      if (depth > maxDepth) throw new ComposeError(place, tooDeep)
+      if (++count > maxValues)
         throw new ComposeError(place, 'the YAML aliases refer to themselves or expand to too many values')
       if (isAlias(node)) {
         const target = node.resolve(document)
@@ -75,6 +88,15 @@ export function parseTrees(text: string, file: string, substitute: Substitute): 
     if (tree instanceof Mapping) return [tree]
     throw new ComposeError(file, 'this is not a Compose file: expected the key services')
   })
+}
+
+function documentsOf(text: string, file: string, lineCounter: LineCounter): Document.Parsed[] {
+  try {
+    return parseAllDocuments(text, { lineCounter, prettyErrors: false, merge: true })
+  } catch (error) {
+    // The parser recurses when many block levels end at once.
+    throw error instanceof RangeError ? new ComposeError(file, tooDeep) : error
+  }
 }
 
 function inherit(result: Mapping, base: Tree, place: string): void {

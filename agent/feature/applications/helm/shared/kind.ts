@@ -88,5 +88,10 @@ export const targetNamespaceOf = ({ metadata, spec }: HelmChart): string => spec
 
 /** Its reason is a ChartPhase. Undefined unless Skein manages the HelmChart. */
 export function readyConditionOf(chart: HelmChart): ChartCondition | undefined {
-  return isManaged(chart) ? chart.status?.conditions?.find(({ type }) => type === 'Ready') : undefined
+  const conditions = chart.status?.conditions
+  // Earlier releases stored a status of any type.
+  if (!isManaged(chart) || !Array.isArray(conditions)) return undefined
+  return conditions.find(
+    (one) => one?.type === 'Ready' && [one.reason, one.message].every((text) => typeof (text ?? '') === 'string'),
+  )
 }

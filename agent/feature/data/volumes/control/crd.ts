@@ -1,9 +1,10 @@
-import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumes, type UserSnapshot } from '../../../../../api/object/volume-kind.ts'
 import type {
   CustomResourceDefinition,
   JSONSchemaProps,
 } from '../../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../../control/controller-runtime/built-in-crd.ts'
+import * as typed from '../../../../framework/object-work/status-schema.ts'
 import { maxCopies } from './parameters.ts'
 
 type Properties = Record<string, JSONSchemaProps>
@@ -62,7 +63,24 @@ const status = object(
       slot: integer(0, 'Selects the DRBD device and port.'),
     }),
     handover: object('A planned change of the primary.', { to: name }, { flushed: flag('The target has all data.') }),
-    promotion: object('The primary took over without a handover.', { from: name }),
+    promotion: object(
+      'The primary took over without a handover.',
+      { from: name },
+      { forced: typed.flag, podsDeleted: typed.flag, accepted: typed.flag },
+    ),
+    confirmedEpoch: typed.integer,
+    behindSince: typed.mapOf(typed.text),
+    snapshots: typed.listOf(
+      typed.fieldsOf<UserSnapshot>({
+        name: typed.text,
+        node: typed.text,
+        takenAt: typed.text,
+        sizeBytes: typed.integer,
+        orphaned: typed.flag,
+      }),
+    ),
+    provisioning: typed.flag,
+    trashAge: typed.fieldsOf({ trashedAt: typed.text, seconds: { type: 'number' } }),
     requested: object('Where a pending pod needs the volume.', { node: name, podUid: name }),
     trashedAt: { type: 'string', format: 'date-time', description: 'When the volume went to the trash.' },
     purged: flag('The data is being deleted.'),

@@ -1,4 +1,5 @@
 import { byCreation, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { WorkBudget, type WorkLimits } from '../../../../framework/object-work/budget.ts'
 import {
   type Address,
   type Family,
@@ -57,6 +58,14 @@ export const noRange = (text: string): string =>
 export const overlap = (one: Range, other: Range): boolean =>
   one.family === other.family && one.first <= other.last && other.first <= one.last
 
+/** Each range is compared with all others. */
+const limits: WorkLimits = {
+  unit: 'ranges',
+  perObject: 1024,
+  perNamespace: () => 2048,
+  advice: 'the later ranges are not used, so join adjacent addresses into ranges',
+}
+
 /**
  * Parses pools, oldest first. The older pool wins a conflict of names or addresses. `inner` holds the pod and Service
  * ranges.
@@ -65,6 +74,7 @@ export function readPools(objects: readonly IPAddressPool[], inner: readonly str
   const taken = inner
     .flatMap((text) => parseRange(text) ?? [])
     .map((range) => ({ range, by: "the cluster's own addresses" }))
+  const budget = new WorkBudget(limits)
   const names = new Set<string>()
   return objects.toSorted(byCreation).map((object) => {
     const name = nameOf(object)
@@ -79,6 +89,9 @@ export function readPools(objects: readonly IPAddressPool[], inner: readonly str
       return { ...pool, isIgnored: true, fault: 'an older pool of another namespace has this name: choose another' }
     names.add(name)
     for (const text of object.spec?.addresses ?? []) {
+      const refusal = budget.charge(object, 1)
+      // The earlier ranges stay in use, so that their Services keep their addresses.
+      if (refusal) return { ...pool, fault: refusal.message }
       const range = parseRange(text)
       const other = range && taken.find((one) => overlap(one.range, range))
       if (range === undefined) pool.fault ??= noRange(text)

@@ -1,7 +1,16 @@
 import type { CustomResourceDefinition } from '../../../../../api/schema/generated/types/apiextensions-v1.ts'
+import * as typed from '../../../../framework/object-work/status-schema.ts'
 import { maxManifestBytes } from '../../../../release/manifest.ts'
 import { maxSignatureBytes } from '../../../../release/signature.ts'
-import { defaultDurations, desiredStates, upgradeName, upgrades } from '../shared/kind.ts'
+import {
+  defaultDurations,
+  desiredStates,
+  type NodeReport,
+  type Turn,
+  type UpgradeStatus,
+  upgradeName,
+  upgrades,
+} from '../shared/kind.ts'
 
 const text = (description: string, maxLength = 2048) => ({ type: 'string', maxLength, description })
 
@@ -20,6 +29,30 @@ const spec = {
   ),
   minHealthy: text(`How long a node must stay healthy. Default ${defaultDurations.minHealthy}.`),
 }
+
+const report = typed.fieldsOf<NodeReport>({
+  goal: typed.text,
+  phase: typed.text,
+  message: typed.text,
+  version: typed.text,
+  holds: typed.listOf(typed.text),
+  receivedBytes: typed.integer,
+})
+
+const status = typed.fieldsOf<UpgradeStatus>({
+  phase: typed.text,
+  message: typed.text,
+  release: typed.text,
+  goal: typed.text,
+  version: typed.text,
+  snapshot: typed.text,
+  upgradedAt: typed.text,
+  confirmedAt: typed.text,
+  observedGeneration: typed.integer,
+  logGeneration: typed.integer,
+  turn: typed.fieldsOf<Turn>({ node: typed.text, goal: typed.text, since: typed.text }),
+  nodes: typed.mapOf(report),
+})
 
 const { group, version, resource, kind } = upgrades
 
@@ -51,11 +84,7 @@ const upgradeCrd = {
               metadata: { type: 'object', properties: { name: { type: 'string', pattern: `^${upgradeName}$` } } },
               spec: { type: 'object', required: ['manifest', 'signature'], properties: spec },
               // Atomic, so that managedFields does not list every field of every node.
-              status: {
-                type: 'object',
-                'x-kubernetes-preserve-unknown-fields': true,
-                'x-kubernetes-map-type': 'atomic',
-              },
+              status: { ...status, 'x-kubernetes-map-type': 'atomic' },
             },
           },
         },
