@@ -21,6 +21,7 @@ import {
 } from '../../../control/object/meta.ts'
 import type { KubernetesObject, ResourceRef } from '../../../control/object/types.ts'
 import { authorRefusal } from './authors.ts'
+import { chargedInputs } from './budget.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
 import {
   accountName,
@@ -33,8 +34,8 @@ import {
   secretName,
 } from './objects.ts'
 import { hasCondition, type Progress, progressOf, workingPhase } from './progress.ts'
-import { ChartError, installInputs, type JobInputs, uninstallInputs } from './request.ts'
-import { chartLabel, type HelmChart, helmChartConfigs, trustedNamespace } from './shared/kind.ts'
+import { ChartError, type JobInputs, uninstallInputs } from './request.ts'
+import { chartLabel, type HelmChart, helmChartConfigs, helmCharts, trustedNamespace } from './shared/kind.ts'
 import { problemsOf } from './validation.ts'
 
 /** A revocation is no API event, so the authors of an unfinished installation are checked at this interval. */
@@ -141,7 +142,8 @@ export class ChartJobs {
   async #authorRefusal(chart: HelmChart): Promise<string | undefined> {
     if (isDeleting(chart)) return undefined
     return (
-      (await authorRefusal(this.context, chart)) ?? authorRefusal(this.context, this.#get(helmChartConfigs, this.#name))
+      (await authorRefusal(this.context, chart)) ??
+      authorRefusal(this.context, this.#get(helmChartConfigs, nameOf(one)))
     )
   }
 
@@ -161,11 +163,11 @@ export class ChartJobs {
   #installInputs(chart: HelmChart): JobInputs {
     const [problem] = problemsOf(chart)
     if (problem) throw new ChartError(`${problem.field}: ${problem.message}`)
-    return installInputs(chart, {
+    return chargedInputs(chart, this.context.informers.of(helmCharts).list(this.#namespace), (one) => ({
       config: this.#get(helmChartConfigs, this.#name)?.spec,
-      secret: (name) => (name === secretName(this.#name) ? undefined : this.#get(secrets, name)),
+      secret: (name) => (name === secretName(nameOf(one)) ? undefined : this.#get(secrets, name)),
       configMap: (name) => this.#get(configmaps, name),
-    })
+    }))
   }
 
   /** The stored object with this name. Throws if it was not created for this HelmChart. */
