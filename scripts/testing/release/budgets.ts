@@ -42,6 +42,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/cluster/platforms': scaled(20, { PLATFORMS: '300' }),
   'test/cluster/quiet-neighbours': 20,
   'test/cluster/quiet-sites': 25,
+  'test/cluster/extreme-objects/extreme-objects': 15,
   'test/cluster/small-board': scaled(20, { MINUTES: '15' }),
   'test/cluster/storage-format': 20,
   'test/cluster/ten-servers': scaled(25, { MINUTES: '15' }),

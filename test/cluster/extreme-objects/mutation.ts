@@ -8,7 +8,7 @@ const maxBytes = 1_300_000
 /** The limits that Skein and the kinds' projects use. */
 const counts = [16, 32, 64, 100, 256, 1000, 4096, 20_000]
 const lengths = [63, 253, 1024, 4096, 60_000, 250_000]
-const wrongValues = [
+const wrongValues: unknown[] = [
   null,
   'text',
   '',

@@ -34,7 +34,7 @@ export const samples: Record<string, object[]> = {
   Pod: specs(pod),
   Deployment: specs({ selector: { matchLabels: base }, template: { metadata: { labels: base }, spec: pod } }),
   Namespace: [{}],
-  StorageClass: [{ provisioner: driver, parameters: { mode: 'copied', n0: 'a' } }],
+  StorageClass: [{ provisioner: driver, parameters: { mode: 'copied', every: '5m' } }],
   PersistentVolumeClaim: specs({ accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }),
   IngressClass: specs({ controller: 'skein.local/proxy' }),
   Ingress: specs({ tls: [{ hosts: ['n0.NAME.test'] }], rules: [{ host: 'n0.NAME.test', http: { paths: [path] } }] }),

@@ -16,7 +16,7 @@ const crdPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const reporting = /^(SiteDeployment|HelmChart|IPAddressPool|BGP.*|BFDProfile|Community|Gateway|(HTTP|GRPC|TLS)Route)$/
 /** What JavaScript says of a type or size that the code did not expect. */
 const programError =
-  /TypeError|RangeError|is not a function|is not an object|is not iterable|call stack size|No default value/
+  /TypeError|ReferenceError|RangeError|is not a function|is not an object|is not iterable|call stack size|No default value/
 
 /** Gives a node the objects of one seed after another, and collects what it did wrong. */
 export class Trial {
@@ -67,6 +67,8 @@ export class Trial {
       // Its Job could not uninstall anything on a cordoned node.
       if (kind === 'HelmChart')
         await this.#request('PATCH', path, { metadata: { annotations: { 'helmcharts.helm.cattle.io/unmanaged': '' } } })
+      // The API protects a Volume until its data is purged.
+      if (kind === 'Volume') await this.#request('PATCH', path, { status: { purged: true } })
       await this.#request('DELETE', path)
     }
     for (const { path } of stored)

@@ -142,8 +142,7 @@ export class ChartJobs {
   async #authorRefusal(chart: HelmChart): Promise<string | undefined> {
     if (isDeleting(chart)) return undefined
     return (
-      (await authorRefusal(this.context, chart)) ??
-      authorRefusal(this.context, this.#get(helmChartConfigs, nameOf(one)))
+      (await authorRefusal(this.context, chart)) ?? authorRefusal(this.context, this.#get(helmChartConfigs, this.#name))
     )
   }
 
@@ -164,7 +163,7 @@ export class ChartJobs {
     const [problem] = problemsOf(chart)
     if (problem) throw new ChartError(`${problem.field}: ${problem.message}`)
     return chargedInputs(chart, this.context.informers.of(helmCharts).list(this.#namespace), (one) => ({
-      config: this.#get(helmChartConfigs, this.#name)?.spec,
+      config: this.#get(helmChartConfigs, nameOf(one))?.spec,
       secret: (name) => (name === secretName(nameOf(one)) ? undefined : this.#get(secrets, name)),
       configMap: (name) => this.#get(configmaps, name),
     }))

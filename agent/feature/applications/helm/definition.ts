@@ -95,6 +95,7 @@ function definition(
 
 const status = typed.fieldsOf<NonNullable<HelmChart['status']>>({
   jobName: typed.text,
+  installedInputs: typed.text,
   observedGeneration: typed.integer,
   conditions: typed.conditions,
 })

@@ -20,6 +20,9 @@ import {
   routeConditions,
 } from './conditions.ts'
 
+/** Gateway API refuses a route's status with more entries. */
+const maxParents = 32
+
 /** The supported features, as Gateway API's conformance tests name them. Those tests run for each one. */
 const features = [
   'Gateway',
@@ -161,7 +164,7 @@ export class Statuses {
         )
         const planned = byUid.get(object.metadata?.uid)
         const wanted =
-          planned?.parents.map(({ reference, refusal }) => {
+          planned?.parents.slice(0, Math.max(0, maxParents - others.length)).map(({ reference, refusal }) => {
             const before = ours.find(({ parentRef }) => Bun.deepEquals(parentRef, reference))?.conditions
             const verdicts = routeConditions(planned, refusal, this.#remarks.get(planned.route))
             return {
