@@ -8,7 +8,7 @@ import type { CustomResourceDefinition, JSONSchemaProps } from '../../../api/sch
 import { nameCatalogue } from '../../../scripts/reference-pages/label-catalogue.ts'
 import { Random } from '../../random/random.ts'
 import { exampleOf, longText, mutated } from './mutation.ts'
-import { samples } from './samples.ts'
+import { samples, settingKeys } from './samples.ts'
 
 export interface Case {
   kind: string
@@ -66,4 +66,14 @@ export function casesOf(crds: CustomResourceDefinition[], seed?: number): Case[]
     const object = { ...mutated(body, schema, random), apiVersion, kind, metadata }
     return { ...about, object, status: status && mutated(exampleOf(status, random), status, random) }
   })
+}
+
+export function settingsCasesOf(seed: number): Case[] {
+  const random = new Random(seed)
+  return Object.entries(settingKeys).map(([name, keys]) => ({
+    kind: 'ConfigMap',
+    name,
+    collection: '/api/v1/namespaces/kube-system/configmaps',
+    object: { metadata: { name }, data: { [random.pick(keys)]: longText(random) } },
+  }))
 }

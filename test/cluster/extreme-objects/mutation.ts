@@ -3,7 +3,7 @@ import { isObject } from '../../../api/object/json-value.ts'
 import type { JSONSchemaProps as Schema } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { Random } from '../../random/random.ts'
 
-/** Values are in JSON. The store takes 1.5 MB. */
+/** Leaves room for metadata within the store's 1.5 MB. */
 const maxBytes = 1_300_000
 /** The limits that Skein and the kinds' projects use. */
 const counts = [16, 32, 64, 100, 256, 1000, 4096, 20_000]

@@ -34,6 +34,12 @@ export const samples: Record<string, object[]> = {
   Pod: specs(pod),
   Deployment: specs({ selector: { matchLabels: base }, template: { metadata: { labels: base }, spec: pod } }),
   Namespace: [{}],
+  Node: specs({ unschedulable: true, taints: [{ key: 'n0', effect: 'NoSchedule' }] }),
+  PersistentVolume: specs({
+    accessModes: ['ReadWriteOnce'],
+    capacity: { storage: '1Ki' },
+    csi: { driver, volumeHandle: 'NAME', volumeAttributes: { n0: 'a' } },
+  }),
   StorageClass: [{ provisioner: driver, parameters: { mode: 'copied', every: '5m' } }],
   PersistentVolumeClaim: specs({ accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }),
   IngressClass: specs({ controller: 'skein.local/proxy' }),
@@ -100,4 +106,17 @@ export const samples: Record<string, object[]> = {
     source: { snapshotHandle: 'n0' },
     volumeSnapshotRef: { ...base, namespace: 'n0' },
   }),
+}
+
+/** The ConfigMaps in kube-system, with those of their keys that have a grammar of their own. */
+export const settingKeys: Record<string, string[]> = {
+  'admission-configuration': ['PodSecurity', 'ResourceQuota'],
+  'audit-policy': ['policy.yaml'],
+  'authentication-configuration': ['config.yaml'],
+  'kube-dns': ['hosts', 'stubDomains', 'upstreamNameservers'],
+  'skein-backup': ['destinations', 'every', 'volumeRate'],
+  'skein-bandwidth': ['download', 'hours'],
+  'skein-ingress': ['proxy-real-ip-cidr', 'whitelist-source-range', 'hide-headers'],
+  'skein-site-authority': ['domains'],
+  'skein-upgrade': ['trustedKeys', 'windows'],
 }

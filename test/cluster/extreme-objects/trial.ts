@@ -1,14 +1,14 @@
 import { join } from 'node:path'
 import { volumeCrd } from '../../../agent/feature/data/volumes/control/crd.ts'
-import { snapshotDefinitions } from '../../../agent/feature/data/volumes/snapshot/definitions.ts'
+import { crds as snapshotCrds } from '../../../agent/feature/data/volumes/snapshot/definitions.ts'
 import { gatewayCrds } from '../../../agent/feature/network/ingress/gateway/crds.ts'
 import type { Overview } from '../../../agent/feature/network/ingress/shared/overview.ts'
 import { traefikClass, traefikCrds } from '../../../agent/feature/network/ingress/traefik/crds.ts'
-import { upgradeCrd } from '../../../agent/feature/operations/upgrade/model/crd.ts'
+import { crds as upgradeCrds } from '../../../agent/feature/operations/upgrade/model/crd.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import { until } from '../../lab/until.ts'
 import type { CappedNode } from './capped-node.ts'
-import { type Case, casesOf } from './cases.ts'
+import { type Case, casesOf, settingsCasesOf } from './cases.ts'
 import { samples } from './samples.ts'
 
 const crdPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
@@ -35,7 +35,7 @@ export class Trial {
       spec: { hard: { pods: '20' } },
     })
     await request('POST', '/apis/networking.k8s.io/v1/ingressclasses', traefikClass)
-    for (const crd of [...gatewayCrds(), ...traefikCrds(), ...snapshotDefinitions, volumeCrd, upgradeCrd])
+    for (const crd of [...gatewayCrds(), ...traefikCrds(), ...snapshotCrds, volumeCrd, ...upgradeCrds])
       if (crd.spec.names.kind in samples) await request('POST', crdPath, crd)
     await server.ask('bgp', 'enable')
     this.#crds = JSON.parse((await request('GET', crdPath)).text).items
@@ -50,7 +50,7 @@ export class Trial {
 
   async run(seed: number): Promise<void> {
     const stored: (Case & { path: string })[] = []
-    for (const one of casesOf(this.#crds, seed)) {
+    for (const one of [...casesOf(this.#crds, seed), ...settingsCasesOf(seed)]) {
       const isStored = (await this.#request('POST', one.collection, one.object)).status === 201
       if (isStored) stored.push({ ...one, path: `${one.collection}/${one.name}` })
       this.counts[isStored ? 'stored' : 'refused']++

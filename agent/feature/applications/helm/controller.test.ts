@@ -253,3 +253,38 @@ test.each([helmCharts, helmChartConfigs])(
     expect([...started.values()].at(-1)).toBe('helm-delete-till')
   },
 )
+
+test('a HelmChart over its budget keeps its release, and can be deleted', async () => {
+  await create()
+  await settle()
+  await of(secrets).create({ metadata: { name: 'values' }, stringData: { a: 'a'.repeat(100_000) } })
+  await of(helmCharts).patch(
+    'till',
+    { spec: { valuesSecrets: [{ name: 'values', keys: Array(60).fill('a') }] } },
+    merge,
+  )
+  expect((await ready())?.message).toContain('expands to more than 2,000,000 bytes')
+  expect(started.size).toBe(1)
+  await of(helmCharts).delete('till')
+  await settle()
+  expect((await of(helmCharts).list()).items).toEqual([])
+})
+
+test.each([{ conditions: 'a' }, { conditions: [null, { type: 'Ready', message: { a: 1 } }] }])(
+  'the status %j is refused, and is replaced if an earlier release stored it',
+  async (status) => {
+    const spoil = () => of(helmCharts).patch('till', { status }, merge, 'status')
+    const { spec } = await of(customresourcedefinitions).get(crd)
+    await create()
+    await of(helmCharts).patch('till', unmanaged, merge)
+    await expect(spoil()).rejects.toMatchObject({ code: 422 })
+    const untyped = [{ op: 'remove', path: '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties' }]
+    await of(customresourcedefinitions).patch(crd, untyped, { type: 'json' })
+    await settle()
+    expect(readyConditionOf({ ...(await spoil()), metadata: {} })).toBeUndefined()
+    await of(customresourcedefinitions).patch(crd, { spec }, merge)
+    await settle()
+    await of(helmCharts).patch('till', { metadata: { annotations: null } }, merge)
+    expect((await ready())?.status).toBe('True')
+  },
+)

@@ -102,7 +102,7 @@ const status = typed.fieldsOf<NonNullable<HelmChart['status']>>({
 
 const ready = '.status.conditions[?(@.type=="Ready")]'
 
-export const revision = 1
+export const revision = 2
 
 export const crds: CustomResourceDefinition[] = [
   definition(

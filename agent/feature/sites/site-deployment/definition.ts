@@ -108,5 +108,5 @@ const siteDeploymentDefinition = {
   },
 } as CustomResourceDefinition
 
-export const revision = 1
+export const revision = 2
 export const crds = [siteDeploymentDefinition]

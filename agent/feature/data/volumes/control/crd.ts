@@ -87,7 +87,7 @@ const status = object(
   },
 )
 
-export const revision = 1
+export const revision = 2
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

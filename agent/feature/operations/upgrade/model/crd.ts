@@ -93,5 +93,5 @@ const upgradeCrd = {
   },
 } as CustomResourceDefinition
 
-export const revision = 1
+export const revision = 2
 export const crds = [upgradeCrd]
