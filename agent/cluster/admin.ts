@@ -7,7 +7,6 @@ import { encodeRecord, type Member, stateKeys, type TokenRecord, tokenError } fr
 import type { TokenEndpoints } from '../../mesh/identity/token.ts'
 import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
-import { keyManagementLevel } from '../../mesh/log/codec/feature-level.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
 import type { OpenCluster } from './cluster.ts'
@@ -31,6 +30,7 @@ import {
   type VotersView,
   votersCall,
 } from './rpc.ts'
+import { edgeNodesUse } from './state.ts'
 
 export interface AdminSources {
   options: MemberOptions
@@ -106,7 +106,7 @@ async function create(
   await assertWritable(sources)
   const { options, cluster, mesh } = sources
   // A peer of an older release would give the keyring to whoever has the token.
-  if (isEdge) await cluster.levels.require(keyManagementLevel, 'adding edge nodes')
+  if (isEdge) await cluster.levels.require(edgeNodesUse)
   const usesDht = mesh.finding.usesPublicDht || typeof options.mesh.dht === 'object'
   const warning = joinReachWarning(waysToJoin(options, cluster, mesh), usesDht)
   return { token: await createJoinToken(sources, { ttlMs, uses, isEdge }), warning }

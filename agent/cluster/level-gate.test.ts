@@ -51,7 +51,7 @@ test('a follower names old nodes, and has the level raised only after a snapshot
       barrier: async () => {},
     })
   const gate = gateOn(1)
-  const outcome = () => gate.require(6, 'it').catch(({ message }: Error) => message)
+  const outcome = () => gate.require(levelUse(6, 'it')).catch(({ message }: Error) => message)
   expect(await outcome()).toBe('it needs this release on every node: upgrade s1')
   gateOn(0)
   expect(await outcome()).toBe('it needs this release on every node: upgrade s3')

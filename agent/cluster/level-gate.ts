@@ -41,13 +41,12 @@ export class LevelGate {
   /**
    * Resolves when the cluster has the level. Raising it ends the possibility of a downgrade, so a snapshot is taken first, and
    * its name is returned. Throws an `AdminRefusal` that names the nodes that are too old.
-   * @param what the subject of that refusal, such as "revoking a user"
    */
-  async require(level: number, what: string): Promise<{ snapshot?: string }> {
-    if (!this.has(level)) await this.#options.barrier()
-    if (this.has(level)) return {}
-    await this.#check({ level, what })
-    return this.#raise({ level, what })
+  async require(use: LevelUse): Promise<{ snapshot?: string }> {
+    if (!this.has(use.level)) await this.#options.barrier()
+    if (this.has(use.level)) return {}
+    await this.#check(use)
+    return this.#raise(use)
   }
 
   /**
@@ -70,12 +69,12 @@ export class LevelGate {
     }
   }
 
-  async #check(use: Omit<LevelUse, 'kind'>): Promise<void> {
+  async #check(use: LevelUse): Promise<void> {
     await this.#request(use, true)
     if (this.takeSnapshot === undefined) throw new AdminRefusal('the node is still starting: try again')
   }
 
-  async #raise(use: Omit<LevelUse, 'kind'>): Promise<{ snapshot?: string }> {
+  async #raise(use: LevelUse): Promise<{ snapshot?: string }> {
     const snapshot = await this.takeSnapshot!().catch(({ message }: Error) => {
       throw new AdminRefusal(`${use.what} prevents a downgrade, and the snapshot before it failed: ${message}`)
     })
@@ -86,7 +85,7 @@ export class LevelGate {
     return { snapshot }
   }
 
-  async #request({ level, what }: Omit<LevelUse, 'kind'>, isDryRun: boolean): Promise<void> {
+  async #request({ level, what }: LevelUse, isDryRun: boolean): Promise<void> {
     const lagging = await this.#askLeader({ level, isDryRun })
     if (lagging.length > 0)
       throw new AdminRefusal(`${what} needs this release on every node: ${upgradeSteps(lagging, this.#options.nameOf)}`)

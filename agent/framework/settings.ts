@@ -1,7 +1,7 @@
 /**
  * Settings that are stored in the cluster. A feature declares a schema for the keys of its ConfigMap or Secret in its `settings.ts`,
- * and reads the object with that schema. The functions in settings-checks.ts turn the same schema into a check at admission, which
- * the feature's manifest names in `settings`. Admission does not check the node's own writes, so an admin call that stores
+ * and reads the object with that schema. The functions in state/objects.ts turn the same schema into a check at admission, which
+ * the feature's manifest names in `state`. Admission does not check the node's own writes, so an admin call that stores
  * settings must check them with the schema first.
  */
 import type { ApiObject } from '../../api/object/object.ts'
@@ -57,7 +57,7 @@ export interface SettingsProblem {
   isCombination?: boolean
 }
 
-type Keys = Record<string, SettingKey<unknown>>
+export type Keys = Record<string, SettingKey<unknown>>
 type ValueOf<Key> = Key extends SettingKey<infer Value> ? Value : never
 type UsableValues<K extends Keys> = { [Name in keyof K]?: ValueOf<K[Name]> }
 type ValidValues<K extends Keys> = {
@@ -125,7 +125,7 @@ export function decodeSecretData(data: Readonly<Record<string, string>> = {}): R
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
 }
 
-const maxLines = 1000
+export const maxLines = 1000
 
 /** A key with one item on each line. Empty lines and comments are skipped. */
 export function lines<Item>(parseLine: (line: string, reject: Reject) => Item | undefined): SettingKey<Item[]> {

@@ -11,6 +11,7 @@ import { finalize } from '../kind/namespace-finalize.ts'
 import { bindPod } from '../kind/pod/binding.ts'
 import { evictPod } from '../kind/pod/eviction.ts'
 import type { ServiceRanges } from '../kind/service/allocation.ts'
+import type { EdgeConfigMaps } from '../object/edge-node.ts'
 import type { ObjectCheck } from '../object/object-check.ts'
 import { Admission } from '../resource/admission.ts'
 import { Registry } from '../resource/registry.ts'
@@ -27,6 +28,7 @@ interface LocalApiOptions {
   ranges?: ServiceRanges
   /** Extra validation for the process's own settings objects. */
   checks?: readonly ObjectCheck[]
+  edgeConfigMaps?: EdgeConfigMaps
 }
 
 /** The API of this process without a socket: what the server serves, and what `agent/` parts and their tests use. */
@@ -48,6 +50,7 @@ export async function startLocalApi(options: LocalApiOptions): Promise<LocalApi>
     clock,
     log,
     peer,
+    edgeConfigMaps: options.edgeConfigMaps,
     resources: builtInResources(ranges),
     admission: new Admission([namespaceLifecycle, hostClaims, objectChecks(checks)]),
   })

@@ -51,3 +51,7 @@ export function listsNamespace(node: KubernetesObject | undefined, annotation: s
 }
 
 export const isEdgeNode = ({ metadata }: KubernetesObject): boolean => metadata?.labels?.[edgeLabel] === 'true'
+
+export type EdgeReaders = 'all' | 'ingress'
+/** The ConfigMaps that the components of edge nodes follow, by `NAMESPACE/NAME`. */
+export type EdgeConfigMaps = ReadonlyMap<string, EdgeReaders>

@@ -37,7 +37,7 @@ export class NodeFeed {
 
   constructor(registry: Registry, node: string, digests: string[]) {
     this.#registry = registry
-    this.#viewer = { graph: new NodeGraph(registry.view(), node), hasNetworkPolicies: false }
+    this.#viewer = { graph: new NodeGraph(registry.view(), node, registry.edgeConfigMaps), hasNetworkPolicies: false }
     this.#initial = new Set(digests)
     this.#sources = Object.keys(edgeReads).map((resource) => {
       const cache = registry.cache.of(resourcePrefix(groupResource(resource)))

@@ -1,6 +1,7 @@
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { type Committed, type Revision, type Store, StoreError, type TransactionClass } from '../../mesh/store/store.ts'
+import type { EdgeConfigMaps } from '../object/edge-node.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
 import { shortened } from '../object/short-text.ts'
 import { notFound } from '../object/status.ts'
@@ -21,12 +22,14 @@ interface RegistryOptions {
   log: Logger
   /** Names this peer in the history's authors. */
   peer: string
+  edgeConfigMaps?: EdgeConfigMaps
 }
 
 /** What all verbs share: the cache, the definitions, and the way to commit. */
 export class Registry {
   readonly cache: Cache
   readonly store: Store
+  readonly edgeConfigMaps?: EdgeConfigMaps
   readonly clock: Clock
   readonly log: Logger
   readonly admission: Admission
@@ -50,6 +53,7 @@ export class Registry {
     this.clock = options.clock
     this.log = options.log
     this.admission = options.admission
+    this.edgeConfigMaps = options.edgeConfigMaps
     this.peer = options.peer
     this.cache = new Cache(options.store, options.log)
     this.#origin = `${options.peer}/${crypto.randomUUID()}`

@@ -208,7 +208,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   const external = options.externalAuthentication
   const tokens = new ServiceAccountTokens(options.serviceAccountKeys, issuer, clock, view)
   tokens.branchView = () => options.site?.branchView
-  const authorizer = new NodeAuthorizer(view, new RbacAuthorizer(rbacSource(api.registry)))
+  const authorizer = new NodeAuthorizer(view, new RbacAuthorizer(rbacSource(api.registry)), api.registry.edgeConfigMaps)
   const withAccounts = options.serviceAccountAdmission ?? true
   const plugins = admissionPlugins(api.registry, authorizer, withAccounts, log.child('admission'))
   for (const plugin of [...plugins, auditPolicyCheck]) api.registry.admission.add(plugin)

@@ -1,13 +1,9 @@
 import type { FlagDeclaration } from '../../agent/framework/flags.ts'
-import type { SettingsCheck } from '../../agent/framework/settings-checks.ts'
-import { loadState } from '../../agent/framework/state/declaration.ts'
-import { nodeFeatures } from '../../agent/node/features.ts'
+import type { DeclaredObject, DeclaredState } from '../../agent/framework/state/declaration.ts'
 import { startFlags } from '../../agent/node/node-options.ts'
 import { code, plain, sentence, table } from './markdown.ts'
-import { settingDescriptions } from './setting-catalogue.ts'
 
-export async function flagsPage(): Promise<string[]> {
-  const { checks } = await loadState(nodeFeatures.features, { clusterDomain: 'cluster.local', dnsAddress: '' })
+export function flagsPage({ objects }: DeclaredState): string[] {
   return [
     '# Flags, configuration keys and cluster settings',
     '[Node flags](#node-flags) apply to one server. [Cluster settings](#cluster-settings) are Kubernetes objects and apply to all nodes.',
@@ -21,10 +17,10 @@ export async function flagsPage(): Promise<string[]> {
     ),
     '## Cluster settings',
     'These objects are in the namespace `kube-system`. The API validates each write and names the field that is wrong.\n' +
-      'Address pools and the ConfigMap `skein-api-address` are described in [load balancers](../tasks/load-balancers.md).',
-    ...checks
-      .filter((check): check is SettingsCheck => 'schema' in check)
-      .sort((a, b) => (a.title < b.title ? -1 : 1))
+      '[Stored state](state.md) lists the CRDs, and the objects that Skein writes.',
+    ...objects
+      .filter(({ isManaged }) => !isManaged)
+      .sort((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1))
       .flatMap(settingsSection),
   ]
 }
@@ -35,12 +31,14 @@ function flagRow({ usage, help }: FlagDeclaration): string[] {
   return [code(usage), code(key), fallback.includes(' ') ? plain(fallback) : code(fallback), sentence(text)]
 }
 
-function settingsSection({ title, schema }: SettingsCheck): string[] {
-  const { about = '', keys = {} } = settingDescriptions[title] ?? {}
-  const rows = Object.entries(schema.spec.keys).map(([key, { default: fallback = '', required }]) => {
-    // A key without a description is described by what its parser says about an invalid value.
-    const expected = () => schema.inspect({ [key]: '?' }).problems.find((problem) => problem.key === key)?.message
-    return [code(key), required === undefined ? code(fallback) : 'required', keys[key] ?? sentence(expected() ?? '')]
-  })
-  return [`### ${plain(title)}`, about, table(['Key', 'Default', 'Description'], rows)]
+const titleOf = ({ kind, name, type }: DeclaredObject): string => `${kind} ${name}${type ? ` of type ${type}` : ''}`
+
+function settingsSection(object: DeclaredObject): string[] {
+  const { schema, about, keys } = object
+  const rows = Object.entries(schema?.spec.keys ?? {}).map(([key, { default: fallback = '', required }]) => [
+    code(key),
+    required === undefined ? code(fallback) : 'required',
+    keys![key]!,
+  ])
+  return [`### ${plain(titleOf(object))}`, about, schema ? table(['Key', 'Default', 'Description'], rows) : '']
 }

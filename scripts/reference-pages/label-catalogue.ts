@@ -1,7 +1,7 @@
 /** Name, where it is used, and its meaning in Markdown. */
 export type NameEntry = readonly [name: string, place: string, description: string]
 
-/** Every name that begins with `skein.local/`, by the section of the reference page that lists it. */
+/** Every name that begins with `skein.local/` except Secret types, by the section of the reference page that lists it. */
 // biome-ignore format: one line for each name
 export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   'Labels that you set': [
@@ -102,14 +102,8 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   Finalizers: [
     ['skein.local/helm-uninstall', 'HelmChart', 'Keeps the object until its release is [uninstalled](../tasks/helm.md#delete-a-helmchart).'],
   ],
-  'Classes and Secret types': [
-    ['skein.local/acme-issuer', 'Secret type', 'An ACME issuer. See [cluster settings](flags.md#cluster-settings).'],
-    ['skein.local/dns-zone', 'Secret type', 'A DNS zone of a site. See [cluster settings](flags.md#cluster-settings).'],
+  Classes: [
     ['skein.local/nodes', '`loadBalancerClass`', "The Service uses the nodes' addresses, even if a pool exists."],
-    ['skein.local/acme-order', 'Secret type', 'An unfinished [ACME order](../tasks/certificates.md#renewal-and-failures) and its back-off.'],
-    ['skein.local/backup-destination', 'Secret type', 'The credentials of a backup destination. See [cluster settings](flags.md#cluster-settings).'],
-    ['skein.local/notify', 'Secret type', 'A receiver of alerts. See [cluster settings](flags.md#cluster-settings).'],
-    ['skein.local/oidc-client', 'Secret type', 'A provider for [signing in to the dashboard](../tasks/oidc.md#sign-in-to-the-dashboard).'],
     ['skein.local/pool', '`loadBalancerClass`', 'The Service gets a pool address or no address.'],
     ['skein.local/proxy', 'controller of an IngressClass or GatewayClass', 'Selects the built-in ingress proxy.'],
   ],

@@ -1,14 +1,20 @@
-import { nameCatalogue } from './label-catalogue.ts'
+import type { DeclaredState } from '../../agent/framework/state/declaration.ts'
+import { type NameEntry, nameCatalogue } from './label-catalogue.ts'
 import { code, table } from './markdown.ts'
 import { filesMatching, textOf } from './product-source.ts'
 
-export function labelsPage(): string[] {
+function allNames({ objects }: DeclaredState): typeof nameCatalogue {
+  const types = objects.flatMap(({ type, name, about }): NameEntry[] => (type ? [[type, code(name), about]] : []))
+  return { ...nameCatalogue, 'Secret types': types.sort() }
+}
+
+export function labelsPage(state: DeclaredState): string[] {
   return [
     '# Labels and annotations',
     "This page lists Skein's own labels, annotations, conditions and classes. Skein also reads annotations of other projects:\n" +
       '[ingress-nginx and Traefik](ingress-annotations.md), [cert-manager](../tasks/certificates.md#cert-manager-annotations) and\n' +
       '[MetalLB](../tasks/load-balancers.md).',
-    ...Object.entries(nameCatalogue).flatMap(([title, entries]) => [
+    ...Object.entries(allNames(state)).flatMap(([title, entries]) => [
       `## ${title}`,
       table(
         ['Name', 'Where', 'Description'],
@@ -30,9 +36,9 @@ function namesInSource(): Map<string, string> {
   return found
 }
 
-export function labelProblems(): string[] {
+export function labelProblems(state: DeclaredState): string[] {
   const used = namesInSource()
-  const listed = Object.values(nameCatalogue).flatMap((entries) => entries.map(([name]) => name))
+  const listed = Object.values(allNames(state)).flatMap((entries) => entries.map(([name]) => name))
   const catalogue = 'scripts/reference-pages/label-catalogue.ts'
   const missing = [...used].filter(([name]) => !listed.includes(name))
   const unused = listed.filter((name) => name.startsWith('skein.local/') && !used.has(name))

@@ -6,6 +6,7 @@ import { TokenKeys } from '../../api/auth/token-keys.ts'
 import type { Client } from '../../api/client/client.ts'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
 import { ApiError, isReason } from '../../api/object/api-error.ts'
+import type { EdgeConfigMaps } from '../../api/object/edge-node.ts'
 import type { ObjectCheck } from '../../api/object/object-check.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
@@ -58,6 +59,7 @@ export interface TestServer {
 
 export interface TestServerOptions extends Partial<ApiServerOptions> {
   checks?: readonly ObjectCheck[]
+  edgeConfigMaps?: EdgeConfigMaps
 }
 
 export interface Output {
@@ -68,12 +70,12 @@ export interface Output {
 
 /** A real API server over the store, with certificates of its own and a kubeconfig for real clients. */
 export async function startTestServer(
-  { checks, ...options }: TestServerOptions = {},
+  { checks, edgeConfigMaps, ...options }: TestServerOptions = {},
   store: Store = new MemoryStore({ clock: systemClock }),
 ): Promise<TestServer> {
   const { clock = systemClock } = options
   const directory = mkdtempSync(join(tmpdir(), 'skein-server-'))
-  const api = await startLocalApi({ store, clock, log: silentLogger, peer: 'test', checks })
+  const api = await startLocalApi({ store, clock, log: silentLogger, peer: 'test', checks, edgeConfigMaps })
   const client = api.client('system:test')
   for (const name of ['default', 'kube-system', 'kube-public', 'kube-node-lease']) {
     await client

@@ -1,11 +1,18 @@
 /** What the store says about its own encryption, as JSON. The keys are outside `mesh/`, so they survive a restore. */
-import { randomUUID } from 'node:crypto'
 import type { Revision, Store } from '../../../mesh/store/store.ts'
+import { type KeyWriter, keyWriter, type StoreKeys } from '../../framework/state/store-keys.ts'
 
 export const recordPrefix = 'encryption/'
 /** Exists if encryption is enabled. */
 export const settingsKey = `${recordPrefix}settings`
 export const erasureKey = (nodeKey: string): string => `${recordPrefix}erased/${nodeKey}`
+
+export const encryptionKeys: StoreKeys = {
+  kind: 'keys',
+  prefix: recordPrefix,
+  about: 'Whether Secrets are encrypted, and which nodes have erased their unencrypted history.',
+  rewrites: ['registry/core/secrets/', 'branch/conflict'],
+}
 
 export interface EncryptionSettings {
   /** When the last unencrypted value was rewritten: 0 if there never was one, absent while some remain. */
@@ -23,13 +30,11 @@ export interface Erasure {
 
 /** Writes single keys in the name of the encryption feature. */
 export class EncryptionWriter {
-  readonly #origin = `encryption-${randomUUID().slice(-12)}`
-  #counter = 0
+  readonly #write: KeyWriter
 
-  constructor(
-    private readonly store: Pick<Store, 'commit'>,
-    private readonly nodeName: string,
-  ) {}
+  constructor(store: Pick<Store, 'commit'>, nodeName: string) {
+    this.#write = keyWriter(encryptionKeys, store, nodeName)
+  }
 
   /** With a `revision`, it throws PreconditionFailed if the key has changed since. */
   async put(
@@ -38,14 +43,8 @@ export class EncryptionWriter {
     value: Uint8Array | EncryptionSettings | Erasure,
     revision?: Revision,
   ): Promise<void> {
-    await this.store.commit({
-      id: { origin: this.#origin, counter: ++this.#counter },
-      class: 'durable',
-      author: { user: 'system:skein:encryption', peer: this.nodeName },
-      message,
-      preconditions: revision === undefined ? [] : [{ key, revision }],
-      changes: [{ key, value: value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value)) }],
-    })
+    const changes = [{ key, value: value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value)) }]
+    await this.#write(changes, { message, preconditions: revision === undefined ? [] : [{ key, revision }] })
   }
 }
 

@@ -2,9 +2,34 @@
  * What features store in the cluster. A manifest's `state` names a module that lists its declarations. Admission, the CRD installer,
  * site renames, the permissions of edge nodes and the reference pages read those lists, and keep none of their own.
  */
+
+import type { EdgeConfigMaps, EdgeReaders } from '../../../api/object/edge-node.ts'
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
+import type { SettingsSchema } from '../settings.ts'
+import type { SiteReference } from './site-reference.ts'
+import type { StoreKeys } from './store-keys.ts'
+
+/** A ConfigMap or Secret, or a family of them. Declare it with the functions of objects.ts. */
+export interface DeclaredObject {
+  kind: 'ConfigMap' | 'Secret'
+  namespace: string
+  /** A final `NAME` stands for any text. */
+  name: string
+  /** Of a Secret. */
+  type?: string
+  /** Markdown for a page in docs/reference. */
+  about: string
+  /** Only Skein and its commands write it. Otherwise it is a setting. */
+  isManaged?: boolean
+  schema?: SettingsSchema
+  /** The description of each key of the schema. */
+  keys?: Record<string, string>
+  /** The edge nodes that may read this ConfigMap: all, or those that serve ingress. It must hold no credential then. */
+  edge?: EdgeReaders
+  check?: ObjectCheck
+}
 
 /** CRDs that Skein installs together. The leader keeps them up to date. */
 export interface DeclaredCrds {
@@ -29,7 +54,13 @@ export interface LevelUse {
 export const levelUse = (level: number, what: string): LevelUse => ({ kind: 'level', level, what })
 
 /** An `ObjectCheck` validates objects that belong to users, such as the annotations of a Service. */
-export type Declaration = DeclaredCrds | LevelUse | (ObjectCheck & { kind?: undefined })
+export type Declaration =
+  | DeclaredObject
+  | DeclaredCrds
+  | StoreKeys
+  | LevelUse
+  | SiteReference
+  | (ObjectCheck & { kind?: undefined })
 
 /** What schemas may need to know about the cluster. */
 export interface ClusterFacts {
@@ -43,21 +74,34 @@ export interface StateModule {
 }
 
 export interface DeclaredState {
+  objects: DeclaredObject[]
   crds: DeclaredCrds[]
+  storeKeys: StoreKeys[]
+  levels: LevelUse[]
+  siteReferences: SiteReference[]
   checks: ObjectCheck[]
+  edgeConfigMaps: EdgeConfigMaps
 }
 
 export function collectState(all: readonly Declaration[]): DeclaredState {
+  const objects = all.filter((one) => 'namespace' in one)
   return {
+    objects,
     crds: all.filter((one) => one.kind === 'crds'),
-    checks: all.filter((one) => one.kind === undefined),
+    storeKeys: all.filter((one) => one.kind === 'keys'),
+    levels: all.filter((one) => one.kind === 'level'),
+    siteReferences: all.filter((one) => one.kind === 'sites'),
+    checks: [...objects.flatMap(({ check }) => check ?? []), ...all.filter((one) => one.kind === undefined)],
+    edgeConfigMaps: new Map(
+      objects.flatMap(({ namespace, name, edge }) => (edge ? [[`${namespace}/${name}`, edge]] : [])),
+    ),
   }
 }
 
 export async function loadState(
-  features: readonly { settings?: () => Promise<StateModule> }[],
+  features: readonly { state?: () => Promise<StateModule> }[],
   cluster: ClusterFacts,
 ): Promise<DeclaredState> {
-  const modules = await Promise.all(features.map(({ settings }) => settings?.()))
+  const modules = await Promise.all(features.map(({ state }) => state?.()))
   return collectState(modules.flatMap((module) => module?.state(cluster) ?? []))
 }

@@ -1,6 +1,7 @@
 import { type Reject, SettingsSchema } from '../../framework/settings.ts'
-import { configMapSettings, systemConfigMapCheck, warningAbout } from '../../framework/settings-checks.ts'
+import { systemConfigMapCheck, warningAbout } from '../../framework/settings-checks.ts'
 import type { ClusterFacts, Declaration } from '../../framework/state/declaration.ts'
+import { configMapSettings } from '../../framework/state/objects.ts'
 import { type Address, formatAddress, parseAddress } from '../address/address.ts'
 import { isHostName, plainName, splitPort } from '../address/host-name.ts'
 import type { Hosts } from './host-names.ts'
@@ -62,7 +63,17 @@ export function dnsSchema({ clusterDomain, dnsAddress }: ClusterFacts) {
 }
 
 export const state = (cluster: ClusterFacts): Declaration[] => [
-  configMapSettings(stubDomainsConfigMapName, dnsSchema(cluster)),
+  configMapSettings(stubDomainsConfigMapName, dnsSchema(cluster), {
+    edge: 'all',
+    about:
+      'Configures the cluster DNS. See [DNS forwarding](../tasks/load-balancers.md#forward-dns-queries-to-local-name-servers).',
+    keys: {
+      hosts: 'A JSON or YAML map of names for all pods, each with addresses or another name.',
+      stubDomains: 'A JSON or YAML map of up to 64 zones, each with up to three name servers.',
+      upstreamNameservers:
+        "Up to three name servers for all other external names. Without the key, each node uses its host's name servers.",
+    },
+  }),
   ...['coredns', 'coredns-custom'].map((name) =>
     systemConfigMapCheck(name, () => [
       warningAbout(

@@ -1,8 +1,8 @@
 import { customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import { timeZoneCheck } from '../../control/controller/cronjob/time-zone-check.ts'
 import { SettingsSchema } from '../../framework/settings.ts'
-import { configMapSettings } from '../../framework/settings-checks.ts'
 import { type Declaration, levelUse } from '../../framework/state/declaration.ts'
+import { configMapSettings } from '../../framework/state/objects.ts'
 
 /** The API server parses and validates these values itself, so only unknown keys are reported here. */
 function knownKeys(...keys: string[]): SettingsSchema {
@@ -13,7 +13,16 @@ export const customResourcesUse = levelUse(customObjectsLevel, 'serving custom r
 
 export const state = (): Declaration[] => [
   customResourcesUse,
-  configMapSettings('admission-configuration', knownKeys('PodSecurity', 'ResourceQuota')),
-  configMapSettings('audit-policy', knownKeys('policy.yaml')),
+  configMapSettings('admission-configuration', knownKeys('PodSecurity', 'ResourceQuota'), {
+    about: 'Configures admission plugins. See [namespace restrictions](security.md#restrict-a-namespace).',
+    keys: {
+      PodSecurity: 'The configuration of Pod Security Admission as YAML: `defaults` and `exemptions`.',
+      ResourceQuota: 'The configuration of the ResourceQuota plugin as YAML: `limitedResources`.',
+    },
+  }),
+  configMapSettings('audit-policy', knownKeys('policy.yaml'), {
+    about: 'Selects the API requests that the [audit log](../tasks/audit-log.md) records.',
+    keys: { 'policy.yaml': 'A Kubernetes audit policy (`audit.k8s.io/v1`).' },
+  }),
   timeZoneCheck(),
 ]

@@ -19,7 +19,7 @@ import type { UserCertificates } from '../../feature/access/users/index.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import { inactivityWarnings } from '../../framework/lifecycle/optional-features.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
-import { loadState } from '../../framework/state/declaration.ts'
+import type { DeclaredState } from '../../framework/state/declaration.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 import { FeatureControllers } from '../repair/feature-controllers.ts'
 import { customResourcesUse } from './api-settings.ts'
@@ -30,6 +30,7 @@ interface Needs {
   addresses: ClusterAddresses
   ranges: ClusterRanges
   mesh: Mesh
+  declared: DeclaredState
   cluster: { levels: LevelGate }
   localApi: LocalApi
   userCertificates: UserCertificates
@@ -46,7 +47,7 @@ export async function start(node: Needs): Promise<Started> {
   const ofFeatures = new FeatureControllers(node.features, log)
   // Loaded now, so that a new leader starts at once. `ofFeatures` reports errors.
   await Promise.allSettled(node.features.map((feature) => feature.controllers?.()))
-  const crds = (await loadState(node.features, { clusterDomain: '', dnsAddress: '' })).crds.filter(
+  const crds = node.declared.crds.filter(
     ({ disabledBy }) => !node.options.disabled?.some((name) => name === disabledBy),
   )
   const featureControllers = [crdInstaller(crds), ofFeatures.create, ...node.volumeControllers]

@@ -8,7 +8,7 @@ import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { countedClient } from '../../framework/client-metrics.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
-import { loadSettingsChecks } from '../../framework/settings-checks.ts'
+import { type DeclaredState, loadState } from '../../framework/state/declaration.ts'
 import { nodePorts } from '../../network/address/frontend.ts'
 
 interface Needs {
@@ -29,8 +29,10 @@ export async function start({
   mesh,
   cluster,
   log,
-}: Needs): Promise<Started<{ localApi: LocalApi; startLocalApiOn(store: Store): Promise<LocalApi> }>> {
-  const checks = await loadSettingsChecks(features, {
+}: Needs): Promise<
+  Started<{ declared: DeclaredState; localApi: LocalApi; startLocalApiOn(store: Store): Promise<LocalApi> }>
+> {
+  const declared = await loadState(features, {
     clusterDomain: assignment.clusterDomain,
     dnsAddress: addresses.dns,
   })
@@ -45,7 +47,8 @@ export async function start({
         secondaryCidr: () => assignment.secondary?.serviceCidr,
         nodePorts,
       },
-      checks,
+      checks: declared.checks,
+      edgeConfigMaps: declared.edgeConfigMaps,
     })
     return { ...api, client: (user) => countedClient(api.client(user), user) }
   }
@@ -53,5 +56,5 @@ export async function start({
   const { registry } = localApi
   for (const module of await Promise.all(features.map((feature) => feature.admission?.())))
     for (const plugin of module?.admissionPlugins(registry) ?? []) registry.admission.add(plugin)
-  return { gives: { localApi, startLocalApiOn }, stop: () => localApi.stop() }
+  return { gives: { declared, localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

@@ -48,6 +48,7 @@ export const networkLinks = defineFeature({
 
 export const store = defineFeature({
   name: 'store',
+  state: () => import('../../cluster/state.ts'),
   readiness: 'store',
   load: () => import('./store.ts'),
   edge: { note: 'Stores only the list of members.', load: edgeNode.membership },
@@ -130,7 +131,7 @@ export const networkAddress = defineFeature({
 export const api = defineFeature({
   name: 'api',
   readiness: 'api',
-  settings: () => import('./api-settings.ts'),
+  state: () => import('./api-settings.ts'),
   load: () => import('./api.ts'),
   edge: { note: 'Passes TLS connections on to its uplink.', load: edgeNode.passThrough },
 })
@@ -150,7 +151,7 @@ export const diskReserve = defineFeature({
 export const network = defineFeature({
   name: 'network',
   readiness: 'network',
-  settings: () => import('../../network/settings.ts'),
+  state: () => import('../../network/settings.ts'),
   warnings: () => [
     import('../../network/dns/warnings.ts'),
     import('../../network/host-firewall/warnings.ts'),

@@ -11,21 +11,6 @@ import {
   type NodeRules,
 } from './node-rules.ts'
 
-/** The settings that the components of an edge node follow. None of them contains a credential. */
-const settings = new Set([
-  'kube-system/kube-dns',
-  'kube-system/skein-bandwidth',
-  'kube-system/skein-api-address',
-  'kube-system/skein-pool-addresses',
-  'kube-system/skein-upgrade',
-  'kube-system/skein-reboot',
-])
-const ingressSettings = new Set([
-  'kube-system/skein-ingress',
-  'kube-system/skein-acme-challenges',
-  'ingress-nginx/ingress-nginx-controller',
-])
-
 /** The namespaced custom resources that the ingress proxy reads. */
 const routeResources = [
   ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes', 'referencegrants', 'backendtlspolicies'].map(
@@ -50,10 +35,8 @@ const needsSecret: Condition = (request, graph) => {
 }
 
 const needsConfigMap: Condition = (request, graph) => {
-  const key = `${request.namespace}/${request.name}`
-  return (
-    isReferenced(request, graph) || settings.has(key) || (ingressSettings.has(key) && servesIngress(request, graph))
-  )
+  const readers = graph.edgeConfigMaps?.get(`${request.namespace}/${request.name}`)
+  return isReferenced(request, graph) || readers === 'all' || (readers === 'ingress' && servesIngress(request, graph))
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Attributes } from '../../object/access-attributes.ts'
-import { edgeIdentityOf, nodeNameOf } from '../../object/edge-node.ts'
+import { type EdgeConfigMaps, edgeIdentityOf, nodeNameOf } from '../../object/edge-node.ts'
 import { credentialOf, type UserInfo } from '../../object/user.ts'
 import type { ClusterView } from '../../resource/definition.ts'
 import type { Authorizer, Decision, PolicyRule } from '../authorizer.ts'
@@ -16,6 +16,7 @@ export class NodeAuthorizer implements Authorizer {
   constructor(
     private readonly view: ClusterView,
     private readonly rbac: RbacAuthorizer,
+    private readonly edgeConfigMaps?: EdgeConfigMaps,
   ) {}
 
   authorize(attributes: Attributes): Decision {
@@ -23,7 +24,7 @@ export class NodeAuthorizer implements Authorizer {
     if (!node || isAccessCheck(attributes)) return this.rbac.authorize(attributes)
     const isEdge = edgeIdentityOf(attributes.user) !== undefined
     const conditions = conditionsOf(isEdge ? edgeRules : kubeletRules, attributes)
-    const graph = new NodeGraph(this.view, node)
+    const graph = new NodeGraph(this.view, node, this.edgeConfigMaps)
     if (conditions.some((holds) => holds(attributes, graph))) return { allowed: true, reason: '' }
     const decision = isEdge ? { allowed: false, reason: 'edge nodes may not do this' } : this.rbac.authorize(attributes)
     if (decision.allowed || conditions.length === 0) return decision

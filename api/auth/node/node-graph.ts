@@ -1,3 +1,4 @@
+import type { EdgeConfigMaps } from '../../object/edge-node.ts'
 import { provisionsFolders } from '../../object/local-path.ts'
 import type { ApiObject, KubernetesObject } from '../../object/object.ts'
 import type { ClusterView } from '../../resource/definition.ts'
@@ -41,6 +42,7 @@ export class NodeGraph {
   constructor(
     readonly view: ClusterView,
     readonly node: string,
+    readonly edgeConfigMaps?: EdgeConfigMaps,
   ) {}
 
   /** Whether a pod on the node refers to the object, which need not exist. */

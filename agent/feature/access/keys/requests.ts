@@ -4,13 +4,13 @@ import { tokenReloadMs } from '../../../../mesh/identity/keys/keyring-follower.t
 import type { Exposure, Rotation } from '../../../../mesh/identity/keys/rotation-record.ts'
 import { sealKeys } from '../../../../mesh/identity/keys/sealed-keys.ts'
 import { encodeRecord, type Gone, stateKeys } from '../../../../mesh/identity/member.ts'
-import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { Needs } from './needs.ts'
 import { joinedSince } from './plan.ts'
 import { quarantine, revokeJoinTokens, rotationOf, writeRotation } from './records.ts'
 import type { RotateRequest } from './rpc.ts'
+import { rotationUse } from './state.ts'
 import { afterRemoval, assertNoneInUse } from './stolen-nodes.ts'
 
 const dayMs = 24 * 3600_000
@@ -33,7 +33,7 @@ export async function rotate(node: Needs, request: RotateRequest): Promise<{ war
   if (exposure && !request.isForced) await assertNoneInUse(node, exposure.stolen)
   if (request.isDryRun) return { warnings: [] }
   const start = async () => {
-    await cluster.levels.require(keyManagementLevel, 'rotating the keys')
+    await cluster.levels.require(rotationUse)
     await begin(node, request, exposure)
   }
   return { warnings: await afterRemoval(node, { ...request, ...exposure }, start) }

@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Authenticates users by the tokens of OpenID Connect providers. */
 export const oidc = defineFeature({
   name: 'oidc',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   commands: [
     { name: 'oidc', summary: 'check OpenID Connect providers and their tokens', load: () => import('./command.ts') },
   ],

@@ -1,6 +1,7 @@
 import { authenticationConfigMap, type Reject, SettingsSchema } from '../../../framework/settings.ts'
-import { configMapSettings, secretSettings } from '../../../framework/settings-checks.ts'
 import type { ClusterFacts, Declaration } from '../../../framework/state/declaration.ts'
+import { configMapSettings, secretSettings } from '../../../framework/state/objects.ts'
+import type { StoreKeys } from '../../../framework/state/store-keys.ts'
 import { type Configuration, parseConfiguration } from './config/configuration.ts'
 
 export const configurationName = authenticationConfigMap
@@ -41,7 +42,26 @@ export const clientSchema = new SettingsSchema({
   },
 })
 
+export const providerKeys: StoreKeys = {
+  kind: 'keys',
+  prefix: 'oidc/keys/',
+  about: 'The public keys of OpenID Connect providers.',
+}
+
 export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
-  configMapSettings(configurationName, configurationSchema(clusterDomain)),
-  secretSettings(clientSecrets, clientSchema, 'error'),
+  providerKeys,
+  configMapSettings(configurationName, configurationSchema(clusterDomain), {
+    about: 'Configures [OpenID Connect providers and anonymous requests](../tasks/oidc.md).',
+    keys: { 'config.yaml': 'A Kubernetes AuthenticationConfiguration (`apiserver.config.k8s.io/v1`).' },
+  }),
+  secretSettings(clientSecrets, clientSchema, {
+    otherName: 'error',
+    about: 'Adds the button NAME for [signing in to the dashboard](../tasks/oidc.md#sign-in-to-the-dashboard).',
+    keys: {
+      issuer: 'An `issuer.url` of the authentication configuration.',
+      clientId: "The client ID. It must be one of that issuer's `audiences`.",
+      clientSecret: 'The secret of a confidential client.',
+      scopes: 'The scopes to request, separated by spaces.',
+    },
+  }),
 ]

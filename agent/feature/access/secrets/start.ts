@@ -1,4 +1,3 @@
-import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
@@ -21,6 +20,7 @@ import { Eraser } from './erase.ts'
 import { Inventory } from './inventory.ts'
 import { rewriteSecrets } from './rewrite.ts'
 import { type EncryptionStatus, encryptCall, statusCall } from './rpc.ts'
+import { encryptionUse } from './state.ts'
 import { encryptionFailing } from './warnings.ts'
 
 interface Needs {
@@ -96,7 +96,7 @@ async function enable(
   writer: EncryptionWriter,
   forgetsHistory: boolean,
 ): Promise<{ snapshot?: string }> {
-  const raised = await levels.require(keyManagementLevel, 'encrypting Secrets')
+  const raised = await levels.require(encryptionUse)
   await store.barrier()
   const { record, revision = 0 } = (await readRecord<EncryptionSettings>(store, settingsKey)) ?? {}
   if (record === undefined || forgetsHistory)

@@ -3,6 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Records client certificates, and revokes users. */
 export const users = defineFeature({
   name: 'users',
+  state: () => import('./state.ts'),
   commands: [
     { name: 'user', summary: 'list and revoke users and their certificates', load: () => import('./command.ts') },
   ],

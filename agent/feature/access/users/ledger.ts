@@ -1,10 +1,12 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { PrefixMirror } from '../../../../mesh/store/prefix-mirror.ts'
+import type { PrefixMirror } from '../../../../mesh/store/prefix-mirror.ts'
 import type { Change, Precondition, Store } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import { followKeys, type KeyWriter, keyWriter } from '../../../framework/state/store-keys.ts'
 import { readPending, removePending, writePending } from './pending-files.ts'
-import { emptyTables, type Kind, keyOf, type MarkKind, type Tables, type UserChange, usersPrefix } from './records.ts'
+import { emptyTables, type Kind, keyOf, type MarkKind, type Tables, type UserChange } from './records.ts'
+import { userKeys } from './state.ts'
 
 export interface LedgerOptions {
   store: Store
@@ -29,11 +31,11 @@ export class Ledger {
   readonly flusher: Reconciler
   readonly pending = new Set<UserChange>()
   readonly #listeners = new Set<() => void>()
-  readonly #origin = `users-${crypto.randomUUID()}`
-  #counter = 0
+  readonly #write: KeyWriter
   #mirror: PrefixMirror | undefined
 
   private constructor(readonly options: LedgerOptions) {
+    this.#write = keyWriter(userKeys, options.store, options.nodeName)
     this.flusher = new Reconciler({
       reconcile: () => this.#flush(),
       failed: (error) => options.log.debug('changes to users are not committed yet', { error: error.message }),
@@ -43,19 +45,11 @@ export class Ledger {
 
   /** Works without quorum. */
   static async open(options: LedgerOptions): Promise<Ledger> {
-    const { store, directory, log } = options
+    const { directory, log } = options
     const ledger = new Ledger(options)
-    ledger.#mirror = await PrefixMirror.start({
-      store,
-      prefix: usersPrefix,
-      async load() {
-        const { entries, revision } = await store.list(usersPrefix)
-        ledger.tables = emptyTables()
-        ledger.#apply([...ledger.#decoded(entries), ...ledger.pending])
-        return revision
-      },
-      apply: (events) => ledger.#apply(ledger.#decoded(events)),
-      failed: (error) => log.warn('reading the users again', { error: error.message }),
+    ledger.#mirror = await followKeys(userKeys.prefix, options, (changes, isAll) => {
+      if (isAll) ledger.tables = emptyTables()
+      ledger.#apply(isAll ? [...ledger.#decoded(changes), ...ledger.pending] : ledger.#decoded(changes))
     })
     for (const change of await readPending(directory, log)) {
       change.value.node ||= options.nodeName
@@ -123,7 +117,7 @@ export class Ledger {
   }
 
   async #commitBatch(batch: UserChange[]): Promise<void> {
-    const { store, nodeName } = this.options
+    const { store } = this.options
     const latest = new Map(
       batch.toSorted((a, b) => a.value.timeMs - b.value.timeMs).map((one) => [keyOf(one), one.value]),
     )
@@ -137,14 +131,7 @@ export class Ledger {
     }
     if (changes.length === 0) return
     for (const key of this.#expiredKeys().take(batchSize)) if (!latest.has(key)) changes.push({ key, value: null })
-    const id = { origin: this.#origin, counter: ++this.#counter }
-    await store.commit({
-      id,
-      class: 'durable',
-      author: { user: 'system:skein:users', peer: nodeName },
-      preconditions,
-      changes,
-    })
+    await this.#write(changes, { preconditions })
   }
 
   /** Marks never expire, so a wrong clock cannot undo a revocation. */

@@ -1,6 +1,7 @@
 /** The records under `users/KIND/SUBJECT` in the store, as JSON. Fields may be added. */
 import { X509Certificate } from 'node:crypto'
 import { type ClientCertificate, clientCertificateOf } from '../../../../api/auth/certificate-user.ts'
+import { userKeys } from './state.ts'
 
 interface Stamp {
   /** Cluster time. If two records have the same key, the later record wins. */
@@ -43,7 +44,6 @@ export interface UserChange<Key extends Kind = Kind> {
   value: Records[Key]
 }
 
-export const usersPrefix = 'users/'
 export const recordedOnlyPolicy = 'recorded-only'
 
 export const emptyTables = (): Tables => ({
@@ -56,7 +56,7 @@ export const emptyTables = (): Tables => ({
 })
 
 export const keyOf = ({ kind, subject }: Omit<UserChange, 'value'>): string =>
-  `${usersPrefix}${kind}/${encodeURIComponent(subject)}`
+  `${userKeys.prefix}${kind}/${encodeURIComponent(subject)}`
 
 export function recordOf({ user, toMs }: ClientCertificate, stamp: Stamp): CertificateRecord {
   const groups = user.groups.filter((group) => group !== 'system:authenticated')

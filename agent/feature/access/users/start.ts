@@ -1,7 +1,6 @@
 import type { Revocations } from '../../../../api/auth/revocations.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
-import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
@@ -18,6 +17,7 @@ import type { UserChange } from './records.ts'
 import { userReports } from './report-api.ts'
 import { revocationsOf } from './revocations.ts'
 import { admitCall, listCall, recordCall, revokeCall } from './rpc.ts'
+import { revocationUse } from './state.ts'
 import { UserCertificates } from './user-certificates.ts'
 import { revocationPending } from './warnings.ts'
 
@@ -51,7 +51,7 @@ export async function start(
   const admin = new UserAdmin({
     ledger,
     certificates,
-    requireLevel: () => cluster.levels.require(keyManagementLevel, 'revoking a user'),
+    requireLevel: () => cluster.levels.require(revocationUse),
     broadcast: (change) => broadcast(node, change),
     leftoversOf: (name) => leftoversOf(localApi.registry, name),
   })

@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Installs the charts that HelmChart objects describe, as k3s does. */
 export const helm = defineFeature({
   name: 'helm',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   warnings: () => [import('./warnings.ts')],
   controllers: () => import('./controllers.ts'),
   load: () => import('./start.ts'),

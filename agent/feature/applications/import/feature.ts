@@ -3,6 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Moves a k3s or kubeadm cluster in. The command does the work; the node passes its requests on and reports progress. */
 export const clusterImport = defineFeature({
   name: 'import',
+  state: () => import('./state.ts'),
   commands: [
     {
       name: 'import',

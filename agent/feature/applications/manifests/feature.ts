@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Applies the files in /etc/skein/manifests to the cluster. */
 export const manifests = defineFeature({
   name: 'manifests',
+  state: () => import('./state.ts'),
   commands: [
     {
       name: 'manifests',

@@ -5,7 +5,7 @@ import { registryFlags } from './flags.ts'
 export const registries = defineFeature({
   name: 'registries',
   flags: registryFlags,
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
   edge: {

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../config/setting.ts'
-import { type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
-import { type SettingsCheck, secretSettings } from '../../../framework/settings-checks.ts'
+import { type SettingsData, SettingsSchema } from '../../../framework/settings.ts'
+import type { Declaration } from '../../../framework/state/declaration.ts'
+import { secretSettings } from '../../../framework/state/objects.ts'
 import { parseRegistries, type Registries } from './parse-registries.ts'
 
 export const registriesSecret = 'skein-registries'
@@ -35,10 +36,15 @@ const schema = new SettingsSchema({
   },
 })
 
-export const state = (): SettingsCheck[] => [
-  {
-    ...secretSettings({ type: 'Opaque', prefix: registriesSecret }, schema, 'warning'),
-    title: `Secret ${registriesSecret}`,
-    matches: ({ metadata }) => metadata.name === registriesSecret && metadata.namespace === settingsNamespace,
-  },
+export const state = (): Declaration[] => [
+  secretSettings(registriesSecret, schema, {
+    about:
+      'Registry mirrors, credentials and TLS settings [for all full peers](../tasks/registries.md#configure-the-whole-cluster).',
+    keys: {
+      'registries.yaml': "The settings in k3s's format.",
+      'ca.crt': 'CA certificates, for `ca_file: ca.crt`.',
+      'tls.crt': 'A client certificate, for `cert_file: tls.crt`.',
+      'tls.key': 'Its key, for `key_file: tls.key`.',
+    },
+  }),
 ]

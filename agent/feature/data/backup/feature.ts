@@ -4,7 +4,7 @@ import { backupFlags } from './flags.ts'
 /** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
 export const backup = defineFeature({
   name: 'backup',
-  settings: () => import('./settings/schema.ts'),
+  state: () => import('./settings/state.ts'),
   flags: backupFlags,
   commands: [
     {
@@ -31,7 +31,7 @@ export const snapshotSave = defineFeature({
 /** Backs up the data of volumes to the snapshots' destinations, and restores it. Starts after the worker. */
 export const volumeBackup = defineFeature({
   name: 'backup-volumes',
-  settings: () => import('./volume/model/settings.ts'),
+  state: () => import('./volume/model/settings.ts'),
   warnings: () => [import('./volume/model/warnings.ts')],
   subcommands: { volumes: () => import('./volume/command/subcommands.ts') },
   load: () => import('./volume/start.ts'),

@@ -3,6 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Shows the storage format, and switches an upgraded cluster to the compact format. */
 export const storageFormat = defineFeature({
   name: 'storage-format',
+  state: () => import('./state.ts'),
   commands: [
     {
       name: 'storage-format',

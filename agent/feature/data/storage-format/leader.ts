@@ -1,11 +1,12 @@
 /** The leader's part while the cluster has the classic format: the automatic switch, and the hint in `skein status`. */
 
-import { randomUUID } from 'node:crypto'
 import { compactStorageLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../mesh/store/store.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
 import type { Requeue } from '../../../framework/reconciler.ts'
+import { keyWriter } from '../../../framework/state/store-keys.ts'
+import { compactUse, formatKeys } from './state.ts'
 
 export interface LeaderOptions {
   store: Pick<Store, 'get' | 'commit'>
@@ -20,13 +21,11 @@ export interface LeaderOptions {
   log: Logger
 }
 
-export const switchSubject = 'the compact storage format'
-
 /**
  * Only the leader knows what all members support, so it stores the hint for the other nodes. The value is its term, because a leader of
  * an earlier release would not withdraw the hint.
  */
-const hintKey = 'storage-format/can-switch'
+const hintKey = `${formatKeys.prefix}can-switch`
 export const checkIntervalMs = 10_000
 
 export async function hasHint(store: Pick<Store, 'get'>, term: number): Promise<boolean> {
@@ -39,20 +38,14 @@ export async function reconcileFormat(options: LeaderOptions): Promise<Requeue> 
   if (levels.has(compactStorageLevel)) return undefined
   const isSupported = await options.isSupported()
   if (isSupported !== (await hasHint(store, term))) {
-    await store.commit({
-      id: { origin: `storage-format-${randomUUID().slice(-12)}`, counter: 1 },
-      class: 'transient',
-      author: { user: 'system:skein:storage-format', peer: options.nodeName },
-      term,
-      preconditions: [],
-      changes: [{ key: hintKey, value: isSupported ? Buffer.from(String(term)) : null }],
-    })
+    const hint = { key: hintKey, value: isSupported ? Buffer.from(String(term)) : null }
+    await keyWriter(formatKeys, store, options.nodeName)([hint], { class: 'transient', term })
   }
   if (!isSupported || !(await options.isUpgradeFinal())) {
     options.setFailure(undefined)
     return checkIntervalMs
   }
-  const { snapshot } = await levels.require(compactStorageLevel, switchSubject).catch((error: Error) => {
+  const { snapshot } = await levels.require(compactUse).catch((error: Error) => {
     options.setFailure(error.message)
     throw error
   })

@@ -11,10 +11,11 @@ import { counter, gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { LeaderTask } from '../../../framework/runnable.ts'
 import { diskUsage, writtenBytes } from './disk-usage.ts'
-import { checkIntervalMs, hasHint, type LeaderOptions, reconcileFormat, switchSubject } from './leader.ts'
+import { checkIntervalMs, hasHint, type LeaderOptions, reconcileFormat } from './leader.ts'
 import { nodeStorageCall, type OwnStorage, queryNodes } from './peer-rpc.ts'
 import { overviewCall, switchCall } from './rpc.ts'
 import { type StorageFormat, stepsBeforeSwitch } from './shared/overview.ts'
+import { compactUse } from './state.ts'
 import { switchFailed } from './warnings.ts'
 
 interface Needs {
@@ -74,7 +75,7 @@ export async function start(node: Needs): Promise<Started> {
         const all = format() === 'compact' ? [] : await nodes()
         const steps = stepsBeforeSwitch(all.filter(({ state }) => !(ignoresUnreachable && state === 'unreachable')))
         if (steps.length > 0) throw new AdminRefusal(`the storage format cannot be switched yet: ${steps.join('; ')}`)
-        return { format: 'compact' as const, ...(await levels.require(compactStorageLevel, switchSubject)) }
+        return { format: 'compact' as const, ...(await levels.require(compactUse)) }
       }),
     ],
   }

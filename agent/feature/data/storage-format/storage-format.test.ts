@@ -12,7 +12,7 @@ function leader() {
   const cluster = { level: 7, isDiskFull: false, store: new MemoryStore({ clock: systemClock }) }
   const levels = {
     has: (level: number) => cluster.level >= level,
-    async require(level: number) {
+    async require({ level }: { level: number }) {
       if (cluster.isDiskFull) throw new Error('no space for the snapshot')
       cluster.level = level
       return {}

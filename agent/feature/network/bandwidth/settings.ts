@@ -2,9 +2,11 @@ import { siteNamePattern } from '../../../../api/object/site.ts'
 import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
 import { parseWindow } from '../../../framework/bulk/windows.ts'
 import { lines, type Reject, SettingsSchema } from '../../../framework/settings.ts'
-import { configMapSettings } from '../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../framework/state/declaration.ts'
+import { configMapSettings } from '../../../framework/state/objects.ts'
+import { siteLines } from '../../../framework/state/site-reference.ts'
 import { rulesOf, settingsName } from './shared/rules.ts'
+import { unknownSiteWarning } from './warnings.ts'
 
 /** In bytes per second. Slower transfers would run into the timeouts of servers. */
 export const minRate = 20_000
@@ -46,4 +48,18 @@ export function rateOf(rates: readonly SiteRate[] | undefined, site: string | un
   return rule?.rate ?? Number.POSITIVE_INFINITY
 }
 
-export const state = (): Declaration[] => [configMapSettings(settingsName, bandwidthSchema)]
+export const state = (): Declaration[] => [
+  siteLines(settingsName, 'download', 'download limit', unknownSiteWarning),
+  siteLines(settingsName, 'upload', 'upload limit', unknownSiteWarning),
+  siteLines(settingsName, 'hours', 'transfer window', unknownSiteWarning),
+  configMapSettings(settingsName, bandwidthSchema, {
+    edge: 'all',
+    about:
+      'The [limits of bulk transfers](../tasks/metered-connections.md#limit-bulk-transfers). `skein bandwidth` writes this object.',
+    keys: {
+      download: 'On each line a site or `*`, and its limit in bytes per second, from `20k`, or `none`.',
+      upload: 'The same for the traffic out of a site.',
+      hours: 'On each line a site or `*`, and either `always` or hours such as `daily 22:00-06:00 Europe/Berlin`.',
+    },
+  }),
+]

@@ -19,7 +19,6 @@ import { listCall, setCall } from './rpc.ts'
 import { type BandwidthSettings, bandwidthSchema } from './settings.ts'
 import { rulesOf, settingsName } from './shared/rules.ts'
 import { directions } from './uplink.ts'
-import { unknownSiteWarning } from './warnings.ts'
 
 interface Needs {
   mesh: Omit<Peers, 'members'> & { nameOf(key: string): string | undefined; clock?: { nowMs(): number } }
@@ -69,11 +68,6 @@ export async function start({ mesh, localApi, attribution: { bulk }, ...node }: 
     async stop() {
       stored.stop()
       known?.stop()
-    },
-    warnings() {
-      const sites = new Set(known?.list().map(siteOf))
-      const unknown = rules().filter(({ site }) => sites.size > 0 && site !== '*' && !sites.has(site))
-      return unknown.map(({ site }) => unknownSiteWarning(site))
     },
     metrics: () => metricsOf(policy),
     admin: [

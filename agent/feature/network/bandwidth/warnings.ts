@@ -5,7 +5,7 @@ export const unknownSiteWarning = defineWarning(
     code: 'bandwidth-unknown-site',
     severity: 'warning',
     scope: 'cluster',
-    summary: 'A bandwidth limit names a site that has no node, perhaps because the site was renamed.',
+    summary: 'A bandwidth limit names a site that has no node.',
     remedy: 'Set the limit for the right site with skein bandwidth set, and run skein bandwidth remove SITE.',
   },
   (site: string) => ({ subject: site, text: `the bandwidth limit of ${site} has no effect: no node is in that site` }),

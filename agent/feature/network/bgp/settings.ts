@@ -2,10 +2,13 @@ import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Finding } from '../../../../api/object/object-check.ts'
 import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
+import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
-import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
+import { configMap, secret } from '../../../framework/state/objects.ts'
 import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/index.ts'
-import { communitiesRef, peersRef, profilesRef } from './model/kinds.ts'
+import { communitiesRef, enabledMarker, peersRef, profilesRef } from './model/kinds.ts'
+import { planName } from './model/plan.ts'
 
 async function findingsOf(object: ApiObject): Promise<Finding[]> {
   const { attempt, InvalidField } = await import('./model/fields.ts')
@@ -32,8 +35,13 @@ export const bgpCrds: DeclaredCrds = {
   installedBy: '`skein bgp enable` or `skein bgp add`',
 }
 
+export const bgpUse = levelUse(bgpLevel, 'BGP')
+
 /** References between objects are checked later, in their status, so that manifests apply in any order. */
 export const state = (): Declaration[] => [
+  bgpUse,
+  configMap(enabledMarker, { isManaged: true, about: 'Exists once BGP is enabled.' }),
+  secret(planName, { isManaged: true, about: 'The BGP configuration that the nodes apply.' }),
   bgpCrds,
   {
     resources: bgpCrds.resources,

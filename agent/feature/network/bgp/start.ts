@@ -4,7 +4,6 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import { anyRole } from '../../../../mesh/link/links.ts'
-import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { readAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
@@ -16,6 +15,7 @@ import { Reconciler } from '../../../framework/reconciler.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { type BgpPlan, planKey, planName, readBgpPlan } from './model/plan.ts'
 import { addPeerCall, enableBgpCall, listSessionsCall, removePeerCall, type SessionList } from './rpc.ts'
+import { bgpUse } from './settings.ts'
 import { type Session, sessionsOf, sessionWith } from './shared/sessions.ts'
 import { birdPaths, configurationName, endBird } from './speaker/bird-process.ts'
 import type { Speaker } from './speaker/speaker.ts'
@@ -47,7 +47,7 @@ export async function start(node: Needs): Promise<Started> {
     async reconcile() {
       if (!plan || !(speaker || needsSpeaker(node, plan))) return
       // The objects and their marker may be copies from another cluster, while a downgrade is still possible here.
-      if (plan.peers.length > 0 && !node.cluster.levels.has(bgpLevel))
+      if (plan.peers.length > 0 && !node.cluster.levels.has(bgpUse.level))
         throw new Error('run skein bgp enable, or delete the BGPPeer objects')
       const { Speaker } = await import('./speaker/speaker.ts')
       const alwaysEncrypts = node.options.encrypt === 'always'
@@ -82,7 +82,7 @@ export async function start(node: Needs): Promise<Started> {
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
   changed()
   const admin = () => import('./admin.ts')
-  const sources = { client, requireLevel: () => node.cluster.levels.require(bgpLevel, 'BGP') }
+  const sources = { client, requireLevel: () => node.cluster.levels.require(bgpUse) }
   return {
     runnables: [{ runsOn: 'every-node', reconciler }],
     async stop() {

@@ -3,7 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Serves Ingresses and Gateways with HAProxy. */
 export const ingress = defineFeature({
   name: 'ingress',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   commands: [
     {
       name: 'ingress',

@@ -13,6 +13,7 @@ import { isForIngressController } from '../../../../api/schema/warning/ingress-a
 import { settingsNamespace } from '../../../framework/settings.ts'
 import { metadataSettings, warningAbout } from '../../../framework/settings-checks.ts'
 import type { ClusterFacts, Declaration } from '../../../framework/state/declaration.ts'
+import { configMap, secret } from '../../../framework/state/objects.ts'
 import { gateways, routeKinds } from './model/gateway-kinds.ts'
 import {
   budgetAnnotation,
@@ -42,6 +43,17 @@ const defaultCertificate: ObjectCheck = {
 const isNamespaceOrAll = (word: string) => /^(\*|[a-z0-9-]{0,63})$/.test(word.trim())
 
 export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
+  configMap('skein-ingress', {
+    edge: 'ingress',
+    about:
+      'The [settings of the ingress proxy](ingress.md#proxy-settings), with [these keys](ingress-nginx.md#configmap-keys).',
+  }),
+  configMap('ingress-nginx-controller', {
+    namespace: 'ingress-nginx',
+    edge: 'ingress',
+    about: 'In the namespace `ingress-nginx`. The proxy reads it if `skein-ingress` does not exist.',
+  }),
+  configMap('skein-acme-challenges', { edge: 'ingress', isManaged: true, about: 'Responses to HTTP-01 challenges.' }),
   {
     resources: [ingresses],
     matches: ({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isForIngressController),
@@ -67,7 +79,10 @@ export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
     inspect: async (object, _, stored) =>
       (await import('./plan/traefik-warnings.ts')).serviceFindings(object as Service, stored!),
   },
-  defaultCertificate,
+  secret(defaultCertificateName, {
+    about: 'The certificate for hosts that have none, in `tls.crt` and `tls.key`.',
+    check: defaultCertificate,
+  }),
   metadataSettings([ingresses, gateways, ...routeKinds, ...ingressRouteKinds], 'annotations', {
     [shareAnnotation]: (text) =>
       text.split(',').every(isNamespaceOrAll) ? [] : ['expected namespace names separated by commas, or *'],

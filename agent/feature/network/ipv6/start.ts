@@ -1,6 +1,5 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { pods } from '../../../../api/schema/generated/resources.ts'
-import { dualStackLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { addedRanges, addRanges } from '../../../cluster/assignment/added-ranges.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
@@ -17,6 +16,7 @@ import { type OwnNode, ownFamilies, ownProblems, startOwnNode } from './own-node
 import { checkCall, familiesCall } from './peer-rpc.ts'
 import { obstacles, plannedRanges, poolOverlaps } from './plan.ts'
 import { type Enabled, enableCall, type Ipv6Status, type NodeFamilies, statusCall } from './rpc.ts'
+import { ipv6Use } from './state.ts'
 
 interface Needs extends OwnNode {
   cluster: OpenCluster
@@ -58,7 +58,7 @@ async function enable(node: Needs, asked: Partial<FamilyRanges>, isDryRun: boole
   if (problems.length > 0)
     throw new AdminRefusal(`IPv6 cannot be enabled, and nothing was changed. ${problems.join('; ')}`)
   if (isDryRun) return { ranges, wasEnabled: false }
-  const { snapshot } = await levels.require(dualStackLevel, 'enabling IPv6')
+  const { snapshot } = await levels.require(ipv6Use)
   await addRanges(membership, ranges)
   // Refuses if another administrator has stored other ranges meanwhile.
   return { ranges: plan(), wasEnabled: false, snapshot }

@@ -4,7 +4,7 @@ import { loadBalancerFlags } from './flags.ts'
 /** Allocates addresses to LoadBalancer Services and announces them on the local network. */
 export const loadBalancer = defineFeature({
   name: 'load-balancer',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   flags: loadBalancerFlags,
   commands: [
     {

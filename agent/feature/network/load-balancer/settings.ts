@@ -5,11 +5,11 @@ import type { ConfigMap, Service } from '../../../../api/schema/generated/types/
 import {
   invalidValue,
   type MetadataRule,
-  managedConfigMap,
   metadataSettings,
   systemConfigMapCheck,
 } from '../../../framework/settings-checks.ts'
 import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
+import { configMap, managedConfigMap } from '../../../framework/state/objects.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
 import { advertisementsRef, poolNamespaces, poolsRef } from './controller/kinds.ts'
@@ -58,9 +58,14 @@ export const poolCrds: DeclaredCrds = {
 
 export const state = (): Declaration[] => [
   poolCrds,
-  apiAddresses,
+  configMap(apiAddressName, {
+    edge: 'all',
+    isManaged: true,
+    about: "Each node's values of `--api-address`.",
+    check: apiAddresses,
+  }),
   pools,
-  managedConfigMap(planName, 'edit the IPAddressPools instead'),
+  managedConfigMap(planName, 'edit the IPAddressPools instead', { edge: 'all', about: 'The assigned pool addresses.' }),
   metadataSettings([services], 'annotations', {
     'metallb.io/loadBalancerIPs': requestedAddresses,
     'metallb.universe.tf/loadBalancerIPs': requestedAddresses,

@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Issues and renews TLS certificates for Ingresses and Gateways. */
 export const siteCertificates = defineFeature({
   name: 'site-certificates',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   commands: [
     {
       name: 'certificate',

@@ -4,8 +4,9 @@ import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { customresourcedefinitions, ingresses } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { decodeSecretData, type SettingKey, type SettingsData, SettingsSchema } from '../../../framework/settings.ts'
-import { configMapSettings, secretSettings, warningAbout } from '../../../framework/settings-checks.ts'
+import { warningAbout } from '../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../framework/state/declaration.ts'
+import { configMapSettings, secret, secretSettings } from '../../../framework/state/objects.ts'
 import { ignoredAmong, issuerNamedBy, termsOf } from './annotations.ts'
 import { openProvider } from './dns/open.ts'
 import type { DnsSettings } from './dns/provider.ts'
@@ -188,7 +189,33 @@ const certificateAnnotations: ObjectCheck = {
 }
 
 export const state = (): Declaration[] => [
-  configMapSettings(authoritySettings, authoritySchema),
-  secretSettings(issuerSecrets, issuerSchema, 'warning'),
+  secret('skein-order-NAME', {
+    type: 'skein.local/acme-order',
+    isManaged: true,
+    about: 'An unfinished [ACME order](../tasks/certificates.md#renewal-and-failures) and its back-off.',
+  }),
+  configMapSettings(authoritySettings, authoritySchema, {
+    about: "Configures the cluster's [private CA](../tasks/certificates.md#use-the-private-ca-for-internal-names).",
+    keys: { domains: 'Additional domains that the CA may sign for, separated by commas or white space. No wildcards.' },
+  }),
+  secretSettings(issuerSecrets, issuerSchema, {
+    about:
+      'One ACME issuer for [TLS certificates](../tasks/certificates.md). `skein certificate add-issuer` writes this object.',
+    keys: {
+      server: 'The `https://` URL of the ACME directory.',
+      'account.key':
+        'The account key: an unencrypted ECDSA P-256 private key in PEM format. This key or the next is required.',
+      'restricted-account.key':
+        'Replaces `account.key` if `namespaces` is set, so that earlier releases cannot use the issuer.',
+      'ca.crt': "The CA for the ACME server's own TLS certificate, if that CA is not publicly trusted.",
+      domains: 'The domains that use this issuer. If empty, the issuer is used for every public name.',
+      namespaces: 'The namespaces that may use this issuer, or `*`. Required with `dns`, as is `domains`.',
+      dns: 'The DNS-01 provider: `rfc2136`, `acme-dns` or `cloudflare`. Without it, the issuer uses HTTP-01.',
+      'dns-server': "`HOST[:PORT]` of the zone's primary server, or the URL of the provider's API.",
+      'dns-key': 'The TSIG key, the acme-dns accounts or the Cloudflare API token.',
+      'dns-check-servers':
+        "The IP addresses at which Skein waits for the record. The default is the zone's name servers.",
+    },
+  }),
   certificateAnnotations,
 ]

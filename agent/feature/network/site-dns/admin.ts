@@ -84,9 +84,14 @@ export async function addZone(
     if (key === 'allow-names' && value === '') delete data[key]
     else data[key] = value
   }
+  // A renamed site keeps the Secret and the owner ID that were made from its former name.
+  const nameFor = (id: string) => zoneSecrets.prefix + shortHash(`${id}/${zone}`)
+  let id = site
+  for (let number = 2; entries.some(({ secret }) => secret.metadata?.name === nameFor(id)); number++)
+    id = `${site}.${number}`
   if (zone !== localZone) {
     const { metadata } = await client.resource(namespaces).get(settingsNamespace)
-    data['owner-id'] ??= `skein-${shortHash(metadata!.uid!)}-${site}`
+    data['owner-id'] ??= `skein-${shortHash(metadata!.uid!)}-${id}`
   }
   const [problem] = zoneSchema.inspect(data).problems
   if (problem) {
@@ -94,7 +99,7 @@ export async function addZone(
     throw new AdminRefusal(`${flag}: ${problem.message}`)
   }
   if (zone !== localZone && !skipsCheck) await checkInSite(peers, site, data)
-  const metadata = existing?.secret.metadata ?? { name: zoneSecrets.prefix + shortHash(`${site}/${zone}`) }
+  const metadata = existing?.secret.metadata ?? { name: nameFor(id) }
   const encoded = Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')])
   await secretsOf(client)[existing ? 'update' : 'create']({
     metadata,

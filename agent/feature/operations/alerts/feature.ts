@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Sends alerts by webhook and email. */
 export const alerts = defineFeature({
   name: 'alerts',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   commands: [
     {
       name: 'notify',

@@ -3,8 +3,9 @@ import type { Finding } from '../../../../api/object/object-check.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
 import { durationMs } from '../../../framework/duration.ts'
 import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
-import { invalidValue, secretSettings, systemConfigMapCheck } from '../../../framework/settings-checks.ts'
+import { invalidValue, systemConfigMapCheck } from '../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../framework/state/declaration.ts'
+import { configMap, secretSettings } from '../../../framework/state/objects.ts'
 import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
 import { detectFormat, webhookFormats } from './webhook-formats.ts'
 
@@ -121,6 +122,30 @@ function acknowledgementFindings(data: SettingsData): Finding[] {
 }
 
 export const state = (): Declaration[] => [
-  secretSettings(receiverSecrets, receiverSchema, 'error'),
-  systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
+  configMap('skein-application-warnings', { isManaged: true, about: "The leader's warnings about applications." }),
+  secretSettings(receiverSecrets, receiverSchema, {
+    otherName: 'error',
+    about:
+      'One receiver of [alerts](../tasks/alerts.md), with one of `webhook`, `mail` and `heartbeat`. `skein notify add` writes this object.',
+    keys: {
+      webhook: 'The URL of the webhook. Skein only ever displays its host, and does not follow redirects.',
+      format:
+        'The [message format](../tasks/alerts.md#chat-services) of the webhook. By default it is detected from the URL.',
+      heartbeat: "The URL of a dead man's switch.",
+      every: 'The interval of the heartbeat, from `5s` to `1d`. The default is `5m`.',
+      token: 'Sent to the webhook as `Authorization: Bearer`.',
+      mail: 'The email addresses of the recipients.',
+      smtp: 'The mail server as `HOST[:PORT]`. The default port is 587 with a login and 25 without. Use `smtps://HOST` or port 465 for implicit TLS.',
+      from: 'The email address of the sender.',
+      user: 'The SMTP login. Skein sends it only over TLS, to a server with a valid certificate.',
+      password: 'The password for `user`.',
+      'ca.crt': "The CA for the server's certificate, if that CA is not publicly trusted.",
+      after: 'How long a warning must last before the alert is sent, from `5s` to `1d`.',
+    },
+  }),
+  configMap(acknowledgementsName, {
+    isManaged: true,
+    about: 'The warnings that `skein status --acknowledge` has acknowledged.',
+    check: systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
+  }),
 ]

@@ -10,7 +10,7 @@ export const upgradeCatchUp = defineFeature({
 /** Rolls out signed releases and reboots hosts, one node at a time. */
 export const upgrade = defineFeature({
   name: 'upgrade',
-  settings: () => import('./model/settings.ts'),
+  state: () => import('./model/settings.ts'),
   commands: [
     {
       name: 'upgrade',

@@ -7,6 +7,7 @@ import { type Declaration, levelUse } from '../../../framework/state/declaration
 export const autonomyUse = levelUse(autonomyLevel, 'site autonomy')
 
 export const state = (): Declaration[] => [
+  { kind: 'keys', prefix: 'branch/', about: 'The progress of merges, and their conflicts.' },
   autonomyUse,
   metadataSettings([namespaces], 'labels', {
     [autonomyLabel]: (value) => (value === 'site' ? [] : ['this value has no effect: the only valid value is "site"']),

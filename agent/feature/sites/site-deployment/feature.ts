@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Runs one workload in every selected site. */
 export const siteDeployment = defineFeature({
   name: 'site-deployment',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   commands: [
     {
       name: 'rollouts',

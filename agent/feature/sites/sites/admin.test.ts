@@ -8,23 +8,25 @@ import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
 import { runCheck } from './run-check.ts'
+import { SiteSettings } from './site-settings.ts'
 import { siteLab } from './test/site-lab.ts'
 
 test('a renamed site keeps its settings, and its name when a neighbour gets --site', async () => {
   await using lab = await siteLab()
   const { client } = lab
+  const settings = new SiteSettings([], lab.api.registry.view())
   await lab.untilSites('site-a*:a,b site-c:c,d')
   const [labels, values] = [{ size: 'large' }, { till: '7' }]
   await client.resource(sites).patch('site-a', { metadata: { labels }, spec: { values } }, { type: 'merge' })
-  await renameSite(client, 'site-a', 'office')
+  await renameSite(client, settings, 'site-a', 'office')
   await lab.untilSites('office*:a,b site-c:c,d')
   expect(await showSite(client, [], 'office')).toMatchObject({ labels, values })
   await lab.announce('b', 'shop')
   await lab.untilSites('office*:a shop:b site-c:c,d')
 
-  await expect(renameSite(client, 'shop', 'x')).rejects.toThrow('change that setting on b')
-  await expect(renameSite(client, 'office', 'shop')).rejects.toThrow('already exists')
-  await expect(renameSite(client, 'office', 'My Shop')).rejects.toThrow('lower-case')
+  await expect(renameSite(client, settings, 'shop', 'x')).rejects.toThrow('change that setting on b')
+  await expect(renameSite(client, settings, 'office', 'shop')).rejects.toThrow('already exists')
+  await expect(renameSite(client, settings, 'office', 'My Shop')).rejects.toThrow('lower-case')
   await expect(markLost(client, 'office')).rejects.toThrow('not cut off')
   await expect(setHome(client, 'typo')).rejects.toThrow('there is no site')
   await expect(runCheck(client, [], { namespace: 'typo' })).rejects.toThrow('there is no namespace')
@@ -34,9 +36,10 @@ test('a lost site is not renamed, because its branch still uses the old name', a
   const api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'a' })
   await using _ = { [Symbol.asyncDispose]: () => api.stop() }
   const client = api.client('alice')
+  const settings = new SiteSettings([], api.registry.view())
   const metadata = { name: 'a', labels: { [siteLabel]: 'shop' }, annotations: { [verdictAnnotation]: 'lost' } }
   await client.resource(nodes).create({ metadata })
-  await expect(renameSite(client, 'shop', 'store')).rejects.toThrow('is cut off')
+  await expect(renameSite(client, settings, 'shop', 'store')).rejects.toThrow('is cut off')
 })
 
 test('sites are listed without the CRD, and choosing a home site installs it', async () => {

@@ -11,6 +11,7 @@ import { nameOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import type { SiteDetails } from './rpc.ts'
+import type { SiteSettings } from './site-settings.ts'
 import { siteCrds } from './state.ts'
 import { type SiteSummary, summarize } from './summary.ts'
 
@@ -77,36 +78,48 @@ export async function markLost(client: Client, name: string): Promise<void> {
   await client.resource(sites).patch(name, { spec: { lost: true } }, merge)
 }
 
-/** Takes several writes. If it is interrupted, the same call completes it. */
-export async function renameSite(client: Client, from: string, to: string): Promise<void> {
+/**
+ * Takes several writes. If it is interrupted, the same call completes it. While the nodes move, both names have the settings, so no
+ * node is ever without its maintenance window.
+ */
+export async function renameSite(client: Client, settings: SiteSettings, from: string, to: string): Promise<void> {
   if (!siteNamePattern.test(to)) throw new AdminRefusal(`the new name must have ${siteNameRule}`)
   const { nodes, summaries, stored } = await readLatest(client)
-  const { phase } = siteNamed(summaries, from)
+  const exists = (site: string): boolean => summaries.some(({ name }) => name === site)
+  const old = stored.get(from)
+  const hasMoved = (node: Node): boolean =>
+    Bun.deepMatch({ site: to, namedBy: 'rename', previous: from }, storedAssignment(node) ?? {})
+  const isResumed =
+    stored.get(to)?.metadata?.annotations?.[renamedFromAnnotation] === from ||
+    // A cluster without the CRD has no Site to annotate.
+    (old === undefined && nodes.some(hasMoved)) ||
+    // Only settings are left of the old name, as after a change of --site.
+    (siteNamePattern.test(from) && !exists(from) && exists(to) && settings.of(from).some(({ site }) => site === from))
+  const { phase } = siteNamed(summaries, isResumed && !exists(from) ? to : from)
   const moving = nodes.filter((node) => siteOf(node) === from)
   const flagged = moving.filter((node) => storedAssignment(node)?.namedBy === 'flag').map(nameOf)
   if (flagged.length > 0)
     throw new AdminRefusal(`the name ${from} comes from --site: change that setting on ${flagged.join(', ')}`)
   if (phase === 'CutOff' || phase === 'Lost')
     throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
-  const isResumed = stored.get(to)?.metadata?.annotations?.[renamedFromAnnotation] === from
-  if (!isResumed && summaries.some(({ name }) => name === to)) {
-    throw new AdminRefusal(`the site ${to} already exists: choose another name`)
-  }
+  if (!isResumed && exists(to)) throw new AdminRefusal(`the site ${to} already exists: choose another name`)
   const api = client.resource(sites)
-  const old = stored.get(from)
   if (old !== undefined && !isResumed) {
     const annotations = { ...old.metadata?.annotations, [renamedFromAnnotation]: from }
     await api.create({ metadata: { name: to, labels: old.metadata?.labels, annotations }, spec: old.spec })
   }
+  await settings.copy(client, from, to)
   for (const node of moving) {
     const before = storedAssignment(node)
     const namedBy = before?.namedBy === 'label' ? 'label' : 'rename'
-    const { labels, annotations } = assignmentPatch(node, { site: to, namedBy, router: before?.router })!.metadata!
+    const assignment = { site: to, namedBy, router: before?.router, previous: from } as const
+    const { labels, annotations } = assignmentPatch(node, assignment)!.metadata!
     await client.resource(nodesRef).patch(nameOf(node), { metadata: { labels, annotations } }, merge)
   }
-  if (old === undefined) return
-  await api.delete(from).catch(unless('NotFound'))
-  await api.patch(to, { metadata: { annotations: { [renamedFromAnnotation]: null } } }, merge)
+  await settings.removeCopied(client, from, to)
+  if (old) await api.delete(from).catch(unless('NotFound'))
+  if (old || stored.has(to))
+    await api.patch(to, { metadata: { annotations: { [renamedFromAnnotation]: null } } }, merge)
 }
 
 /** Installs the CRD in a cluster that has none yet, and waits until the leader has created the Site. */

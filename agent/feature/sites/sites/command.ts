@@ -47,7 +47,9 @@ const check: Subcommand<RunningNodeFlags & { namespace?: string }> = {
 const rename: Subcommand<RunningNodeFlags> = {
   name: 'rename',
   summary: 'rename a site, and keep its labels and settings',
-  description: 'SiteDeployments replace their pods in the site. Selectors that use the old name no longer match.',
+  description:
+    'Maintenance windows, bandwidth limits, DNS zones and overrides follow. If it is interrupted, run it again. ' +
+    'SiteDeployments replace their pods in the site. Selectors that use the old name no longer match.',
   examples: { 'skein site rename site-server-1 office': 'Replace an automatic name.' },
   declare: (command) => void command.argument('<name>', 'name of the site').argument('<new-name>', 'its new name'),
   async run(flags, [from = '', to = ''], context) {

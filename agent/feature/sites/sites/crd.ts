@@ -2,8 +2,6 @@ import { siteNamePattern } from '../../../../api/object/site.ts'
 import { defaultLostAfter, sites } from '../../../../api/object/site-kind.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
-import { crdInstaller } from '../../../control/controller-runtime/crd-installer.ts'
-import { siteCrds } from './state.ts'
 
 const spec = {
   home: { type: 'boolean', description: 'The site gets as many voters as it can hold.' },
@@ -67,4 +65,3 @@ export const siteCrd: CustomResourceDefinition = {
 
 export const revision = 1
 export const crds = [siteCrd]
-export const controllers = [crdInstaller([siteCrds])]

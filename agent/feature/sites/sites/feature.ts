@@ -12,7 +12,7 @@ export const sites = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   admission: () => import('./deletion-guard.ts'),
-  controllers: () => import('./crd.ts'),
+  state: () => import('./state.ts'),
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

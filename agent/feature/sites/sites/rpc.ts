@@ -10,8 +10,18 @@ export interface SiteList {
   current: boolean
 }
 
+export interface SiteSetting {
+  setting: string
+  /** The site's name, or `*`. */
+  site: string
+  value?: string
+  object: string
+}
+
 export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'witnesses' | 'values'>> {
   labels: Record<string, string>
+  /** Absent from nodes before release 0.4.0. */
+  settings?: SiteSetting[]
 }
 
 const optionalText = field.optional(field.string)

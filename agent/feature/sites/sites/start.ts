@@ -6,14 +6,17 @@ import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
+import type { DeclaredState } from '../../../framework/state/declaration.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { SiteController } from './controller.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
+import { SiteSettings } from './site-settings.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
   mesh: Mesh
+  declared: DeclaredState
   localApi: LocalApi
   running: RunningNode
   log: Logger
@@ -22,6 +25,7 @@ interface Needs {
 export async function start({ mesh, localApi, ...node }: Needs): Promise<Started> {
   const log = node.log.child('sites')
   const client = localApi.client('system:skein:sites')
+  const settings = new SiteSettings(node.declared.siteReferences, localApi.registry.view())
   const { consensus } = mesh
   const membership = mesh.membership!
   const voters = (): string[] => consensus.status.configuration.voters.map((key) => mesh.nameOf(key) ?? key)
@@ -40,7 +44,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
-    warnings: () => controller?.summaries.flatMap(warningsOf) ?? [],
+    warnings: () => [...(controller?.summaries.flatMap(warningsOf) ?? []), ...settings.warnings()],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
     admin: [
       handle(listSitesCall, async () => ({
@@ -49,9 +53,10 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       })),
       handle(showSiteCall, async ({ name }) => ({
         ...(await (await admin()).showSite(client, voters(), name)),
+        settings: settings.of(name),
         current: await isCurrent(),
       })),
-      handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, from, to)),
+      handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, settings, from, to)),
       handle(setHomeCall, async ({ name }) => (await admin()).setHome(client, name)),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
       handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(client, voters(), request)),

@@ -34,7 +34,10 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>): stri
     verdict ?? (ready ? 'ready' : 'not ready'),
     voter ? 'voter' : 'learner',
   ])
-  return `${tableText(['Site:', site.name], fields)}\n\n${tableText(['NODE', 'STATUS', 'ROLE'], nodes)}${staleNote(site.current)}`
+  const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]
+  const settings = site.settings?.map((one) => [one.setting, one.site, one.value ?? '-', one.object]) ?? []
+  if (settings.length > 0) tables.push(tableText(['SETTING', 'SITE', 'VALUE', 'OBJECT'], settings))
+  return tables.join('\n\n') + staleNote(site.current)
 }
 
 export function reportText({ site, cut, nodeFailure }: SiteReport): string {

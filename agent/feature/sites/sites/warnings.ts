@@ -21,3 +21,17 @@ export const siteLostWarning = defineWarning(
   },
   (site: string) => ({ subject: site, text: `the site ${site} is lost: its pods are replaced in other sites` }),
 )
+
+export const siteUnknownWarning = defineWarning(
+  {
+    code: 'site-unknown',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A maintenance window or a SiteDeployment names a site that has no node.',
+    remedy: 'Correct or remove the entry. If the site has a new name, run skein site rename OLD NEW.',
+  },
+  (what: string, site: string, object: string, others: number) => ({
+    subject: what.replaceAll(' ', '-'),
+    text: `the ${what} of ${site} in ${object} has no effect: no node is in that site${others > 0 ? ` (and ${others} more)` : ''}`,
+  }),
+)

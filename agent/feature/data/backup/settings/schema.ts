@@ -1,5 +1,4 @@
 /** The cluster's backup settings: one ConfigMap, and a Secret for each destination. Pure. */
-import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
 import {
   backupConfigMap,
@@ -10,13 +9,6 @@ import {
   SettingsSchema,
   settingsNamespace,
 } from '../../../../framework/settings.ts'
-import {
-  configMapSettings,
-  managedConfigMap,
-  secretSettings,
-  warningAbout,
-} from '../../../../framework/settings-checks.ts'
-import type { Declaration } from '../../../../framework/state/declaration.ts'
 import { type Address, locationOf, parseAddress } from '../destination/address.ts'
 import { credentialChoices, credentialNames } from '../destination/credentials.ts'
 import { scheduleObject, scheduleSchema } from '../scheduled/settings.ts'
@@ -132,26 +124,3 @@ export function valuesFor({ keys }: EarlierObject, data: ConfigMap['data'] = {})
   if (unknownKeys.length > 0 || 'keep' in data) valid.keep ??= '1000'
   return Object.fromEntries(Object.entries(keys).flatMap(([own, key]) => (key in valid ? [[own, valid[key]!]] : [])))
 }
-
-function overriddenKeys(earlier: EarlierObject): ObjectCheck {
-  return {
-    resources: [{ group: '', resource: 'configmaps' }],
-    matches: ({ metadata }) => metadata.name === earlier.name && metadata.namespace === earlier.namespace,
-    inspect(object, _exists, stored) {
-      const ref = { group: '', version: 'v1', resource: 'configmaps', kind: 'ConfigMap', namespaced: true }
-      const settings = stored?.get(ref, backupObject.namespace, backupObject.name)?.object as ConfigMap | undefined
-      const { data = {} } = object as ConfigMap
-      return Object.entries(valuesFor(earlier, settings?.data))
-        .filter(([key, value]) => key in data && data[key] !== value)
-        .map(([key]) => warningAbout(`data[${key}]`, `has no effect: change it in the ConfigMap ${backupObject.name}`))
-    },
-  }
-}
-
-export const state = (): Declaration[] => [
-  configMapSettings(backupObject.name, backupSchema),
-  secretSettings(backupSecrets, credentialsSchema, 'error'),
-  configMapSettings(scheduleObject.name, scheduleSchema),
-  ...Object.values(earlierObjects).map(overriddenKeys),
-  managedConfigMap(stateObject.name, `the settings are in ${backupObject.name}`),
-]

@@ -18,7 +18,8 @@ import { announcedStores, announceStores } from '../volume/store/announcement.ts
 import { BackupSettings } from './cluster-settings.ts'
 import { destinationGuard } from './guard.ts'
 import { addDestination, removeDestination, showSettings } from './requests.ts'
-import { backupSchema, credentialsSchema, earlierObjects, state } from './schema.ts'
+import { backupSchema, credentialsSchema, earlierObjects } from './schema.ts'
+import { state } from './state.ts'
 import { confirmedSchedule, storeSettings } from './stored.ts'
 
 const { schedule, volumes } = earlierObjects

@@ -3,7 +3,7 @@ import { defineFeature, servedByPeers } from '../../../../framework/feature.ts'
 /** The leader's part of `copied` and `mirrored` volumes: provisioning, placement, handover, failover and the trash. */
 export const volumeControl = defineFeature({
   name: 'volume-control',
-  settings: () => import('./settings.ts'),
+  state: () => import('./settings.ts'),
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

@@ -18,7 +18,7 @@ export const snapshotCrds: DeclaredCrds = {
   kind: 'crds',
   resources: [volumeSnapshots, snapshotContents, snapshotClasses],
   load: () => import('../snapshot/definitions.ts'),
-  installedBy: '`skein volume enable-snapshots`',
+  installedBy: '`skein volumes definitions`',
 }
 
 export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')

@@ -1,7 +1,9 @@
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { PrefixMirror } from '../../../../../mesh/store/prefix-mirror.ts'
+import type { PrefixMirror } from '../../../../../mesh/store/prefix-mirror.ts'
 import { type Change, type Store, StoreError } from '../../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { followKeys, type KeyWriter, keyWriter } from '../../../../framework/state/store-keys.ts'
+import { profileKeys } from '../state.ts'
 
 /** Stored as JSON under the client's public Noise key. Fields may be added. */
 export interface ProfileRecord {
@@ -11,7 +13,7 @@ export interface ProfileRecord {
   expiresMs: number
 }
 
-const prefix = 'connect/profiles/'
+const { prefix } = profileKeys
 const maxProfiles = 1000
 /** An expired profile is kept for a while, so that its user is told why it no longer works. */
 const retentionMs = 30 * 24 * 3600_000
@@ -19,28 +21,15 @@ const retentionMs = 30 * 24 * 3600_000
 /** The keys whose handshakes the nodes answer. */
 export class Profiles {
   readonly byKey = new Map<string, ProfileRecord>()
-  readonly #origin = crypto.randomUUID()
-  #counter = 0
   #mirror: PrefixMirror | undefined
 
-  private constructor(
-    private readonly store: Store,
-    private readonly nodeName: string,
-  ) {}
+  private constructor(private readonly write: KeyWriter) {}
 
   static async open(store: Store, nodeName: string, log: Logger): Promise<Profiles> {
-    const profiles = new Profiles(store, nodeName)
-    profiles.#mirror = await PrefixMirror.start({
-      store,
-      prefix,
-      async load() {
-        const { entries, revision } = await store.list(prefix)
-        profiles.byKey.clear()
-        profiles.#apply(entries)
-        return revision
-      },
-      apply: (events) => profiles.#apply(events),
-      failed: (error) => log.warn('reading the profiles again', { error: error.message }),
+    const profiles = new Profiles(keyWriter(profileKeys, store, nodeName))
+    profiles.#mirror = await followKeys(prefix, { store, log }, (changes, isAll) => {
+      if (isAll) profiles.byKey.clear()
+      profiles.#apply(changes)
     })
     return profiles
   }
@@ -65,10 +54,8 @@ export class Profiles {
   }
 
   async #commit(message: string, change: Change): Promise<void> {
-    const id = { origin: this.#origin, counter: ++this.#counter }
-    const author = { user: 'system:skein:connect', peer: this.nodeName }
     try {
-      await this.store.commit({ id, class: 'durable', author, message, preconditions: [], changes: [change] })
+      await this.write([change], { message })
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       throw new AdminRefusal(`the list of profiles cannot be changed now: ${error.message}`)

@@ -1,7 +1,10 @@
 import { siteNamePattern } from '../../../../../api/object/site.ts'
-import { type Reject, SettingsSchema } from '../../../../framework/settings.ts'
-import { secretSettings } from '../../../../framework/settings-checks.ts'
+import { secrets } from '../../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { decodeSecretData, type Reject, SettingsSchema, settingsNamespace } from '../../../../framework/settings.ts'
 import type { Declaration } from '../../../../framework/state/declaration.ts'
+import { secretSettings } from '../../../../framework/state/objects.ts'
+import type { SiteReference } from '../../../../framework/state/site-reference.ts'
 import { parseAddress } from '../../../../network/address/address.ts'
 import { isHostName, plainName, splitPort } from '../../../../network/address/host-name.ts'
 import { parseTsigKey } from '../../../../network/dns-update/tsig-key.ts'
@@ -78,4 +81,36 @@ export const zoneSchema = new SettingsSchema({
 
 export type ZoneSettings = ReturnType<typeof zoneSchema.read>
 
-export const state = (): Declaration[] => [secretSettings(zoneSecrets, zoneSchema, 'warning')]
+/** A rename keeps the owner ID, so the site still owns its records. */
+const zoneSites: SiteReference<Secret> = {
+  kind: 'sites',
+  what: 'DNS zone',
+  warning: 'own',
+  resource: secrets,
+  find: (view) => view.list(secrets, settingsNamespace).filter(({ type }) => type === zoneSecrets.type),
+  read({ data }) {
+    const { site = '', zone } = decodeSecretData(data)
+    return [{ site: site.trim(), text: zone }]
+  },
+  patch: (entries) => ({ data: { site: btoa(entries.at(-1)!.site) } }),
+}
+
+export const state = (): Declaration[] => [
+  zoneSites,
+  secretSettings(zoneSecrets, zoneSchema, {
+    about: 'A zone in which a site [publishes host names](../tasks/dns-names.md). `skein dns add` writes this object.',
+    keys: {
+      zone: 'The name of the zone, or `local` for mDNS.',
+      site: 'The site whose nodes maintain the records. For `local` also `*`.',
+      server: "The zone's primary server, as `HOST` or `HOST:PORT`. Required except for `local`.",
+      key: 'The TSIG key, as `tsig-keygen` writes it or as `ALGORITHM:NAME:SECRET`. Required except for `local`.',
+      'owner-id':
+        'Marks the records of this cluster and site. It must be unique and never change. Required except for `local`.',
+      'txt-prefix': 'Goes before the names of ownership records. It must never change.',
+      namespaces: 'The namespaces that may publish names, separated by commas.',
+      'allow-names': 'Reserved names that may be published, separated by commas.',
+      addresses: 'Which addresses are published: `site`, `public` or `all`.',
+      state: 'With `removing`, the site deletes its records and then this Secret.',
+    },
+  }),
+]

@@ -4,8 +4,9 @@ import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v
 import { parseWindow } from '../../../../framework/bulk/windows.ts'
 import { durationMs } from '../../../../framework/duration.ts'
 import { lines, SettingsSchema, settingsNamespace } from '../../../../framework/settings.ts'
-import { configMapSettings } from '../../../../framework/settings-checks.ts'
 import type { Declaration, DeclaredCrds } from '../../../../framework/state/declaration.ts'
+import { configMap, configMapSettings } from '../../../../framework/state/objects.ts'
+import { siteLines } from '../../../../framework/state/site-reference.ts'
 import { verifyRelease } from '../../../../release/manifest.ts'
 import { parseSigningKey, type SigningKey } from '../../../../release/signature.ts'
 import { type Upgrade, type UpgradeSpec, upgrades } from '../shared/kind.ts'
@@ -87,8 +88,18 @@ export function state(): Declaration[] {
     )
   }
   return [
+    siteLines(settingsName, 'windows', 'maintenance window'),
+    configMap(rebootLockName, { edge: 'all', isManaged: true, about: 'The server that is being rebooted.' }),
     upgradeCrds,
-    configMapSettings(settingsName, upgradeSchema),
+    configMapSettings(settingsName, upgradeSchema, {
+      edge: 'all',
+      about: 'Configures [upgrades](../tasks/upgrade.md) and [host reboots](../tasks/host-reboots.md).',
+      keys: {
+        trustedKeys: 'The public keys that may sign releases, one on each line. `skein upgrade trust` writes this key.',
+        windows: 'Maintenance windows, one on each line: a site or `*`, days, hours and a time zone.',
+        reboots: '`when-required` reboots a server when its operating system asks for that.',
+      },
+    }),
     { resources: [upgrades], matches: (object) => 'spec' in object, inspect },
   ]
 }

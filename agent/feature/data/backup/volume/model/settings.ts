@@ -2,8 +2,9 @@ import { persistentvolumeclaims, pods } from '../../../../../../api/schema/gener
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
 import { SettingsSchema, settingsNamespace } from '../../../../../framework/settings.ts'
-import { configMapSettings, type MetadataRule, metadataSettings } from '../../../../../framework/settings-checks.ts'
+import { type MetadataRule, metadataSettings } from '../../../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../../../framework/state/declaration.ts'
+import { configMapSettings } from '../../../../../framework/state/objects.ts'
 import { backupAnnotation } from '../../shared/volume.ts'
 import { podAnnotations, podPolicy } from './pod-policy.ts'
 
@@ -44,7 +45,15 @@ const podRule =
   }
 
 export const state = (): Declaration[] => [
-  configMapSettings(settingsObject.name, settingsSchema),
+  configMapSettings(settingsObject.name, settingsSchema, {
+    about:
+      'The settings of [volume backups](../tasks/volume-backups.md). `skein snapshot schedule` writes this object.',
+    keys: {
+      enabled:
+        '`true` backs up volumes with each snapshot. `false` also turns off the warning about volumes without a backup.',
+      rate: "The limit of each node's uploads in bytes per second, from `20k`, or `none`.",
+    },
+  }),
   metadataSettings([persistentvolumeclaims], 'annotations', {
     [backupAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),
   }),

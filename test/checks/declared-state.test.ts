@@ -1,0 +1,47 @@
+import { expect, test } from 'bun:test'
+import { nodeState } from '../kubectl/settings-checks.ts'
+import { readSource } from './source-files.ts'
+import { productFiles } from './syntax.ts'
+
+const declared = await nodeState()
+const sources = productFiles().flatMap((file) =>
+  file.startsWith('agent/') && !file.includes('/benchmark/')
+    ? { file, text: readSource(file).replace(/^\s*(\/\*\*|\*|\/\/).*/gm, '') }
+    : [],
+)
+
+const matches = (pattern: RegExp) =>
+  sources.flatMap(({ file, text }) => [...text.matchAll(pattern)].map(([, name = '']) => ({ file, name })))
+const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file }) => file))].sort()
+
+/** Names of things other than ConfigMaps and Secrets that a node stores or reads. */
+const otherNames =
+  /^skein-(boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|support-|connect-?|command|session)$/
+
+test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
+  const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))
+  const used = matches(
+    /(?<!(?:fieldManager|component|'user-agent'): )['`](?:kube-system\/)?(skein-[a-z][a-z0-9-]*)/g,
+  ).filter(({ file }) => /^agent\/(feature|framework|network|control|cluster|node)\//.test(file))
+  expect(used.filter(({ name }) => !names.includes(name) && !otherNames.test(name))).toEqual([])
+})
+
+test("each declaration of keys, CRDs and levels is listed in a manifest's state", () => {
+  const inSource = (pattern: RegExp) => matches(pattern).length
+  expect(declared.storeKeys).toHaveLength(inSource(/kind: 'keys',\s+prefix/g))
+  expect(declared.crds).toHaveLength(inSource(/kind: 'crds',/g))
+  expect(declared.levels).toHaveLength(inSource(/\blevelUse\(/g))
+})
+
+test('only keyWriter commits to the store, only the installer writes CRDs, and only LevelGate raises a level', () => {
+  expect(filesWith(/[sS]tore\s*\.commit\(/g)).toEqual(['agent/framework/state/store-keys.ts'])
+  expect(
+    filesWith(/\(customresourcedefinitions\)\s*\.(create|update|patch)\(|\.create\(customresourcedefinitions/g),
+  ).toEqual([])
+  expect(filesWith(/consensus\s*\.requireLevel\((?!.*isDryRun: true)/g)).toEqual(['agent/cluster/level-gate.ts'])
+  // These write the first entries of a new or restored log.
+  expect(filesWith(/\.raiseFeatureLevel\(/g)).toEqual([
+    'agent/cluster/cluster.ts',
+    'agent/cluster/encryption/first-entries.ts',
+  ])
+})
