@@ -52,4 +52,6 @@ test("a later revision stays, and so does another project's schema", async () =>
   expect([await schemaAfter(1), await schemaAfter(3)]).toEqual(['revision 2', 'revision 3'])
   await api.patch(name, crdOf(ref, 'upstream'), { type: 'merge', fieldManager: 'kubectl' })
   expect(await schemaAfter(4)).toBe('upstream')
+  await api.patch(name, { metadata: { annotations: { 'skein.local/crd-revision': '0' } } }, { type: 'merge' })
+  expect([await schemaAfter(4), await schemaAfter(5)]).toEqual(['revision 4', 'revision 5'])
 })

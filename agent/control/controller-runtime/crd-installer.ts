@@ -12,16 +12,21 @@ import type { ControllerFactory } from './context.ts'
 import { Controller, watch, watchMetadata } from './controller.ts'
 
 const fieldManager = 'crd-installer'
-/** The last three created CRDs without a revision in release 0.3.0. */
-const ownManagers = /^((helmcharts-|helmchartconfigs-)?crd-installer|skein-addresses|bgp|volume-sources)$/
+/** These created CRDs without a revision in release 0.3.0. */
+const earlierManagers = ['skein-addresses', 'bgp', 'volume-sources']
 
-/** A CRD in another project's group belongs to whoever last wrote its schema, also if that was applied over Skein's. */
+/**
+ * A CRD in another project's group belongs to whoever last wrote its schema, also if that was applied over Skein's. An administrator
+ * hands it to Skein with the revision 0.
+ */
 function isOwn(crd: CustomResourceDefinition): boolean {
-  if (crd.spec.group === 'skein.local') return true
+  if (crd.spec.group === 'skein.local' || crd.metadata?.annotations?.[revisionAnnotation] === '0') return true
+  const isSkein = ({ manager = '' }) =>
+    earlierManagers.includes(manager) || (isBuiltIn(crd) && manager.endsWith(fieldManager))
   const authors = crd.metadata?.managedFields?.filter(({ fieldsV1 = {} }) =>
     JSON.stringify(fieldsV1).includes('"f:versions"'),
   )
-  return authors?.length ? authors.every(({ manager = '' }) => ownManagers.test(manager)) : isBuiltIn(crd)
+  return authors?.length ? authors.every(isSkein) : isBuiltIn(crd)
 }
 
 /** Updates the CRDs of an earlier revision, and creates the missing ones. Returns the names of those that it created. */
