@@ -82,7 +82,7 @@ function connect(url: string, socket: WebSocket, isProxied: boolean): OpeningStr
   socket.binaryType = 'nodebuffer'
   let poll: ReturnType<typeof setInterval> | undefined
   const opened = Promise.withResolvers<void>()
-  const stream = new OpeningStream(opened.promise, {
+  const stream = new OpeningStream(opened, {
     send(message) {
       socket.send(message)
       if (socket.bufferedAmount < highWaterBytes) return true
@@ -122,14 +122,20 @@ class OpeningStream extends WebSocketStream {
   /** The other end speaks WebSocket at least. */
   isOpen = false
   isProxied = false
-  readonly #opened: Promise<void>
+  readonly #opened: PromiseWithResolvers<void>
 
-  constructor(opened: Promise<void>, socket: ConstructorParameters<typeof WebSocketStream>[0]) {
+  constructor(opened: PromiseWithResolvers<void>, socket: ConstructorParameters<typeof WebSocketStream>[0]) {
     super(socket)
     this.#opened = opened
   }
 
   override _open(callback: (error: Error | null) => void): void {
-    this.#opened.then(() => callback(null), callback)
+    this.#opened.promise.then(() => callback(null), callback)
+  }
+
+  /** streamx destroys a stream only after `_open` has ended, which takes minutes behind a firewall that drops packets. */
+  override _predestroy(): void {
+    super._predestroy()
+    this.#opened.reject(new Error('the WebSocket was closed before it opened'))
   }
 }

@@ -175,3 +175,12 @@ test('garbage after the upgrade closes the connection and harms nobody', async (
   client.destroy()
   raw.destroy()
 })
+
+test('a cancelled dial closes a connection that has not opened', async () => {
+  const [cancel, closed] = [new AbortController(), Promise.withResolvers<void>()]
+  const socket = { data: () => cancel.abort(), close: () => closed.resolve() }
+  using silent = Bun.listen({ hostname: '127.0.0.1', port: 0, socket })
+  const dial = dialWebSocket(`ws://127.0.0.1:${silent.port}`, clientKeys, serverKeys.publicKey, 60_000, cancel.signal)
+  expect(await dial.catch((error) => error)).toBe(cancel.signal.reason)
+  await closed.promise
+})
