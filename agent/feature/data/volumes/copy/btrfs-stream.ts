@@ -13,7 +13,8 @@ export class BtrfsError extends Error {}
 async function run(programs: Programs, args: string[], options?: ProgramOptions): Promise<string> {
   const result = await tryProgram(await programs.btrfsCommand(...args), { ...options, timeoutMs: Infinity })
   if (result.exitCode === 0) return result.stdout
-  throw new BtrfsError(`btrfs ${args[0]} failed: ${/^ERROR.{0,1000}/m.exec(result.stderr)?.[0] ?? result.outcome}`)
+  const reason = result.stderr.trim().slice(-1000).replaceAll('\n', '; ') || result.outcome
+  throw new BtrfsError(`btrfs ${args[0]} failed: ${reason}`)
 }
 
 async function* outputOf(programs: Programs, args: string[], signal?: AbortSignal): AsyncGenerator<Uint8Array> {

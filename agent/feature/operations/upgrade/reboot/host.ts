@@ -6,7 +6,7 @@ export const thisHost: Host = {
   isRebootRequired: () => existsSync('/run/reboot-required'),
   bootId: () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
   async reboot() {
-    const { exitCode, stderr } = await tryProgram(['systemctl', 'reboot'])
+    const { exitCode, stderr } = await tryProgram(['systemctl', 'reboot'], { timeoutMs: Infinity })
     // The shutdown may end the command with a signal.
     if (exitCode) throw new Error(`systemctl reboot failed: ${stderr.trim()}`)
   },
