@@ -16,7 +16,7 @@ export class Expansion {
   constructor(private readonly sites: readonly Site[]) {}
 
   isFor(sites: readonly Site[]): boolean {
-    const version = (site: Site | undefined) => site?.metadata?.resourceVersion
+    const version = (site: Site | undefined) => `${site?.metadata?.name} ${site?.metadata?.resourceVersion}`
     return sites.length === this.sites.length && sites.every((site, at) => version(site) === version(this.sites[at]))
   }
 
