@@ -1,4 +1,5 @@
 import { nodeFeatures } from '../../agent/node/features.ts'
+import { capabilities, capabilitiesAnnotation } from '../../api/object/capabilities.ts'
 import { code, table } from './markdown.ts'
 
 export function featuresPage(): string[] {
@@ -13,5 +14,10 @@ export function featuresPage(): string[] {
     'A node starts these features in this order. The agent exits if an essential feature cannot start. It\n' +
       '[runs without an optional feature](../tasks/health-checks.md#when-a-feature-fails), and without the features that need it.',
     table(['Feature', 'Kind', 'Needs', 'On an edge node'], rows),
+    '## Capabilities',
+    `Each node publishes the state of these features in the annotation ${code(capabilitiesAnnotation)} of its Node:\n${capabilities.map((name) => code(name)).join(', ')}.`,
+    'The state is `ok` or `failed`. A feature that does not run in the role of the node is absent. Pools, volume backups, the scheduler,\n' +
+      '`skein ingress list` and `skein site check` read the annotation. A node of release 0.3.0 publishes nothing, and is judged by its role.\n' +
+      'An edge node cannot claim a feature that only full peers run.',
   ]
 }

@@ -67,6 +67,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/replaced-token', 'Secret', 'A digest that keeps the previous service account token valid until a key rotation retires the old keys.'],
     ['skein.local/crd-revision', 'CustomResourceDefinition', "The revision of one of Skein's own CRDs. The leader replaces only earlier revisions."],
     ['skein.local/discovered', 'Site', 'Skein created the Site, and deletes it when it has neither nodes nor settings.'],
+    ['skein.local/capabilities', 'Node', 'The [capabilities](features.md#capabilities) of the node.'],
     ['skein.local/dns-port', 'Node', 'The [port](ports.md) behind the cluster DNS on this node.'],
     ['skein.local/entrance', 'Node', "The address inside the cluster at which this node accepts reverse tunnels for published applications."],
     ['skein.local/gateway', 'Service in `kube-system`', 'The Gateway for which this Service holds an address.'],

@@ -1,5 +1,5 @@
 /** What the scheduler and the volume controllers both read about `copied` and `mirrored` volumes. */
-import { edgeLabel } from '../../../api/object/edge-node.ts'
+import { hasCapability } from '../../../api/object/capabilities.ts'
 import {
   type VolumeMode,
   type VolumeSupport,
@@ -22,8 +22,7 @@ export function volumeHandleOf(volume: PersistentVolume | undefined): string | u
 }
 
 export function volumeSupportOf(node: Node): VolumeSupport {
-  // An edge node never holds a replica, whatever it writes on its Node.
-  if (node.metadata?.labels?.[edgeLabel]) return { modes: [], freeBytes: 0 }
+  if (!hasCapability(node, 'volume-holder')) return { modes: [], freeBytes: 0 }
   const { modes, freeBytes } = jsonAnnotation(node, volumeSupportAnnotation)
   return Array.isArray(modes) && typeof freeBytes === 'number' ? { modes, freeBytes } : { modes: [], freeBytes: 0 }
 }

@@ -1,6 +1,6 @@
 /** What the leader, which reads the pools, and the nodes, which announce their addresses, tell each other. */
 import type { ConfigMap, Node, Service } from '../../../api/schema/generated/types/core-v1.ts'
-import { type Cidr, parseAddress, parseCidr } from '../address/address.ts'
+import { addressOf, type Cidr, contains, parseAddress, parseCidr } from '../address/address.ts'
 
 /** The ConfigMap in kube-system; it is there while some service has an address of a pool. */
 export const planName = 'skein-pool-addresses'
@@ -59,3 +59,7 @@ export function networksOf({ metadata }: Node): Cidr[] | undefined {
     return undefined
   }
 }
+
+/** Undefined while the node has not reported its networks. */
+export const isOnNetwork = (node: Node, address: string): boolean | undefined =>
+  networksOf(node)?.some((network) => contains(network, addressOf(address)))

@@ -237,7 +237,12 @@ export class NodeOwnership {
     // With these, the controller can refuse a new Service at once, before it shows an address.
     const others = report.listeners.filter((one) => one.port < firstEphemeralPort && !claimed.includes(one))
     const listeners = [...claimed, ...others].slice(0, maxReported)
-    const told = { ...report, listeners, hostPorts: report.hostPorts.slice(0, maxReported) }
+    const told = {
+      ...report,
+      listeners,
+      hostPorts: report.hostPorts.slice(0, maxReported),
+      publishesCapabilities: true,
+    }
     const essence = (one: NodeReport) => {
       const { listeners, ...rest } = this.#relevant(one)
       return { ...rest, listeners: new Set(listeners.map((listener) => JSON.stringify(listener))) }

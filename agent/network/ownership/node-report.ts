@@ -36,6 +36,8 @@ export interface NodeReport {
   keptPorts: number[]
   listeners: Listener[]
   hostPorts: HostPortClaim[]
+  /** Absent in release 0.3.0. See api/object/capabilities.ts. */
+  publishesCapabilities?: boolean
 }
 
 /** The fields of a Node that port ownership depends on. */

@@ -187,6 +187,12 @@ export const runtime = defineFeature({
   edge: 'same',
 })
 
+export const capabilities = defineFeature({
+  name: 'capabilities',
+  load: () => import('../status/capabilities.ts'),
+  edge: 'same',
+})
+
 export const firstSecrets = defineFeature({
   name: 'first-secrets',
   load: () => import('./first-secrets.ts'),

@@ -10,6 +10,7 @@ import type { PodContext } from './context/pod-context.ts'
 
 const firstPullNewsMs = 10_000
 const maxPullSilenceMs = 300_000
+const edgeHint = ' (an edge node gets no images from other nodes: use a registry, or run skein images import on it)'
 
 /** Ensures that a container's image is present and that the pod is allowed to use it. */
 export class ImagePuller {
@@ -32,6 +33,7 @@ export class ImagePuller {
     const { parts, memory, pod } = this.#context
     const image = container.image ?? ''
     const policy = container.imagePullPolicy ?? defaultPullPolicy(image)
+    const hint = parts.isEdge ? edgeHint : ''
     const note = (state: ImageState) => memory.images.set(container.name, { ...state, image: container.image })
     const fail = (reason: string, message: string) => {
       const next = nextBackoffMs({ firstMs: 10_000, maxMs: 300_000 }, delayMs)
@@ -62,7 +64,7 @@ export class ImagePuller {
       }
       if (policy === 'Never') {
         // The same words for one that is here and not for this pod: nobody learns what others have.
-        const message = `Container image "${image}" is not present with pull policy of Never`
+        const message = `Container image "${image}" is not present with pull policy of Never${hint}`
         tell('Warning', 'ErrImageNeverPull', message)
         fail('ErrImageNeverPull', message)
         return
@@ -77,7 +79,7 @@ export class ImagePuller {
       tell('Normal', 'Pulled', `Successfully pulled image "${image}" in ${seconds}s`)
       note({ state: 'ready', imageRef })
     } catch (error) {
-      const message = runtimeMessage(error)
+      const message = runtimeMessage(error) + hint
       tell('Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
       tell('Warning', 'Failed', 'Error: ErrImagePull')
       fail('ErrImagePull', message)

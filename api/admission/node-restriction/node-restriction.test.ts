@@ -67,6 +67,8 @@ test.each<[string, object, Who]>([
   ['shop/status', annotation('skein.local/ingress-namespaces'), 'neither'],
   ['shop', annotation('skein.local/silent-neighbours'), 'neither'],
   ['shop', annotation('skein.local/dns-port'), 'edge'],
+  ['shop', annotation('skein.local/capabilities'), 'edge'],
+  ['shop', annotation('skein.local/networks'), 'edge'],
   ['shop', { spec: { taints: null } }, 'neither'],
   ['shop', { spec: { unschedulable: null } }, 'kubelet'],
   ['shop', { metadata: { finalizers: ['example.com/stay'] } }, 'kubelet'],
@@ -76,6 +78,11 @@ test.each<[string, object, Who]>([
 ])('patching the Node %s with %j is allowed for %s', (path, patch, who) =>
   expectAllowed(who, 'PATCH', `/api/v1/nodes/${path}`, patch),
 )
+
+test("an edge node's list of networks is limited", () => {
+  const annotations = { 'skein.local/networks': '10.0.0.0/8,'.repeat(200) }
+  return expectAllowed('neither', 'PATCH', '/api/v1/nodes/shop', { metadata: { annotations } })
+})
 
 test('an edge node can change its pod range only to the assigned one', async () => {
   expect(await outcome(t, edge, 'PATCH', '/api/v1/nodes/shop', range('10.42.1.0/24'))).toStartWith('403')

@@ -1,4 +1,5 @@
 import { managedAttachAnnotation } from '../../object/attached-volume.ts'
+import { capabilitiesAnnotation } from '../../object/capabilities.ts'
 import { type EdgeIdentity, edgeLabel, edgeTaint } from '../../object/edge-node.ts'
 import { isEqualJson } from '../../object/json-value.ts'
 import type { Node } from '../../schema/generated/types/core-v1.ts'
@@ -16,6 +17,10 @@ const kubeletLabels = new Set([
   'topology.kubernetes.io/zone',
 ])
 
+/** The leader reads these for every pool address. */
+const shortAnnotations = [capabilitiesAnnotation, 'skein.local/networks']
+const maxShortLength = 2048
+
 /** These describe only the node itself. Others would attract traffic or volumes, or report neighbours as dead. */
 const edgeAnnotations = new Set([
   'skein.local/shared-flags',
@@ -26,6 +31,7 @@ const edgeAnnotations = new Set([
   'csi.volume.kubernetes.io/nodeid',
   'skein.local/unlocked-by',
   managedAttachAnnotation,
+  ...shortAnnotations,
 ])
 
 const prefixOf = (key: string) => key.slice(0, Math.max(0, key.indexOf('/')))
@@ -84,6 +90,8 @@ function restrictEdge(
   const meshAddress = ({ status }: Node) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
   if (![address, meshAddress(before)].includes(meshAddress(after)))
     return `must have ${address} as its first InternalIP`
+  const long = shortAnnotations.find((key) => (after.metadata?.annotations?.[key]?.length ?? 0) > maxShortLength)
+  if (long) return `may have at most ${maxShortLength} characters in the annotation ${long}`
   return (
     mayNotModify('labels', labels) ??
     mayNotModify('annotations', annotations) ??

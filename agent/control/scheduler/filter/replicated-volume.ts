@@ -1,3 +1,4 @@
+import { lackOf } from '../../../../api/object/capabilities.ts'
 import { imageBytesFor, type ReplicatedVolume, type VolumeSpec } from '../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
@@ -66,7 +67,14 @@ export function roomRejection(
 ): Rejection | undefined {
   const { modes, freeBytes } = volumeSupportOf(node)
   const unsupported = images.find(({ mode }) => !modes.includes(mode))
-  if (unsupported) return unresolvable(`node(s) did not support ${unsupported.mode} volumes (see skein check)`)
+  if (unsupported) return unresolvable(unsupportedText(node, unsupported.mode))
   const neededBytes = images.reduce((sum, { sizeBytes }) => sum + imageBytesFor(sizeBytes), 0)
   return neededBytes > freeBytes ? unresolvable('node(s) did not have enough free storage') : undefined
+}
+
+function unsupportedText(node: Node, mode: VolumeSpec['mode']): string {
+  const lack = lackOf(node, 'volume-holder')
+  if (lack === 'role') return `node(s) were edge nodes, which hold no ${mode} volumes`
+  if (lack) return 'node(s) did not run the feature volume-holder (see skein status)'
+  return `node(s) did not support ${mode} volumes (see skein check)`
 }

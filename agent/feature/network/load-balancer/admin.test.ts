@@ -2,7 +2,8 @@ import { expect, test } from 'bun:test'
 import { services } from '../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../test/lab/failure.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
-import { addPool, removePool } from './admin.ts'
+import { addPool, listPools, removePool } from './admin.ts'
+import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import { advertisementsRef, poolsRef } from './controller/kinds.ts'
 
 test('a pool in use is removed only by force, and with its advertisement', async () => {
@@ -17,6 +18,8 @@ test('a pool in use is removed only by force, and with its advertisement', async
       .resource(services, 'default')
       .create({ metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } })
     await cluster.until('assigned', async () => (await pools())[0]?.status?.assignedIPv4 === 1)
+    const announced = { plan: { addresses: [] }, api: [] } as unknown as AnnouncedAddresses
+    expect((await listPools(client, announced)).pools[0]!.fault).toStartWith('192.168.1.240 is not announced')
     expect(String(await failureOf(removePool(client, { name })))).toContain('--force')
     await removePool(client, { name, force: true })
     expect([await pools(), (await client.resource(advertisementsRef).list()).items]).toEqual([[], []])

@@ -79,7 +79,7 @@ export async function listPools(client: Client, { plan, api, announcer }: Announ
   const pools = readPools(await poolsOf(client), []).map(({ name, object, fault }) => ({
     name,
     addresses: object.spec?.addresses ?? [],
-    fault: fault ?? (object.status?.conditions?.[0]?.message || undefined),
+    fault: fault ?? object.status?.conditions?.find(({ message }) => message)?.message,
   }))
   const used = [
     ...api.map(({ host }) => ({ address: host, services: ['default/kubernetes'] })),

@@ -16,5 +16,8 @@ export const loadBalancer = defineFeature({
   warnings: () => [import('./announce/warnings.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
   load: () => import('./start.ts'),
-  edge: { note: 'Announces no addresses.' },
+  edge: {
+    note: "Announces a pool address if no full peer on its network does. Never announces the API's address.",
+    load: () => import('./edge.ts'),
+  },
 })

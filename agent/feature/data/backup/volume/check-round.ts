@@ -1,6 +1,6 @@
 import type { BackupContext } from './context.ts'
 import { claimOf } from './model/backup.ts'
-import { checkerOf } from './model/placement.ts'
+import { canWork, checkerOf } from './model/placement.ts'
 import { nodeFacts } from './node-facts.ts'
 import type { LazyEngine } from './rounds.ts'
 import type { LocalStore } from './store/local-store.ts'
@@ -38,7 +38,7 @@ export class CheckRound {
         if (passwords.opens(repository)) await this.#check(store, repository)
       }
     }
-    const first = nodes.find(({ isReady, destinations }) => isReady && destinations.length > 0)
+    const first = nodes.find((node) => canWork(node) && node.destinations.length > 0)
     if (settings().enabled && first?.name === nodeName)
       for (const volume of volumes()) await backups.findMissing(volume)
     this.#lastMs = startMs

@@ -1,3 +1,4 @@
+import { lackText } from '../../../../../api/object/capabilities.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { BackupContext } from './context.ts'
@@ -20,6 +21,7 @@ export async function nodeFacts(context: BackupContext): Promise<NodeFacts[]> {
         site: siteOf(object),
         isEdge: isEdge(context, name),
         isReady: name === context.nodeName || (object !== undefined && !isSilent),
+        obstacle: object && lackText(object, 'backup-volumes'),
         destinations: object ? announcedStores(object) : [],
       }
     })

@@ -43,15 +43,15 @@ export async function* backUp(
   const volumes = claim ? [volumeOf(context, claim)] : context.volumes().filter(({ isExcluded }) => !isExcluded)
   const nodes = await nodeFacts(context)
   for (const volume of volumes) {
+    const node = nodes.find(({ name }) => name === volume.node)
     try {
-      const node = nodes.find(({ name }) => name === volume.node)
       if (!node) throw new Error(notMember)
       const agent = agentOf(nodes, node)
       if (!agent || agent.name === context.nodeName)
         yield* backups.jobs.follow(node.name, backups.backUp(volume), volume.claim)
       else yield* backUpStream.ask(context.peers.tunnels, agent.key, volume.claim, signal)
     } catch (error) {
-      yield { outcome: { claim: volume.claim, problem: problemWith(volume.node, error) } }
+      yield { outcome: { claim: volume.claim, problem: node?.obstacle ?? problemWith(volume.node, error) } }
     }
   }
 }

@@ -1,3 +1,4 @@
+import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { nodes, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -30,7 +31,7 @@ export class Proxies {
   constructor(objects: Objects) {
     this.#nodes = objects
       .list(nodes)
-      .filter((node) => isReady(node) && !isEdgeNode(node))
+      .filter((node) => isReady(node) && !isEdgeNode(node) && hasCapability(node, 'ingress'))
       .map((node) => ({ node, ...proxyStateOf(node) }))
     this.#ofPool = poolAddresses(objects.get(services, `kube-system/${sharedServiceName}`))
   }

@@ -1,23 +1,35 @@
 import { keyOf } from '../../../../../api/client/reflector.ts'
 import { claimedHosts } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { nodes, services } from '../../../../../api/schema/generated/resources.ts'
+import { isServedByNodes } from '../../../../network/services/service-frontends.ts'
+import { poolAddresses } from '../gateway/sites.ts'
 import { ingressPorts } from '../ingresses/planner.ts'
 import { anyHost } from '../model/hosts.ts'
 import type { Objects } from '../model/plan-input.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Overview } from '../shared/overview.ts'
-import { Proxies } from './addresses.ts'
+import { isReady, Proxies } from './addresses.ts'
 import { gatewayAddresses, problemsOf } from './conditions.ts'
+import { whyUnserved } from './unserved.ts'
 
 export function overviewOf(plan: Plan, objects: Objects): Overview[] {
   const proxies = new Proxies(objects)
   const problems = Map.groupBy(problemsOf(plan, proxies), ({ object }) => object)
+  const ready = objects.list(nodes).filter(isReady)
+  const ofPools = new Set(objects.list(services, 'kube-system').filter(isServedByNodes).flatMap(poolAddresses))
+  const unserved = ({ metadata }: KubernetesObject, addresses: string[]): string[] =>
+    whyUnserved(
+      ready,
+      metadata?.namespace ?? '',
+      addresses.filter((address) => ofPools.has(address)),
+    )
   const row = (object: KubernetesObject, addresses: string[], hosts = [anyHost]): Overview => ({
     kind: object.kind!,
     name: keyOf(object),
     hosts: [...new Set(hosts)],
     addresses,
-    problems: problems.get(object)?.map(({ message }) => message) ?? [],
+    problems: [...(problems.get(object)?.map(({ message }) => message) ?? []), ...unserved(object, addresses)],
   })
   const shared = proxies.addresses(Object.values(ingressPorts))
   return [

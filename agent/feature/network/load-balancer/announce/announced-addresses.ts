@@ -13,9 +13,9 @@ import type { Announcer, AnnouncerOptions } from './announcer.ts'
 
 export interface AnnouncedAddressesOptions extends AnnouncerOptions {
   /** What this node was given by `--api-address`. */
-  ownApiAddresses: readonly ApiAddress[]
+  ownApiAddresses?: readonly ApiAddress[]
   /** Resolves once the API's certificate covers these hosts too. */
-  certify(hosts: string[]): Promise<void>
+  certify?(hosts: string[]): Promise<void>
 }
 
 /** Watches the cluster's pool and API addresses. The announcer is loaded when there is a first address. */
@@ -48,6 +48,7 @@ export class AnnouncedAddresses {
 
   /** Includes this node's own flag even before it is stored in the cluster. */
   get api(): ApiAddress[] {
+    if (!this.#options.apiEndpoint) return []
     return apiAddressesOf({ ...this.#stored?.data, [this.#options.nodeName]: this.#ownText })
   }
 
@@ -60,13 +61,13 @@ export class AnnouncedAddresses {
   }
 
   get #ownText(): string {
-    return this.#options.ownApiAddresses.map(apiAddressText).join(' ')
+    return this.#options.ownApiAddresses?.map(apiAddressText).join(' ') ?? ''
   }
 
   #apiChanged(configMap: ConfigMap | undefined): void {
     this.#stored = configMap
     this.#queue.add('announce')
-    this.#queue.add('store')
+    if (this.#options.apiEndpoint) this.#queue.add('store')
   }
 
   async #announce(): Promise<void> {
@@ -77,7 +78,7 @@ export class AnnouncedAddresses {
     this.announcer ??= new Announcer(this.#options)
     let certified: ApiAddress[] = []
     try {
-      await this.#options.certify(api.map(({ host }) => host))
+      await this.#options.certify?.(api.map(({ host }) => host))
       certified = api
     } finally {
       this.announcer.set(plan, certified)

@@ -8,7 +8,8 @@ import { parseApiAddress } from '../../../../network/ownership/api-address.ts'
 import { type Echo, echo, source, udpClient } from '../../../../network/test/echo.ts'
 import { join, Namespace } from '../../../../network/test/namespace.ts'
 import { Announcer } from './announcer.ts'
-import { bidFrames, readBidFrame } from './bid-frames.ts'
+import { bidFrames, readBidFrame, readUnverifiedBidFrame } from './bid-frames.ts'
+import { Responder } from './responder.ts'
 
 /** One node, and a client whose kernel asks it by ARP and NDP. Several nodes: test/cluster/addresses.long.ts. */
 let node: Namespace
@@ -38,7 +39,13 @@ beforeAll(async () => {
     setPublishedListeners() {},
     surroundings: () => ({ avoided: new Map(), siteNodes: new Set() }),
     slices: () => [],
-    nodes: () => [],
+    // An edge node of another site reports a pool address as its own.
+    nodes: () => [
+      {
+        metadata: { name: 'far', labels: { 'skein.local/edge': 'true', 'skein.local/site': 'far' } },
+        status: { addresses: [{ type: 'InternalIP', address: '192.168.9.240' }] },
+      },
+    ],
     followServices() {},
     admit() {},
     setRouted() {},
@@ -84,6 +91,32 @@ test('nothing stays of addresses that are given up', async () => {
   await until('no socket is left', () => node.sh('ss -H0') === '')
 })
 
+test('edge nodes elect one announcer, which yields to a full peer and takes over when that is silent', async () => {
+  node.sh('ip link add lan type bridge; ip link set lan up')
+  const address = '192.168.8.240'
+  const all = [0, 1, 2].map((n) => {
+    node.sh(`ip link add v${n} type veth peer name p${n}; ip link set p${n} master lan up; ip link set v${n} up`)
+    const [link] = JSON.parse(node.sh(`ip -j link show v${n}`))
+    const self = { node: `n${n}`, hardware: link.address.replaceAll(':', '') }
+    const responder = new Responder(link.ifindex, self, [n === 0 ? key : Uint8Array.of(1)], n > 0)
+    responder.wish([{ address, weight: n }])
+    return responder
+  })
+  let nowMs = 0
+  const holdersAmong = (running: Responder[]) => async () => {
+    for (const endMs = nowMs + 2000; nowMs < endMs; nowMs += 50) for (const one of running) one.step(nowMs)
+    return running.map(({ election }) => election.holds(address))
+  }
+  try {
+    await untilEqual('one edge node', holdersAmong(all.slice(1)), [false, true])
+    await untilEqual('the peer', holdersAmong(all), [true, false, false])
+    expect(all[0]!.strangers(nowMs)).toEqual([])
+    await untilEqual('the edge node again', holdersAmong(all.slice(1)), [false, true])
+  } finally {
+    for (const one of all) one.close(nowMs)
+  }
+})
+
 test('bids of another cluster, and damaged ones, are not heard', () => {
   const from = { node: 'n'.repeat(253), hardware: '020000000001' }
   const bids = Array(20).fill({ address: 'fd00:1111:2222:3333:4444:5555:6666:7777', score: 2 ** 44, state: 'leaves' })
@@ -91,6 +124,8 @@ test('bids of another cluster, and damaged ones, are not heard', () => {
   expect(frames[0]!.length).toBeLessThan(1280)
   expect(frames.flatMap((frame) => readBidFrame(frame, key)!.bids)).toEqual(bids)
   expect(readBidFrame(frames[0]!, Uint8Array.of(1))).toBeUndefined()
+  expect(readUnverifiedBidFrame(frames[0]!.subarray(0, 100))).toBeUndefined()
+  expect(readBidFrame(bidFrames(from, [{ ...bids[0], score: { toString: 1 } }], key)[0]!, key)).toBeUndefined()
   for (const length of [0, 20, 40]) expect(readBidFrame(frames[0]!.subarray(0, length), key)).toBeUndefined()
 })
 

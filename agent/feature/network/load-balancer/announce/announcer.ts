@@ -1,5 +1,7 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import type { EventSink, EventType } from '../../../../../api/client/event/event-sink.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { startThread } from '../../../../../mesh/thread/thread.ts'
@@ -30,8 +32,10 @@ export interface AnnouncerOptions {
   events: EventSink
   access: NetworkAccess
   nodeName: string
-  /** Where this node's API listens. */
-  apiEndpoint: ApiAddress
+  /** Where this node's API listens. Absent on an edge node. */
+  apiEndpoint?: ApiAddress
+  /** See `Responder.isFallback`. */
+  isFallback?: boolean
   /** The keys that authenticate bids: one, or more during a key rotation. */
   keys(): Uint8Array[]
   log: Logger
@@ -39,6 +43,8 @@ export interface AnnouncerOptions {
 
 /** The interval for reading the host's interfaces. Other nodes notice a lost carrier at once. */
 const lookMs = 3000
+/** A peer of release 0.3.0 refuses every report of an edge node's networks. */
+const reportRetryMs = 60_000
 
 type Fault = [address: string, warning: Warning]
 
@@ -61,7 +67,8 @@ export class Announcer {
     failed: ({ message }) => this.#options.log.error('addresses cannot be announced; trying again', { error: message }),
     retry: lookMs,
   })
-  #isTellingNetworks = false
+  /** By `performance.now()`: when the networks may be reported again. */
+  #nextReportMs = 0
 
   constructor(options: AnnouncerOptions) {
     this.#options = options
@@ -111,12 +118,17 @@ export class Announcer {
   }
 
   #look(): void {
-    const { access, nodeName, apiEndpoint, keys } = this.#options
+    const { access, nodeName, apiEndpoint, keys, isFallback } = this.#options
     const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
     const taken = takenAddresses(host)
-    for (const { status } of access.nodes())
+    const site = siteOf(access.nodes().find(({ metadata }) => metadata?.name === nodeName))
+    // An edge node must not stop an announcement in another site by reporting the address as its own.
+    for (const { status } of access.nodes().filter((node) => !isEdgeNode(node) || siteOf(node) === site))
       for (const { address } of status?.addresses ?? []) taken.set(address, 'a node')
-    const served = [...servedOfPlan(this.#plan, nodeName, access), ...servedOfApi(this.#api, apiEndpoint)]
+    const served = [
+      ...servedOfPlan(this.#plan, nodeName, access),
+      ...(apiEndpoint ? servedOfApi(this.#api, apiEndpoint) : []),
+    ]
     const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
       taken.has(wish.address) ? 'refused' : 'free',
     )
@@ -133,7 +145,7 @@ export class Announcer {
     )
     this.#relays.order(relays.length > 0 ? relays : undefined, true)
     this.#wires.order(
-      served.length > 0 ? { node: nodeName, keys: keys(), wires } : undefined,
+      served.length > 0 ? { node: nodeName, keys: keys(), isFallback, wires } : undefined,
       !!this.#wires.report?.faults.length,
     )
     this.#tell()
@@ -142,6 +154,7 @@ export class Announcer {
 
   get #apiFrontends(): Frontend[] {
     const { apiEndpoint } = this.#options
+    if (!apiEndpoint) return []
     const endpoints = [{ address: apiEndpoint.host, port: apiEndpoint.port, isLocal: false }]
     return this.#api
       .filter(({ host }) => parseAddress(host)?.length === 4)
@@ -149,10 +162,13 @@ export class Announcer {
   }
 
   get #unreachedApi(): Warning[] {
-    const networks = this.#options.access.nodes().map(networksOf)
+    const networks = this.#options.access
+      .nodes()
+      .filter((node) => !isEdgeNode(node))
+      .map(networksOf)
     return this.#api.flatMap(({ host }) => {
       const address = parseAddress(host)
-      if (address?.length === 4 && this.#options.apiEndpoint.host.includes(':'))
+      if (address?.length === 4 && this.#options.apiEndpoint?.host.includes(':'))
         return addressNotServed(`--api-address ${host}`, "the cluster's primary family is IPv6; choose an IPv6 address")
       if (!address || networks.some((ofNode) => ofNode?.some((network) => contains(network, address)) ?? true))
         return []
@@ -194,14 +210,19 @@ export class Announcer {
     const { access, client, nodeName, log } = this.#options
     const node = access.nodes().find(({ metadata }) => metadata?.name === nodeName)
     const networks = localNetworks(host).join()
-    if (!node || node.metadata?.annotations?.[networksAnnotation] === networks || this.#isTellingNetworks) return
-    this.#isTellingNetworks = true
+    if (
+      !node ||
+      node.metadata?.annotations?.[networksAnnotation] === networks ||
+      performance.now() < this.#nextReportMs
+    )
+      return
+    this.#nextReportMs = performance.now() + reportRetryMs
     client
       .resource(nodes)
       .patch(nodeName, { metadata: { annotations: { [networksAnnotation]: networks } } }, { type: 'merge' })
-      .catch((error) => log.debug("failed to report this node's networks to the leader", { error: String(error) }))
-      .finally(() => {
-        this.#isTellingNetworks = false
+      .then(() => {
+        this.#nextReportMs = 0
       })
+      .catch((error) => log.debug("failed to report this node's networks to the leader", { error: String(error) }))
   }
 }

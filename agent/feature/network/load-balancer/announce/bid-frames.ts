@@ -41,11 +41,33 @@ export function bidFrames({ node, hardware }: Bidder, bids: readonly Bid[], key:
   return frames
 }
 
-/** Returns undefined for a frame that no node of this cluster sent. */
-export function readBidFrame(frame: Buffer, key: Uint8Array): { from: Bidder; bids: Bid[] } | undefined {
+interface BidFrame {
+  from: Bidder
+  bids: Bid[]
+}
+
+function textOf(frame: Buffer): Buffer | undefined {
   if (frame.length < textAt || frame[ethernetBytes] !== format) return undefined
-  const text = frame.subarray(textAt, textAt + frame.readUInt16BE(ethernetBytes + 1))
-  if (!timingSafeEqual(tagOf(key, text), frame.subarray(tagAt, textAt))) return undefined
-  const [node, hardware, bids] = JSON.parse(text.toString()) as Text
-  return { from: { node, hardware }, bids: bids.map(([address, score, state]) => ({ address, score, state })) }
+  return frame.subarray(textAt, textAt + frame.readUInt16BE(ethernetBytes + 1))
+}
+
+/** Returns undefined for a frame that was not sent under this key. */
+export function readBidFrame(frame: Buffer, key: Uint8Array): BidFrame | undefined {
+  const text = textOf(frame)
+  const isAuthentic = text && timingSafeEqual(tagOf(key, text), frame.subarray(tagAt, textAt))
+  return isAuthentic ? readUnverifiedBidFrame(frame) : undefined
+}
+
+/** Returns undefined for a malformed frame. */
+export function readUnverifiedBidFrame(frame: Buffer): BidFrame | undefined {
+  try {
+    const [node, hardware, said] = JSON.parse(textOf(frame)?.toString() ?? '') as Text
+    const bids = said.map(([address, score, state]) => ({ address, score, state }))
+    const isValid =
+      typeof node === 'string' && typeof hardware === 'string' && bids.every(({ score }) => Number.isFinite(score))
+    return isValid ? { from: { node, hardware }, bids } : undefined
+  } catch {
+    // Other programs may use the same EtherType.
+    return undefined
+  }
 }

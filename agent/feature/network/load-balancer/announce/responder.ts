@@ -8,8 +8,8 @@ import {
 } from '../../../../network/ethernet/neighbour-frames.ts'
 import { joinGroup, openPacketSocket, whileUp } from '../../../../network/ethernet/packet-socket.ts'
 import { closeDescriptor, receive, send } from '../../../../network/netlink/libc.ts'
-import { bidFrames, readBidFrame } from './bid-frames.ts'
-import { type Bidder, type Candidacy, Election } from './election.ts'
+import { bidFrames, readBidFrame, readUnverifiedBidFrame } from './bid-frames.ts'
+import { type Bid, type Bidder, type Candidacy, Election } from './election.ts'
 
 /** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256
@@ -17,6 +17,12 @@ const framesATurn = 256
 const strangerMs = 300_000
 /** A conflict is reported only after this delay, because another node's bid may arrive after its ARP frame. */
 const strangerDoubtMs = 1000
+/** Further bidders on one segment still take part, but may be reported as a conflict. */
+const maxMembers = 4096
+
+/** A fallback yields while the other node still waits. Otherwise it would answer that node's probe, and be reported as a conflict. */
+const unbeatable = (bid: Bid): Bid =>
+  bid.state === 'leaves' ? bid : { ...bid, state: 'holds', score: Number.POSITIVE_INFINITY }
 
 /** Bids for addresses on one interface, and answers ARP and neighbour discovery for those that it holds. */
 export class Responder {
@@ -25,6 +31,8 @@ export class Responder {
   readonly #self: Bidder
   /** Bids are sent under each key, so that a neighbour that has missed a key rotation does not take the address too. */
   keys: readonly Uint8Array[]
+  /** Yields to every bid under another key. An edge node so defers to full peers, whose key it does not have. */
+  readonly isFallback: boolean
   /** By EtherType. */
   readonly #sockets = new Map<number, number>()
   /** By IPv6 address. */
@@ -35,7 +43,8 @@ export class Responder {
   readonly #strangers = new Map<string, { hardware: string; firstMs: number; lastMs: number }>()
   readonly #buffer = Buffer.alloc(2048)
 
-  constructor(device: number, self: Bidder, keys: readonly Uint8Array[]) {
+  constructor(device: number, self: Bidder, keys: readonly Uint8Array[], isFallback = false) {
+    this.isFallback = isFallback
     this.#device = device
     this.#self = self
     this.keys = keys
@@ -94,9 +103,13 @@ export class Responder {
 
   #hearNode(frame: Buffer, nowMs: number): void {
     const said = this.keys.map((key) => readBidFrame(frame, key)).find(Boolean)
-    if (said === undefined) return
-    this.#members.add(said.from.hardware)
-    this.election.hear(said.from, said.bids, nowMs)
+    if (said) {
+      if (this.#members.size < maxMembers) this.#members.add(said.from.hardware)
+      this.election.hear(said.from, said.bids, nowMs)
+    } else if (this.isFallback) {
+      const other = readUnverifiedBidFrame(frame)
+      if (other) this.election.hear(other.from, other.bids.map(unbeatable), nowMs)
+    }
   }
 
   #hearNeighbour(frame: Buffer, nowMs: number): void {

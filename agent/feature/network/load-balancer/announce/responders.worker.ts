@@ -9,6 +9,7 @@ declare const self: Worker
 export interface RespondersCommand {
   node: string
   keys: Uint8Array[]
+  isFallback?: boolean
   wires: DeviceCandidacies[]
 }
 
@@ -36,7 +37,7 @@ self.onmessage = ({ data }: MessageEvent<RespondersCommand | 'stop'>) => {
   if (data === 'stop') return self.postMessage('stopped')
   faults = []
   for (const [id, { index, name, hardware, wishes }] of wanted) {
-    if (!wires.has(id)) wires.set(id, new Responder(index, { node: data.node, hardware }, data.keys))
+    if (!wires.has(id)) wires.set(id, new Responder(index, { node: data.node, hardware }, data.keys, data.isFallback))
     wires.get(id)!.keys = data.keys
     try {
       wires.get(id)!.wish(wishes)

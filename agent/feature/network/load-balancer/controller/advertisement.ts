@@ -1,4 +1,6 @@
 /** Derives from the allocations which nodes may announce each address. Pure. */
+
+import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
 import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, nameOf } from '../../../../control/object/meta.ts'
 import { addressOf, contains } from '../../../../network/address/address.ts'
@@ -6,13 +8,14 @@ import { type Candidate, networksOf, type Plan } from '../../../../network/owner
 import { type Allocation, anyMatches, isChosen } from './allocation.ts'
 import type { AdvertisementScope, BGPAdvertisement, L2Advertisement } from './kinds.ts'
 import { isExcluded } from './node-addresses.ts'
+import { isReady } from './ownership.ts'
 import type { Pool } from './pool.ts'
 
 type Spec = NonNullable<L2Advertisement['spec']>
 
 /**
- * `unheard` says for each unannounced address why. Node readiness is ignored, because the election notices failures
- * sooner.
+ * `unheard` says for each unannounced address why. The plan ignores readiness and capabilities, because the election
+ * notices a failure or a recovery sooner, and without quorum.
  */
 export function planOf(
   allocations: ReadonlyMap<Service, Allocation>,
@@ -24,7 +27,7 @@ export function planOf(
     'pool' in one ? one.addresses.map((address) => ({ address, service, pool: one.pool })) : [],
   )
   const nodes = allNodes.filter((node) => !isExcluded(node)).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
-  const networks = new Map(nodes.map((node) => [nameOf(node), networksOf(node)]))
+  const hosts = new Map(nodes.map((node) => [nameOf(node), { node, networks: networksOf(node) }]))
   const plan: Plan = { addresses: [], groups: [] }
   const unheard = new Map<string, string>()
   for (const [address, users] of Map.groupBy(uses, (use) => use.address)) {
@@ -45,14 +48,21 @@ export function planOf(
     })
     // The BGPAdvertisement's own status says whether it works.
     if (isRouted) continue
-    const mayBeThere = ({ node, devices }: Candidate) =>
-      devices !== undefined || (networks.get(node)?.some((network) => contains(network, addressOf(address))) ?? true)
+    // A node reports its networks as soon as it has read the plan, unless it is down.
+    const near = candidates.flatMap(({ node: name, devices }) => {
+      const { node, networks } = hosts.get(name)!
+      return devices || (networks?.some((network) => contains(network, addressOf(address))) ?? isReady(node))
+        ? node
+        : []
+    })
     const say = (why: string) => unheard.set(address, `${address} is not announced: ${why}`)
     if (specs.length === 0)
       say(`create an L2Advertisement for the pool ${pool.name} in its namespace, or a BGPAdvertisement`)
     else if (candidates.length === 0) say('its L2Advertisement selects no node; change its nodeSelectors')
-    else if (!candidates.some(mayBeThere))
+    else if (near.length === 0)
       say("no node is on its network; use addresses of the servers' network, or name interfaces in the L2Advertisement")
+    else if (!near.some((node) => hasCapability(node, 'load-balancer')))
+      say(`no node on its network can announce it; ${lackText(near[0]!, 'load-balancer')}`)
   }
   return { plan, unheard }
 }

@@ -135,6 +135,20 @@ test('advertisements choose nodes, their weights and devices', () => {
   expect(planned({ ipAddressPools: ['x'] }).unheard.get('10.0.0.2')).toContain('create an L2Advertisement')
 })
 
+test.each<[string, string | undefined, string, string]>([
+  ['load-balancer=ok', '10.0.0.0/24', 'True', 'announced'],
+  ['load-balancer=failed', '10.0.0.0/24', 'True', 'the feature load-balancer is down on till'],
+  ['', undefined, 'True', 'the edge node till needs an upgrade'],
+  ['load-balancer=ok', undefined, 'Unknown', 'no node is on its network'],
+])('an edge node with %p, the networks %p and Ready=%s: %s', (text, networks, status, expected) => {
+  const annotations = { 'skein.local/capabilities': text, ...(networks && { 'skein.local/networks': networks }) }
+  const metadata = { name: 'till', labels: { 'skein.local/edge': 'true' }, annotations }
+  const node = { metadata, status: { conditions: [{ type: 'Ready', status }] } }
+  const { plan, unheard } = planOf(run([two], [{}]).result, [{}], [node])
+  expect(unheard.get('10.0.0.2')?.replace('not announced', '') ?? 'announced').toContain(expected)
+  expect(plan.groups).toMatchObject([[{ node: 'till' }]])
+})
+
 test('an older Service that is edited to collide on a shared address loses it', () => {
   const claims = JSON.stringify([{ time: '2026-06-01T00:00:00Z', claims: ['TCP/80'] }])
   const edited = { notes: { ...notes, 'skein.local/port-claims': claims }, has: '10.0.0.2' }

@@ -1,4 +1,6 @@
 /** The cluster's port owners, as the leader's controllers see them. */
+
+import { lackOf } from '../../../../../api/object/capabilities.ts'
 import { configmaps, namespaces, nodes, servicecidrs, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { type Watch, watch, watchMetadata } from '../../../../control/controller-runtime/controller.ts'
@@ -32,7 +34,12 @@ export function portOwners(informers: Informers, isAtNodes: (service: Service) =
 /** Watches that enqueue these keys whenever something changes that affects the ownership of addresses and ports. */
 export function watchOwnership(keys: () => string[], isConcerned: (service: Service) => boolean): Watch[] {
   const faceOf = (node: Node) =>
-    JSON.stringify([ownershipFieldsOf(node), isReady(node), node.metadata?.annotations?.[networksAnnotation]])
+    JSON.stringify([
+      ownershipFieldsOf(node),
+      isReady(node),
+      lackOf(node, 'load-balancer'),
+      node.metadata?.annotations?.[networksAnnotation],
+    ])
   const updated: Watch['updated'] = (a, b) => (faceOf(a as Node) === faceOf(b as Node) ? [] : keys())
   return [
     watch(services, (service) => (isConcerned(service) ? keys() : [])),

@@ -77,9 +77,11 @@ export function poolController({ informers, clock }: ControlContext, hasBgp: boo
       told = new Map()
       for (const pool of pools) {
         const counts = countsOf(pool, plan)
-        const text = JSON.stringify([counts, pool.fault])
+        const silent = plannedOf(pool, plan).find(({ address }) => unheard.has(address))
+        const silence = silent && unheard.get(silent.address)
+        const text = JSON.stringify([counts, pool.fault, silence])
         try {
-          if (before.get(uidOf(pool.object)) !== text) await tellPool(pool, counts, writer, clock.nowMs())
+          if (before.get(uidOf(pool.object)) !== text) await tellPool(pool, counts, silence, writer, clock.nowMs())
           told.set(uidOf(pool.object), text)
         } catch (error) {
           note(error)
@@ -166,8 +168,11 @@ async function writePlan(plan: Plan, informers: Informers, writer: Writer): Prom
   else if (!isEquivalent(stored.data, data)) await writer.update(configmaps, { ...stored, data })
 }
 
+const plannedOf = (pool: Pool, plan: Plan): Plan['addresses'] =>
+  plan.addresses.filter((planned) => planned.pool === pool.name && !pool.isIgnored)
+
 function countsOf(pool: Pool, plan: Plan) {
-  const own = plan.addresses.filter((planned) => planned.pool === pool.name && !pool.isIgnored)
+  const own = plannedOf(pool, plan)
   const assigned = (family: Family) => own.filter(({ address }) => familyOfText(address) === family).length
   const available = (family: Family) => Math.max(0, sizeOf(pool, family) - assigned(family))
   return {
@@ -181,13 +186,16 @@ function countsOf(pool: Pool, plan: Plan) {
 async function tellPool(
   { object, fault }: Pool,
   counts: ReturnType<typeof countsOf>,
+  silence: string | undefined,
   writer: Writer,
   nowMs: number,
 ): Promise<void> {
   const verdict = fault
     ? { status: 'False', reason: 'InvalidPool', message: fault }
     : { status: 'True', reason: 'Accepted', message: '' }
-  const status = { ...counts, conditions: withCondition(object.status?.conditions, 'Accepted', verdict, nowMs) }
+  const accepted = withCondition(object.status?.conditions, 'Accepted', verdict, nowMs)
+  const announced = silence ? { status: 'False', reason: 'NotAnnounced', message: silence } : undefined
+  const status = { ...counts, conditions: withCondition(accepted, 'Announced', announced, nowMs) }
   if (isEquivalent(status, object.status)) return
   await writer.updateStatus(poolsRef, { ...object, status })
   if (fault) writer.event(object, 'Warning', verdict.reason, fault)

@@ -2,9 +2,9 @@ import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { configmaps, nodes, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { addressOf, contains, parseAddress } from '../../../../network/address/address.ts'
+import { parseAddress } from '../../../../network/address/address.ts'
 import { isPrivate } from '../../../../network/address/private.ts'
-import { type Candidate, networksOf, planName, readPlan } from '../../../../network/ownership/announcement-plan.ts'
+import { type Candidate, isOnNetwork, planName, readPlan } from '../../../../network/ownership/announcement-plan.ts'
 import { statusAddresses } from '../../../../network/ownership/claims.ts'
 import { proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
 import { reportOf } from '../../../../network/ownership/node-report.ts'
@@ -43,9 +43,9 @@ export class SiteAddresses {
     for (const { address, group } of plan.addresses) {
       const announcers = plan.groups[group]!.flatMap(({ node: name, devices }: Candidate) => {
         const node = objects.get(nodes, name)
-        return node && (devices || networksOf(node)?.some((network) => contains(network, addressOf(address))))
-          ? node
-          : []
+        // The networks that an edge node reports count only in its own site.
+        const isBelieved = node && (!isEdgeNode(node) || siteOf(node) === site)
+        return node && (devices || (isBelieved && isOnNetwork(node, address))) ? node : []
       })
       for (const node of announcers) place(address, node)
     }

@@ -6,8 +6,8 @@ import { checkCut } from './cut.ts'
 import type { ClusterFacts } from './facts.ts'
 import { checkNodeFailure } from './node-failure.ts'
 
-const node = (name: string, site: string): Node => ({
-  metadata: { name, labels: { [siteLabel]: site, host: name } },
+const node = (name: string, site: string, labels = {}, annotations = {}): Node => ({
+  metadata: { name, labels: { [siteLabel]: site, host: name, ...labels }, annotations },
   status: {
     conditions: [{ type: 'Ready', status: 'True' }],
     allocatable: { cpu: '2', pods: '10' },
@@ -38,6 +38,8 @@ const webhook: ClusterFacts['webhooks'][number] = {
   clientConfig: { service: { namespace: 'policy', name: 'web' } },
   rules: [{ operations: ['CREATE'], apiGroups: [''], resources: ['pods'] }],
 }
+const edge = { 'skein.local/edge': 'true' }
+const failed = { 'skein.local/capabilities': 'autonomy=failed,failover=ok' }
 const ordinary = new Map([['app', {}]])
 
 test.each<[string, Partial<ClusterFacts>]>([
@@ -56,6 +58,9 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['not-autonomous failover-disabled', { namespaces: ordinary, isFailoverEnabled: false }],
   ['quorum single-voter', { namespaces: ordinary, voters: ['a'] }],
   ['single-node', { nodes: [node('a', 'shop'), node('c', 'office')] }],
+  ['no-autonomy no-failover', { nodes: [node('a', 'shop', edge), node('b', 'shop'), node('c', 'office')] }],
+  ['no-failover', { nodes: [node('a', 'shop'), node('b', 'shop', edge), node('c', 'office')] }],
+  ['no-autonomy', { nodes: [node('a', 'shop', {}, failed), node('b', 'shop'), node('c', 'office')] }],
   ['service-elsewhere', { slices: [slice('app', 'c')] }],
   ['', { slices: [slice('app', 'b'), slice('app', 'c')] }],
   ['webhook-elsewhere', { webhooks: [webhook], slices: [slice('policy', 'c')] }],

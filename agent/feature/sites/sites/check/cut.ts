@@ -1,8 +1,10 @@
 /** What stops working in a site while it is cut off. Pure. */
+
+import { lackText } from '../../../../../api/object/capabilities.ts'
 import { isAutonomous } from '../../../../../api/object/site.ts'
 import type { ValidatingWebhook } from '../../../../../api/schema/generated/types/admissionregistration-v1.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { controllerOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
 import { type CheckedSite, type ClusterFacts, isReported } from './facts.ts'
 import { type Finding, finding } from './finding.ts'
@@ -31,6 +33,12 @@ export function checkCut(site: CheckedSite, facts: ClusterFacts): Finding[] {
       const text = 'its pods cannot be changed or replaced in the site, and are evicted after their toleration'
       if (!ownPods.every(belongsToNode)) findings.push(finding('not-autonomous', `namespace ${name}`, text))
       continue
+    }
+    const hosts = new Set(ownPods.filter((pod) => !belongsToNode(pod)).map((pod) => pod.spec?.nodeName))
+    for (const node of holdsQuorum ? [] : facts.nodes.filter((node) => hosts.has(nameOf(node)))) {
+      const lack = lackText(node, 'autonomy')
+      const text = `${lack}, so the pods there cannot be changed or replaced`
+      if (lack) findings.push(finding('no-autonomy', `namespace ${name}`, text))
     }
     for (const webhook of facts.webhooks) {
       const { service } = webhook.clientConfig

@@ -3,6 +3,7 @@ export const remedies = {
   'single-node': 'Add a second server to the site.',
   'single-voter': 'Run three voters, or make the namespaces autonomous.',
   'failover-disabled': 'Run skein failover enable.',
+  'no-failover': 'Run the pod on a full peer that has another full peer in its site, and repair failed features.',
   pvc: 'Replicate the data in the application, with one pod on each server.',
   statefulset: 'Run a replica on each server, or use a Deployment.',
   'no-deployment': 'Use a Deployment.',
@@ -12,6 +13,7 @@ export const remedies = {
   'image-missing': 'Wait until the node has pulled the image, or run skein images import there.',
   quorum: 'Choose where the voters are with skein site home.',
   'not-autonomous': 'Run kubectl label namespace NAME skein.local/autonomy=site.',
+  'no-autonomy': 'Run the pods on full peers, and repair failed features.',
   'service-elsewhere': 'Run one of its pods in the site, if pods there depend on it.',
   'webhook-elsewhere': 'Run the webhook in the site, exclude the namespace, or set failurePolicy: Ignore.',
 } as const

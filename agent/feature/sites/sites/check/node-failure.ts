@@ -1,5 +1,6 @@
 /** Which pods would not be replaced next door if one node of a site died. Pure. */
 
+import { lackText } from '../../../../../api/object/capabilities.ts'
 import { isAutonomous } from '../../../../../api/object/site.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
@@ -43,15 +44,27 @@ export function checkNodeFailure(site: CheckedSite, facts: ClusterFacts): Findin
   for (const dead of site.nodes) {
     const neighbours = site.nodes.filter((node) => node !== dead && node.ready).map(({ name }) => name)
     const pods = podsOn(dead.name).sort((a, b) => podInfo(b).priority - podInfo(a).priority)
+    const lack = failoverLack(dead.name, neighbours, facts)
     for (const pod of pods) cluster.deletePod(uidOf(pod))
     for (const pod of pods) {
       const obstacle = obstacleOf(pod, facts)
       const found = obstacle ? [obstacle] : [...delaysOf(pod, facts), ...place(pod, neighbours, cluster, facts)]
+      if (lack && !obstacle) {
+        const text = `it gets no fast failover from ${dead.name}, because ${lack}`
+        found.push(finding('no-failover', workloadOf(pod, facts).subject, text))
+      }
       if (isReported(facts, pod)) findings.push(...found)
     }
     for (const pod of pods) cluster.setPod(pod)
   }
   return [...new Map(findings.map((one) => [`${one.subject} ${one.text}`, one])).values()]
+}
+
+/** Why no neighbour would report this node as dead. */
+function failoverLack(dead: string, neighbours: readonly string[], { nodes }: ClusterFacts): string | undefined {
+  const lackAt = (name: string) => lackText(nodes.find((node) => nameOf(node) === name) ?? {}, 'failover')
+  const ofNeighbours = neighbours.map(lackAt)
+  return lackAt(dead) ?? (ofNeighbours.every(Boolean) ? ofNeighbours[0] : undefined)
 }
 
 function workloadOf(pod: Pod, { replicaSets }: ClusterFacts) {

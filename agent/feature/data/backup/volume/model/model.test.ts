@@ -94,6 +94,7 @@ test('a ready peer with a destination works for an edge node, if possible in its
   ]
   const peers = [[office, near], [office, { ...near, isReady: false }], [node('a2', 'shop')]]
   expect(peers.map((nodes) => agentOf([...nodes, till], till)?.name)).toEqual(['a1', 'o1', undefined])
+  expect(agentOf([office, { ...near, obstacle: 'down' }, till], till)?.name).toBe('o1')
 })
 
 test('one ready node checks a destination that several have', () => {

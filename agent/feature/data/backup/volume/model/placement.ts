@@ -8,9 +8,13 @@ export interface NodeFacts {
   site?: string
   isEdge: boolean
   isReady: boolean
+  /** Why it can neither back up nor restore. */
+  obstacle?: string
   /** The names of its backup destinations. */
   destinations: string[]
 }
+
+export const canWork = ({ isReady, obstacle }: NodeFacts): boolean => isReady && obstacle === undefined
 
 /** Stays in the volume's own site, because its pods are usually bound to that site. Throws if a person has to choose. */
 export function chooseNode(nodes: readonly NodeFacts[], self: string, origin: Origin): string {
@@ -21,7 +25,7 @@ export function chooseNode(nodes: readonly NodeFacts[], self: string, origin: Or
   const isOneSite = new Set(nodes.map((node) => node.site)).size === 1
   if (isOneSite || inSite.some(({ name }) => name === self)) return self
   // An edge node is less trusted, so it gets another node's data only on request.
-  const usable = inSite.filter(({ isReady, isEdge }) => isReady && !isEdge)
+  const usable = inSite.filter((node) => canWork(node) && !node.isEdge)
   const chosen = usable.find((node) => node === own) ?? usable[0]
   if (chosen) return chosen.name
   const reason = site ? `the volume's site ${site} has no full peer that is ready` : "the volume's site is not known"
@@ -36,10 +40,10 @@ export function agentOf(nodes: readonly NodeFacts[], node: NodeFacts): NodeFacts
   if (!node.isEdge) return node
   const isNear = (peer: NodeFacts) => Number(peer.site === node.site)
   return nodes
-    .filter(({ isEdge, isReady, destinations }) => !isEdge && isReady && destinations.length > 0)
+    .filter((peer) => !peer.isEdge && canWork(peer) && peer.destinations.length > 0)
     .sort((a, b) => isNear(b) - isNear(a) || b.destinations.length - a.destinations.length)[0]
 }
 
 /** Every full peer may have a destination, but only one downloads it for the checks: the oldest member, usually the office. */
 export const checkerOf = (nodes: readonly NodeFacts[], destination: string): string | undefined =>
-  nodes.find(({ isReady, destinations }) => isReady && destinations.includes(destination))?.name
+  nodes.find((node) => canWork(node) && node.destinations.includes(destination))?.name

@@ -1,0 +1,40 @@
+import { createHmac } from 'node:crypto'
+import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
+import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
+import type { ComponentSources } from '../../../cluster/component-options.ts'
+import type { NodeMesh } from '../../../cluster/node-mesh.ts'
+import type { Started } from '../../../framework/feature.ts'
+import type { NetworkAccess } from '../../../network/network-access.ts'
+import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+
+interface Needs extends ComponentSources {
+  roster: { clusterKey: string }
+  mesh: NodeMesh
+  routingSwitch: SiteSwitch
+  networkAccess: NetworkAccess
+}
+
+/** Announces the pool addresses for which no full peer on the local network bids. */
+export async function start(node: Needs): Promise<Started> {
+  const log = node.log.child('addresses')
+  const client = node.routingSwitch.client('system:skein-addresses')
+  const events = new EventRecorder(client, node.mesh.clock, log)
+  const key = createHmac('sha256', node.roster.clusterKey).update('skein edge address bids').digest()
+  const addresses = new AnnouncedAddresses({
+    client,
+    events,
+    log,
+    access: node.networkAccess,
+    nodeName: node.assignment.nodeName,
+    keys: () => [key],
+    isFallback: true,
+  })
+  await addresses.start()
+  return {
+    stop() {
+      void events.stop()
+      return addresses.stop()
+    },
+    warnings: () => addresses.announcer?.warnings ?? [],
+  }
+}

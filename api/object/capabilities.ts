@@ -1,0 +1,52 @@
+/** What a node can do, by its Node object. A capability says that code runs, and never grants access or trust. */
+import { isEdgeNode } from './edge-node.ts'
+import type { KubernetesObject } from './object.ts'
+
+/** On a Node, written by that node: `NAME=ok` or `NAME=failed` for each capability of its role, separated by commas. */
+export const capabilitiesAnnotation = 'skein.local/capabilities'
+
+/** The features on which other nodes rely, and which edge nodes run them. `published`: not those of release 0.3.0. */
+const onEdgeNodes = {
+  autonomy: 'none',
+  'backup-volumes': 'published',
+  failover: 'none',
+  ingress: 'all',
+  'load-balancer': 'published',
+  'volume-holder': 'none',
+} as const
+
+export type Capability = keyof typeof onEdgeNodes
+export const capabilities = Object.keys(onEdgeNodes) as Capability[]
+
+/** Why a node lacks a capability. `failed` includes a feature that waits for a failed one. */
+export type Lack = 'role' | 'release' | 'failed'
+
+/** Undefined if the node has the capability. It may still be unreachable. */
+export function lackOf(node: KubernetesObject, capability: Capability): Lack | undefined {
+  const rule = isEdgeNode(node) ? onEdgeNodes[capability] : 'all'
+  if (rule === 'none') return 'role'
+  const entries = `,${publishedText(node)},`
+  if (entries.includes(`,${capability}=ok,`)) return undefined
+  if (entries.includes(`,${capability}=`)) return 'failed'
+  return rule === 'all' ? undefined : 'release'
+}
+
+export const hasCapability = (node: KubernetesObject, capability: Capability): boolean =>
+  lackOf(node, capability) === undefined
+
+/** `lackOf` as a clause that names the node. It quotes nothing that the node wrote. */
+export function lackText(node: KubernetesObject, capability: Capability): string | undefined {
+  const [lack, name] = [lackOf(node, capability), node.metadata?.name]
+  const texts: Record<Lack, string> = {
+    role: `${name} is an edge node`,
+    release: `the edge node ${name} needs an upgrade, or is starting for the first time`,
+    failed: `the feature ${capability} is down on ${name} (see skein status there)`,
+  }
+  return lack && texts[lack]
+}
+
+/** After a rollback, release 0.3.0 leaves the annotation behind, but rewrites its host report without this field. */
+function publishedText({ metadata }: KubernetesObject): string {
+  const { [capabilitiesAnnotation]: text = '', 'skein.local/host': report } = metadata?.annotations ?? {}
+  return report === undefined || report.includes('"publishesCapabilities":true') ? text : ''
+}
