@@ -45,3 +45,21 @@ test('only keyWriter commits to the store, only the installer writes CRDs, and o
     'agent/cluster/encryption/first-entries.ts',
   ])
 })
+
+test('a CRD changes only together with its revision, because upgraded clusters would keep the old schema', async () => {
+  const lines = declared.crds.map(async ({ resources, load }) => {
+    const { crds, revision } = await load()
+    expect(crds.map(({ spec }) => spec.names.kind).sort()).toEqual(resources.map(({ kind }) => kind).sort())
+    return `${resources[0]!.kind} ${revision} ${Bun.SHA256.hash(JSON.stringify(crds), 'hex').slice(0, 8)}`
+  })
+  expect((await Promise.all(lines)).sort()).toEqual([
+    'BGPPeer 1 533f33e8',
+    'HelmChart 2 0aa7fd31',
+    'IPAddressPool 1 08fb58ca',
+    'Site 1 6b38a0b6',
+    'SiteDeployment 2 0b5018d3',
+    'Upgrade 2 d5b84bbd',
+    'Volume 2 432441a8',
+    'VolumeSnapshot 1 6d5cf0b0',
+  ])
+})
