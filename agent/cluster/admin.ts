@@ -9,6 +9,7 @@ import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
+import { edgeNodesUse } from './assignment/state.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import { knownVoters } from './known-peers.ts'
@@ -30,7 +31,6 @@ import {
   type VotersView,
   votersCall,
 } from './rpc.ts'
-import { edgeNodesUse } from './state.ts'
 
 export interface AdminSources {
   options: MemberOptions

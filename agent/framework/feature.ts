@@ -12,7 +12,6 @@ import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
-import type { StateModule } from './state/declaration.ts'
 import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
@@ -30,8 +29,6 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   hooks?: { [Name in keyof Hooks]?: () => Promise<Pick<Hooks, Name>> }
   /** Its flags of `skein start`, which are also keys of the configuration file. `start` finds their values in `options`. */
   flags?: Flags<Options>
-  /** Imports the module that declares what it stores in the cluster. The declarations hold whether or not the feature runs. */
-  state?: () => Promise<StateModule>
   /** The `warnings.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads its admission plugins. They are in force whether or not the feature runs. */

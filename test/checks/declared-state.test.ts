@@ -16,7 +16,7 @@ const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file 
 
 /** Names of things other than ConfigMaps and Secrets that a node stores or reads. */
 const otherNames =
-  /^skein-(boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|support-|connect-?|command|session)$/
+  /^skein-(addresses|boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|support-|connect-?|command|session)$/
 
 test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
   const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))

@@ -105,3 +105,10 @@ export async function loadState(
   const modules = await Promise.all(features.map(({ state }) => state?.()))
   return collectState(modules.flatMap((module) => module?.state(cluster) ?? []))
 }
+
+declare module '../feature.ts' {
+  interface Feature<Needs, Gives, Options> {
+    /** Imports the module that declares what it stores in the cluster. The declarations hold whether or not the feature runs. */
+    state?: () => Promise<StateModule>
+  }
+}

@@ -48,7 +48,7 @@ export const networkLinks = defineFeature({
 
 export const store = defineFeature({
   name: 'store',
-  state: () => import('../../cluster/state.ts'),
+  state: () => import('../../cluster/assignment/state.ts'),
   readiness: 'store',
   load: () => import('./store.ts'),
   edge: { note: 'Stores only the list of members.', load: edgeNode.membership },

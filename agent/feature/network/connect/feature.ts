@@ -3,7 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Gives a user's Linux machine the cluster's API, dashboard, Services and DNS names, through any NAT. */
 export const connect = defineFeature({
   name: 'connect',
-  state: () => import('./state.ts'),
+  state: () => import('./server/state.ts'),
   commands: [
     {
       name: 'connect',

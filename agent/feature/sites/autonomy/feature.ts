@@ -7,7 +7,7 @@ export { defaultSitePort } from './flags.ts'
 export const autonomy = defineFeature({
   name: 'autonomy',
   flags: autonomyFlags,
-  state: () => import('./settings.ts'),
+  state: () => import('./node/state.ts'),
   warnings: () => [import('./node/warnings.ts')],
   hooks: { statusRows: () => import('./node/status.ts') },
   load: () => import('./start.ts'),

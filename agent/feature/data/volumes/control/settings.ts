@@ -5,20 +5,12 @@ import type { StorageClass } from '../../../../../api/schema/generated/types/sto
 import { replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { invalidValue } from '../../../../framework/settings-checks.ts'
 import { type Declaration, type DeclaredCrds, levelUse } from '../../../../framework/state/declaration.ts'
-import { snapshotClasses, snapshotContents, volumeSnapshots } from '../snapshot/kinds.ts'
 
 export const volumeCrds: DeclaredCrds = {
   kind: 'crds',
   resources: [replicatedVolumes],
   load: () => import('./crd.ts'),
   installedBy: 'The first copied or mirrored volume',
-}
-
-export const snapshotCrds: DeclaredCrds = {
-  kind: 'crds',
-  resources: [volumeSnapshots, snapshotContents, snapshotClasses],
-  load: () => import('../snapshot/definitions.ts'),
-  installedBy: '`skein volumes definitions`',
 }
 
 export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')
@@ -30,7 +22,7 @@ export function state(): Declaration[] {
   }
   return [
     replicatedVolumesUse,
-    snapshotCrds,
+
     volumeCrds,
     { resources: [storageclasses], matches: ({ provisioner }) => provisioner === volumeDriver, inspect },
   ]

@@ -6,9 +6,9 @@ import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { clusterroles } from '../../../../../api/schema/generated/resources.ts'
 import { installCrds } from '../../../../control/controller-runtime/crd-installer.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { snapshotCrds } from '../control/settings.ts'
 import { isDefaultClass } from './binding.ts'
 import { defaultClassAnnotation, snapshotApiVersion, snapshotClasses, snapshotGroup, volumeSnapshots } from './kinds.ts'
+import { snapshotCrds } from './state.ts'
 
 const verbsByRole = {
   view: ['get', 'list', 'watch'],

@@ -3,6 +3,7 @@ import { defineFeature } from '../../../../framework/feature.ts'
 /** Snapshots, clones and conversions of replicated volumes. Starts before the holder, whose plug-in moves the data. */
 export const volumeSources = defineFeature({
   name: 'volumes-sources',
+  state: () => import('../snapshot/state.ts'),
   controllers: () => import('../snapshot/controllers.ts'),
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),

@@ -3,7 +3,7 @@ import type { PrefixMirror } from '../../../../../mesh/store/prefix-mirror.ts'
 import { type Change, type Store, StoreError } from '../../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { followKeys, type KeyWriter, keyWriter } from '../../../../framework/state/store-keys.ts'
-import { profileKeys } from '../state.ts'
+import { profileKeys } from './state.ts'
 
 /** Stored as JSON under the client's public Noise key. Fields may be added. */
 export interface ProfileRecord {

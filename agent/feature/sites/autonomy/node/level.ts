@@ -2,7 +2,7 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Warning } from '../../../../framework/warning.ts'
-import { autonomyUse } from '../settings.ts'
+import { autonomyUse } from './state.ts'
 import { autonomyBlocked } from './warnings.ts'
 
 interface LevelOptions {

@@ -1,8 +1,8 @@
-import { autonomyLabel } from '../../../../api/object/site.ts'
-import { namespaces } from '../../../../api/schema/generated/resources.ts'
-import { autonomyLevel } from '../../../../mesh/log/codec/feature-level.ts'
-import { metadataSettings } from '../../../framework/settings-checks.ts'
-import { type Declaration, levelUse } from '../../../framework/state/declaration.ts'
+import { autonomyLabel } from '../../../../../api/object/site.ts'
+import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import { autonomyLevel } from '../../../../../mesh/log/codec/feature-level.ts'
+import { metadataSettings } from '../../../../framework/settings-checks.ts'
+import { type Declaration, levelUse } from '../../../../framework/state/declaration.ts'
 
 export const autonomyUse = levelUse(autonomyLevel, 'site autonomy')
 

@@ -1,5 +1,5 @@
-import type { Declaration } from '../../../framework/state/declaration.ts'
-import type { StoreKeys } from '../../../framework/state/store-keys.ts'
+import type { Declaration } from '../../../../framework/state/declaration.ts'
+import type { StoreKeys } from '../../../../framework/state/store-keys.ts'
 
 export const profileKeys: StoreKeys = {
   kind: 'keys',

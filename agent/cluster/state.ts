@@ -1,6 +1,0 @@
-import { keyManagementLevel } from '../../mesh/log/codec/feature-level.ts'
-import { type Declaration, levelUse } from '../framework/state/declaration.ts'
-
-export const edgeNodesUse = levelUse(keyManagementLevel, 'adding edge nodes')
-
-export const state = (): Declaration[] => [edgeNodesUse]
