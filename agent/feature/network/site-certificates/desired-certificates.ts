@@ -1,6 +1,8 @@
 /** Which certificates a cluster's Ingresses and Gateways ask for. Pure. */
+
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
+import { WorkBudget, type WorkLimits } from '../../../framework/object-work/budget.ts'
 import type { Gateway, HostOwners } from '../ingress/index.ts'
 import { byAge, certResolverOf, tlsEntries } from '../ingress/index.ts'
 import { ignoredAmong, issuerNamedBy, type Terms, termsOf } from './annotations.ts'
@@ -38,6 +40,14 @@ export interface Warning {
 
 /** As with Let's Encrypt. */
 const maxNames = 100
+
+/** The proxy serves no object with more TLS hosts either. */
+const limits: WorkLimits = {
+  unit: 'names for certificates',
+  perObject: 4096,
+  perNamespace: () => 16_384,
+  advice: 'use fewer hosts, or a wildcard',
+}
 
 function isAnnotated({ metadata }: KubernetesObject, { hasCertManager }: ClusterContext): boolean {
   return !hasCertManager && issuerNamedBy(metadata?.annotations ?? {}) !== undefined
@@ -80,9 +90,16 @@ export function desiredCertificatesOf(
 ): { wishes: Map<string, DesiredCertificate>; warnings: Warning[] } {
   const wishes = new Map<string, DesiredCertificate>()
   const warnings: Warning[] = []
+  const budget = new WorkBudget(limits)
   for (const { object, asks } of sites.toSorted((a, b) => byAge(a.object, b.object))) {
     const { namespace = '', annotations = {}, deletionTimestamp } = object.metadata ?? {}
     if (asks.length === 0 || deletionTimestamp) continue
+    const nameCount = asks.reduce((sum, { hosts }) => sum + Math.max(1, hosts.length), 0)
+    const setAside = budget.charge(object, nameCount)
+    if (setAside) {
+      warnings.push({ object, message: `no certificate is issued or renewed, because ${setAside.message}` })
+      continue
+    }
     const ignored = ignoredAmong(annotations)
     if (ignored.length > 0)
       warnings.push({ object, message: `without cert-manager these have no effect: ${ignored.join(', ')}` })
