@@ -7,6 +7,7 @@
 import type { AdmissionPlugin } from '../../api/resource/admission.ts'
 import type { Registry } from '../../api/resource/registry.ts'
 import type { MetricSample } from '../../api/server/metrics.ts'
+import type { Role } from '../../mesh/link/links.ts'
 import type { AdminHandler, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
@@ -100,7 +101,7 @@ export interface RequirementResult {
 /** What a feature adds to the commands that belong to no feature. Hooks run in the command's process, without a node. */
 export interface Hooks {
   /** Its rows of `skein check`. */
-  checkHost(): Promise<RequirementResult[]>
+  checkHost(role: Role): Promise<RequirementResult[]>
   /** Its rows of `skein status`: name, state and text. The status may come from an agent of another release. */
   statusRows(status: NodeStatus): string[][]
   /** Stops sending traffic to the pods. Both uninstall hooks keep all data, and may run twice or for a feature that never ran. */

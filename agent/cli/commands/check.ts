@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
@@ -36,7 +36,10 @@ export const command: CommandModule<{ dataDir: string }> = {
     const parts = await checkPayload(directories.root, directories.payload, context.log)
     const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.assignment))
     const machine = checkMachine(await probeMachine(directories.root, parts.payload))
-    const ofFeatures = await Promise.all((await loadHooks(nodeFeatures.features, 'checkHost')).map((check) => check()))
+    const role = existsSync(directories.roster) ? 'edge' : 'peer'
+    const ofFeatures = await Promise.all(
+      (await loadHooks(nodeFeatures.features, 'checkHost')).map((check) => check(role)),
+    )
     const findings = [...parts.findings, ...machine, ...ofFeatures.flat(), ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))
     else context.print(resultsTable(findings, context.color))
