@@ -28,8 +28,8 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
 import type { OverlayAddress } from '../../network/overlay-address.ts'
+import { refusedAddress } from '../status/refused-address.ts'
 import { auditPolicyInvalid } from '../status/warnings.ts'
-import { refusedAddress } from './refused-address.ts'
 
 interface Needs {
   options: MemberOptions

@@ -8,9 +8,9 @@ import { counter } from '../../framework/metrics.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { linkMetrics } from '../metrics/mesh.ts'
 import { linkWarnings, namedLinks } from '../status/link-status.ts'
+import { refusedAddress } from '../status/refused-address.ts'
 import { damageWarnings } from '../status/stored-data.ts'
 import { logMissing, nodeCloned, nodeRolledBack } from '../status/warnings.ts'
-import { refusedAddress } from './refused-address.ts'
 
 interface Needs extends MeshSources {
   /** Stops the node. The error says why, and what to do. */

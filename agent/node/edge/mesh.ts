@@ -5,9 +5,9 @@ import { edgeNode } from '../../feature/sites/edge/feature.ts'
 import type { EdgeMesh, EdgeMeshSources } from '../../feature/sites/edge/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
-import { refusedAddress } from '../components/refused-address.ts'
 import { linkMetrics } from '../metrics/mesh.ts'
 import { namedLinks } from '../status/link-status.ts'
+import { refusedAddress } from '../status/refused-address.ts'
 
 /** Opens an edge node's transports. No link is established before its membership starts. */
 export async function start(

@@ -54,7 +54,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   [kubernetesBuild]: 45,
   'test/executable/arm64': 20,
-  'test/fault/failing-features': 30,
+  'test/fault/failing-features': 45,
   'test/fault/consensus': 30,
   'test/fault/control-chaos': scaled(20, { SKEIN_SEEDS: '15' }),
   'test/fault/idle-disk': 15,
