@@ -16,7 +16,7 @@ export async function embedPagePlugin(dist: string, plugins: BunPlugin[] = []): 
   return {
     name: 'skein-embed-page',
     setup(build) {
-      build.onLoad({ filter: /\/agent\/feature\/dashboard\/assets\/embedded\.ts$/ }, () => ({ contents, loader: 'ts' }))
+      build.onLoad({ filter: /\/dashboard\/assets\/embedded\.ts$/ }, () => ({ contents, loader: 'ts' }))
     },
   }
 }
