@@ -77,5 +77,6 @@ test('a restored cluster is still dual stack, and so is a node that joins it', a
   await server(1).ask('snapshot', 'restore', snapshot, '--name', server(1).name)
   await startAnew(server(1))
   await startAnew(server(2), '--join', await server(1).token())
-  expect((await server(2).status())?.podCidrs).toEqual(['10.42.1.0/24', 'fd10:42:0:1::/64'])
+  // The node's number depends on which numbers are reserved for former members.
+  expect((await server(2).status())?.podCidrs?.join()).toMatch(/^10\.42\.(\d)\.0\/24,fd10:42:0:\1::\/64$/)
 }, 600_000)
