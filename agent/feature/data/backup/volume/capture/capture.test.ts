@@ -1,5 +1,15 @@
 import { afterAll, describe, expect, test } from 'bun:test'
-import { closeSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { until } from '../../../../../../test/lab/until.ts'
@@ -7,7 +17,7 @@ import { openTreeWithoutLinks } from '../../../../../worker/host/mount.ts'
 import { freeze, isFrozen } from '../../../../../worker/pod-freeze.ts'
 import { hierarchies, testCgroup } from '../test/test-cgroup.ts'
 import { markBusyFiles } from './busy-files.ts'
-import { type Exec, type PodHook, recordRelease, releaseFileOf, releaseFilesIn, releaseRecorded } from './hooks.ts'
+import { type Exec, type PodHook, recordRelease, release, releaseFileIn, releaseRecorded } from './hooks.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-capture-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -47,22 +57,31 @@ describe.each(hierarchies)('a freeze in %s', (hierarchy) => {
   )
 })
 
-test.each([join(root, 'release.json'), releaseFileOf(root, 'shop')])(
-  'the next agent thaws the pods and runs their post-backup commands, once (%#)',
-  async (file) => {
-    await using pod = testCgroup(['sleep', '600'])
-    await recordRelease(file, {
-      freezers: [pod.freezer],
-      hooks: [{ phase: 'post', pod: { name: 'db' }, timeoutMs: 60_000 } as PodHook],
-    })
-    const thaw = await freeze([{ ...pod, pauseProbes: () => () => {} }], 600_000)
-    expect(releaseFilesIn(root)).toEqual([file])
-    const exec: Exec = async () => ({ exit: Promise.resolve({ exitCode: 7 }), resize() {}, close() {} })
-    expect(await releaseRecorded(file, exec)).toEqual(['the post-backup command of pod db failed: exit status 7'])
-    expect([isFrozen(pod.freezer), await releaseRecorded(file, exec)]).toEqual([false, []])
-    await thaw()
-  },
-)
+const exec: Exec = async () => ({ exit: Promise.resolve({ exitCode: 7 }), resize() {}, close() {} })
+const hookOf = (name: string) => ({ phase: 'post', pod: { name }, timeoutMs: 60_000 }) as PodHook
+
+test('the next agent thaws the pods and runs their post-backup commands, once', async () => {
+  await using pod = testCgroup(['sleep', '600'])
+  const file = releaseFileIn(root)
+  writeFileSync(file, JSON.stringify({ freezers: [pod.freezer], hooks: [hookOf('db')] }))
+  const thaw = await freeze([{ ...pod, pauseProbes: () => () => {} }], 600_000)
+  expect(await releaseRecorded(file, exec)).toEqual(['the post-backup command of pod db failed: exit status 7'])
+  expect([isFrozen(pod.freezer), await releaseRecorded(file, exec)]).toEqual([false, []])
+  await thaw()
+})
+
+test('concurrent backups share the file and the format of 0.3.0', async () => {
+  const file = releaseFileIn(root)
+  const stored = () => Bun.file(join(root, 'release.json')).json()
+  const first = { freezers: [], hooks: [hookOf('a')] }
+  const second = { freezers: [join(root, 'gone/cgroup.freeze')], hooks: [hookOf('b')] }
+  await Promise.all([recordRelease(file, first), recordRelease(file, second)])
+  expect(await stored()).toEqual({ ...second, hooks: [hookOf('a'), hookOf('b')] })
+  await release(file, exec, first)
+  expect(await stored()).toEqual(second)
+  await release(file, exec, second)
+  expect(existsSync(file)).toBe(false)
+})
 
 test('a file that is mapped for writing counts as changed', async () => {
   const file = join(root, 'mapped')

@@ -20,7 +20,7 @@ export interface CaptureOptions {
   restic: Restic
   users: VolumeUsers
   exec: Exec
-  /** Holds a spool and a `Release` file for each namespace, which runs one capture at a time. */
+  /** Holds the `Release` file, and a spool for each namespace, which runs one capture at a time. */
   directory: string
   clock: Pick<Clock, 'nowMs'>
   signal: AbortSignal
@@ -69,13 +69,13 @@ export async function capture(
   try {
     // File timestamps are coarse, and a write may have begun earlier.
     const sinceMs = Date.now() - 10_000
-    const first = new Quiescence(options, volume.namespace, usersNow).disturbsPods
+    const first = new Quiescence(options, usersNow).disturbsPods
       ? await pass('copying', [baseFlag(volume.baseId)])
       : undefined
     for (const { freezer } of usersNow()) await markBusyFiles(dirname(freezer), (await stat(path)).dev, sinceMs)
     const { bavail, bsize } = await statfs(directory)
     if (first) spool.holdData(Math.min(maxSpoolBytes, (bavail * bsize) / 8))
-    const pods = new Quiescence(options, volume.namespace, usersNow)
+    const pods = new Quiescence(options, usersNow)
     spool.beforeReading = () => pods.freeze()
     spool.afterReading = () => pods.thaw()
     const flags = [`--tag=${pods.expected},${volume.tags}`, baseFlag(first?.id ?? volume.baseId)]

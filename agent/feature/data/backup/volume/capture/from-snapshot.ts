@@ -16,7 +16,7 @@ export async function captureSnapshot(
   progress: ReportProgress,
 ): Promise<Captured> {
   const { restic, clock, users, replicatedData, directory, signal } = options
-  const pods = new Quiescence(options, volume.namespace, () => users.of(volume.namespace, volume.claimName))
+  const pods = new Quiescence(options, () => users.of(volume.namespace, volume.claimName))
   progress('taking a snapshot')
   await using snapshot = await pods.withHooks(() => replicatedData.snapshot(volume.name))
   const spool = await openSpool(directory, volume.namespace, files)

@@ -1,8 +1,9 @@
-import { existsSync, readdirSync } from 'node:fs'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PodRef, PodStreams } from '../../../../../../api/server/pod/pod-streams.ts'
 import { within } from '../../../../../../mesh/clock/deadline.ts'
+import { KeyedMutex } from '../../../../../../mesh/concurrency/keyed-mutex.ts'
+import { writeAtomically } from '../../../../../../mesh/file/atomic-file.ts'
 import { thawAll } from '../../../../../worker/pod-freeze.ts'
 import type { Hook } from '../model/pod-policy.ts'
 
@@ -33,23 +34,37 @@ export interface Release {
   hooks: PodHook[]
 }
 
-export const releaseFileOf = (directory: string, namespace: string): string =>
-  join(directory, `release-${namespace}.json`)
+export const releaseFileIn = (directory: string): string => join(directory, 'release.json')
 
-/** Includes `release.json`, the only such file of release 0.3.0. */
-export const releaseFilesIn = (directory: string): string[] =>
-  (existsSync(directory) ? readdirSync(directory) : [])
-    .filter((name) => /^release.*\.json$/.test(name))
-    .map((name) => join(directory, name))
+/** The file of each running backup's Release. */
+const pending = new Map<Release, string>()
+const writers = new KeyedMutex()
 
-export const recordRelease = (file: string, release: Release): Promise<void> =>
-  writeFile(file, JSON.stringify(release), { mode: 0o600 })
+/** Concurrent backups are stored as one Release, which an earlier agent can read after a rollback. */
+function save(file: string): Promise<void> {
+  return writers.run(file, () => {
+    const all = [...pending.keys()].filter((one) => pending.get(one) === file)
+    if (all.length === 0) return rm(file, { force: true })
+    const joined: Release = { freezers: all.flatMap((one) => one.freezers), hooks: all.flatMap((one) => one.hooks) }
+    return writeAtomically(file, JSON.stringify(joined), { sync: 'none' })
+  })
+}
+
+/** Pass the same object to `release` later. */
+export async function recordRelease(file: string, recorded: Release): Promise<void> {
+  pending.set(recorded, file)
+  await save(file).catch((error) => {
+    pending.delete(recorded)
+    throw error
+  })
+}
 
 /** Thaws the pods and runs the post-backup commands. Returns their problems. */
-export async function release(file: string, exec: Exec, { freezers, hooks }: Release): Promise<string[]> {
-  thawAll(freezers)
-  const problems = await Promise.all(hooks.map((hook) => runHook(exec, hook)))
-  await rm(file, { force: true })
+export async function release(file: string, exec: Exec, recorded: Release): Promise<string[]> {
+  thawAll(recorded.freezers)
+  const problems = await Promise.all(recorded.hooks.map((hook) => runHook(exec, hook)))
+  pending.delete(recorded)
+  await save(file)
   return problems.filter((problem) => problem !== undefined)
 }
 

@@ -2,7 +2,7 @@ import { freeze, type Thaw } from '../../../../../worker/pod-freeze.ts'
 import type { VolumeUser } from '../../../../../worker/volume-users.ts'
 import type { Consistency } from '../model/backup.ts'
 import { type Hook, type PodPolicy, podPolicy } from '../model/pod-policy.ts'
-import { type Exec, type PodHook, recordRelease, release, releaseFileOf, runHook } from './hooks.ts'
+import { type Exec, type PodHook, recordRelease, release, releaseFileIn, runHook } from './hooks.ts'
 
 type User = VolumeUser & PodPolicy
 
@@ -21,8 +21,8 @@ export class Quiescence {
   #thawing: Promise<void> | undefined
 
   /** Throws if a pod's annotations are invalid. */
-  constructor({ exec, directory }: { exec: Exec; directory: string }, namespace: string, usersNow: () => VolumeUser[]) {
-    this.#options = { exec, releaseFile: releaseFileOf(directory, namespace) }
+  constructor({ exec, directory }: { exec: Exec; directory: string }, usersNow: () => VolumeUser[]) {
+    this.#options = { exec, releaseFile: releaseFileIn(directory) }
     this.#usersNow = usersNow
     this.#users = usersNow().map((user) => ({ ...user, ...podPolicy(user.pod) }))
     this.#frozen = this.#users.filter(({ isWriter, freezeMs }) => isWriter && freezeMs > 0)

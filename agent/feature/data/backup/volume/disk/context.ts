@@ -12,7 +12,7 @@ import { trashReplacedCall } from '../../../../../worker/volume/local-path/rpc.t
 import type { VolumeUsers } from '../../../../../worker/volume-users.ts'
 import type { LocalVolume } from '../../shared/volume.ts'
 import type { CaptureOptions } from '../capture/capture.ts'
-import { releaseFilesIn } from '../capture/hooks.ts'
+import { releaseFileIn } from '../capture/hooks.ts'
 
 /** What reading and writing a node's folders needs. An edge node has it too. */
 export interface DiskContext extends Omit<CaptureOptions, 'restic'> {
@@ -52,7 +52,7 @@ export function diskContext(node: DiskNeeds, clock: Clock, signal: AbortSignal):
 
 /** Whether an agent was killed during a backup or restore. */
 export const wasInterrupted = ({ directory, storage }: DiskContext): boolean =>
-  [...releaseFilesIn(directory), join(storage, '.restore')].some(existsSync)
+  [releaseFileIn(directory), join(storage, '.restore')].some(existsSync)
 
 /** Whether the folder belongs in this node's storage folder or in a `nodePath`. No other path is ever read or written. */
 export function isOwnFolder({ storage }: DiskContext, { name, path }: Pick<LocalVolume, 'name' | 'path'>): boolean {

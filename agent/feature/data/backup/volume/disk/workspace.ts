@@ -3,14 +3,13 @@ import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import { unpackRestic } from '../../../../../payload/restic-program.ts'
-import { releaseFilesIn, releaseRecorded } from '../capture/hooks.ts'
+import { releaseFileIn, releaseRecorded } from '../capture/hooks.ts'
 import type { DiskContext } from './context.ts'
 
 /** Cleans up after an agent that was killed during a backup or restore. Returns the function that unpacks restic once. */
 export async function openWorkspace(context: DiskContext): Promise<() => Promise<string>> {
   const { directory, socketDirectory, storage, payload, log } = context
-  const problems = await Promise.all(releaseFilesIn(directory).map((file) => releaseRecorded(file, context.exec)))
-  for (const error of problems.flat()) {
+  for (const error of await releaseRecorded(releaseFileIn(directory), context.exec)) {
     log.warn('a pod was not released after an interrupted backup', { error })
   }
   await mkdir(directory, { recursive: true, mode: 0o700 })
