@@ -15,7 +15,7 @@ import { proxyStateOf } from './ingress-state.ts'
 import { hostNetworkPorts, hostPortClaims, type Permit, podPermit, servicePermit } from './node-permits.ts'
 import { type Listener, type NodeReport, ownershipFieldsOf, reportAnnotation, reportOf } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
-import { nodeIpMissing, portRefused } from './warnings.ts'
+import { manyPortsRefused, nodeIpMissing, portRefused } from './warnings.ts'
 
 export interface NodeOwnershipOptions extends HostFactsOptions {
   client: Client
@@ -105,6 +105,7 @@ export class NodeOwnership {
     const all = [...refusals('Service', this.#services), ...refusals('pod', this.#pods)].sort((a, b) =>
       a.line < b.line ? -1 : 1,
     )
+    if (all.length > 5) all.push(manyPortsRefused(all.length))
     return [...this.#host.missingAddresses.map((address) => nodeIpMissing(address, this.#options.nodeName)), ...all]
   }
 

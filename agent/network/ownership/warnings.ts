@@ -29,3 +29,14 @@ export const portRefused = defineWarning(
     text: `the ${kind} ${key} is not fully served: ${reason}`,
   }),
 )
+
+export const manyPortsRefused = defineWarning(
+  {
+    code: 'port-refused-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'More than five Services and pods are refused a port.',
+    remedy: 'Read their events.',
+  },
+  (count: number) => ({ text: `${count} Services and pods do not get a port`, remedy: 'see their events' }),
+)

@@ -10,7 +10,7 @@ import { PolicyBudget } from './policy-budget.ts'
 import { hasRunning, policyPod } from './policy-pod.ts'
 import { PolicyRules, type PolicyRulesOptions } from './policy-rules.ts'
 import type { PolicyPod } from './policy-table.ts'
-import { policiesNotEnforced, policyTooLarge, policyUnsupported } from './warnings.ts'
+import { manyPoliciesUnsupported, policiesNotEnforced, policyTooLarge, policyUnsupported } from './warnings.ts'
 
 export interface NetworkPoliciesOptions extends PolicyRulesOptions {
   client: Client
@@ -63,6 +63,7 @@ export class NetworkPolicies {
       ...(refusal === undefined ? [] : [policiesNotEnforced(refusal)]),
       ...[...this.#budget.closed].map(([key, { why }]) => policyTooLarge(key, why)),
       ...[...this.#unknown].map((entry) => policyUnsupported(...entry)),
+      ...(this.#unknown.size > 1 ? [manyPoliciesUnsupported(this.#unknown.size)] : []),
     ]
   }
 

@@ -38,3 +38,14 @@ export const policyUnsupported = defineWarning(
     text: `the network policy ${policy} allows no traffic by rules with fields that this release does not support: ${fields.join(', ')}`,
   }),
 )
+
+export const manyPoliciesUnsupported = defineWarning(
+  {
+    code: 'network-policy-unsupported-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'More than one NetworkPolicy is unsupported.',
+    remedy: "Read the agent's log.",
+  },
+  (count: number) => ({ text: `${count} network policies have unsupported fields`, remedy: 'see the log' }),
+)

@@ -19,7 +19,7 @@ import type { Issuer } from './settings.ts'
 import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 import { followSources, type Sources } from './sources.ts'
-import { certificateNotRenewed } from './warnings.ts'
+import { certificateNotRenewed, manyCertificatesNotRenewed } from './warnings.ts'
 
 /** Events expire after an hour and clocks can jump, so problems are reported again and certificates rechecked. */
 const lookAgainMs = 50 * 60_000
@@ -64,7 +64,8 @@ export class CertificateController {
     const failing = [...this.#problems.keys()]
       .filter((key) => this.endsMs.has(key))
       .sort((a, b) => this.endsMs.get(a)! - this.endsMs.get(b)!)
-    return failing.map((key) => certificateNotRenewed(key, this.endsMs.get(key)!))
+    const each = failing.map((key) => certificateNotRenewed(key, this.endsMs.get(key)!))
+    return each.length > 5 ? [...each, manyCertificatesNotRenewed(each.length)] : each
   }
 
   async stop(): Promise<void> {

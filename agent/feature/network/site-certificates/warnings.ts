@@ -14,3 +14,14 @@ export const certificateNotRenewed = defineWarning(
     remedy: `see kubectl events -n ${secret.split('/')[0]}`,
   }),
 )
+
+export const manyCertificatesNotRenewed = defineWarning(
+  {
+    code: 'certificate-not-renewed-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'More than five certificates cannot be renewed.',
+    remedy: 'Run skein certificate list.',
+  },
+  (count: number) => ({ text: `${count} certificates are not renewed` }),
+)

@@ -4,7 +4,6 @@ import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Progress } from '../model/rpc.ts'
 import type { StoredProject } from './stored-project.ts'
-import { warningOf } from './waiting.ts'
 
 /** The node reserves a port for 30 s after a host program, such as Docker, has closed it. */
 const maxWaitMs = 35_000
@@ -21,7 +20,7 @@ export async function* awaitPorts(
   const deadlineMs = performance.now() + Math.min(project.timeoutMs, maxWaitMs)
   for (let isFirst = true; ; isFirst = false) {
     const warnings = await nodeWarnings()
-    const refusals = await Promise.all(publishing.map((pod) => refusalOf(project, pod, warnings)))
+    const refusals = publishing.map((pod) => refusalOf(project, pod, warnings))
     const reasons = refusals.filter(Boolean).join('; ')
     if (!reasons) return
     if (performance.now() >= deadlineMs)
@@ -31,15 +30,7 @@ export async function* awaitPorts(
   }
 }
 
-async function refusalOf(
-  project: StoredProject,
-  { metadata }: Pod,
-  warnings: readonly Warning[],
-): Promise<string | undefined> {
+function refusalOf(project: StoredProject, { metadata }: Pod, warnings: readonly Warning[]): string | undefined {
   const key = `pod/${project.namespace}/${metadata!.name}`
-  const warning = warnings.find(({ code, subject }) => code === 'port-refused' && subject === key)
-  if (warning) return warning.text
-  // An Event can expire or outlast the refusal, so it counts only if the list of warnings is incomplete, as in 0.3.0.
-  const isIncomplete = warnings.some(({ code }) => code === 'port-refused-more')
-  return isIncomplete ? warningOf(project, 'PortInUse', metadata!.uid) : undefined
+  return warnings.find(({ code, subject }) => code === 'port-refused' && subject === key)?.text
 }

@@ -63,11 +63,7 @@ async function resolves(project: StoredProject, name: string, current: Pod[]): P
 }
 
 /** The message of an Event about an object. */
-export async function warningOf(
-  project: StoredProject,
-  reason: string,
-  uid: string | undefined,
-): Promise<string | undefined> {
+async function warningOf(project: StoredProject, reason: string, uid: string | undefined): Promise<string | undefined> {
   return (await project.cached(events)).find((event) => event.reason === reason && event.involvedObject.uid === uid)
     ?.message
 }
