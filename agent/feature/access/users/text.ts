@@ -1,17 +1,15 @@
 import { privilegedGroup } from '../../../../api/auth/authorizer.ts'
+import { printableName } from '../../../../api/object/short-text.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { Revoked, Target } from './rpc.ts'
 import { type CertificateSummary, shortId, type UserOverview } from './shared/summary.ts'
 
 const dateOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10)
 
-/** Requesters choose the names in their certificates. Control characters must not reach root's terminal. */
-const printable = (text: string) => text.replace(/\p{C}/gu, '?')
-
 const table = (heads: string[], rows: string[][]) =>
   tableText(
     heads,
-    rows.map((row) => row.map(printable)),
+    rows.map((row) => row.map(printableName)),
   )
 
 export const paragraphs = (...parts: (string | false | undefined)[]): string => parts.filter(Boolean).join('\n\n')
@@ -49,7 +47,7 @@ export function revokedText(target: Target, revoked: Revoked): string {
     certificateTable(certificates) ||
       'No known certificate has this name. Check its spelling, including the prefix of an OIDC user.',
     similarUsers.length > 0 &&
-      `These users have a similar name, and still have access: "${printable(similarUsers.join('", "'))}".`,
+      `These users have a similar name, and still have access: "${printableName(similarUsers.join('", "'))}".`,
     unconfirmedNodes.length > 0 &&
       `These nodes did not confirm, and may allow access until they reconnect: ${unconfirmedNodes.join(', ')}. You can run this command there too.`,
     !revoked.isCommitted &&

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { unescape as percentDecoded } from 'node:querystring'
 import { domainToASCII } from 'node:url'
+import { printable } from '../../../../api/object/short-text.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { connectTo } from '../../../../mesh/outbound/connect.ts'
 import { unreachable } from '../../../../mesh/outbound/failure.ts'
@@ -88,10 +89,7 @@ async function reasonOf({ body, headers }: OutboundResponse, secrets: string): P
   const text = Buffer.from(first.value)
     .toString('utf8', 0, 4096)
     .replace(word, (one) => (isSecret(one) ? '*' : one))
-  return text
-    .replace(/[\s\p{Cc}]+/gu, ' ')
-    .trim()
-    .slice(0, 200)
+  return printable(text).replace(/\s+/g, ' ').trim().slice(0, 200)
 }
 
 /** The name for EHLO. Some relays refuse nodemailer's default for a host without a domain, which is `[127.0.0.1]`. */

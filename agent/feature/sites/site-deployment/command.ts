@@ -26,23 +26,20 @@ export const command: CommandModule<RunningNodeFlags & { namespace?: string }> =
   },
 }
 
-/** A message may come from a webhook. */
-const plain = (text = ''): string => text.replaceAll(/\p{C}/gu, ' ')
-
 function overview(rollouts: Rollout[]): string {
   const rows = rollouts.map(({ namespace, name, readySites = 0, selectedSites = 0, phase, message }) => [
     namespace,
     name,
     `${readySites}/${selectedSites}`,
     phase ?? '',
-    plain(message),
+    message ?? '',
   ])
   return tableText(['NAMESPACE', 'NAME', 'READY SITES', 'STATUS', 'MESSAGE'], rows)
 }
 
 function bySite(rollouts: Rollout[]): string {
   const rows = rollouts.flatMap(({ namespace, sites = [] }) =>
-    sites.map(({ site, phase, updated, message }) => [namespace, site, phase, updated ? 'yes' : 'no', plain(message)]),
+    sites.map(({ site, phase, updated, message }) => [namespace, site, phase, updated ? 'yes' : 'no', message ?? '']),
   )
   return tableText(['NAMESPACE', 'SITE', 'STATUS', 'UPDATED', 'MESSAGE'], rows)
 }

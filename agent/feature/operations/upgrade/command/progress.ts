@@ -1,3 +1,4 @@
+import { printable } from '../../../../../api/object/short-text.ts'
 import { sizeText } from '../../../../../api/schema/size-text.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
@@ -7,11 +8,9 @@ import { type Overview, upgradeStatusCall } from '../model/rpc.ts'
 /** This node restarts too, and a release that hangs responds to nothing until its trial ends. */
 const patienceMs = 65 * 60_000
 
-const plain = (text = ''): string => text.replaceAll(/\p{C}/gu, ' ')
-
 function headline({ version, phase, message, nodes }: Overview): string {
   const done = nodes.filter((node) => node.phase === 'Done').length
-  return `Upgrade to ${version}: ${phase}, ${done}/${nodes.length} nodes; ${plain(message)}`
+  return `Upgrade to ${version}: ${phase}, ${done}/${nodes.length} nodes; ${printable(message ?? '')}`
 }
 
 export function nodeTable({ nodes }: Overview): string {
@@ -22,7 +21,7 @@ export function nodeTable({ nodes }: Overview): string {
     isWindowOpen ? 'open' : 'closed',
     isOnline ? phase : `${phase} (offline)`,
     receivedBytes ? sizeText(receivedBytes) : '',
-    plain(message),
+    message ?? '',
   ])
   return tableText(['NODE', 'SITE', 'ROLE', 'WINDOW', 'STATUS', 'RECEIVED', 'MESSAGE'], rows)
 }
