@@ -1,4 +1,4 @@
-import { appendFileSync, lstatSync, rmSync } from 'node:fs'
+import { lstatSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { serverDevicePrefix } from '../../../../api/schema/server-devices.ts'
 import { isExtended } from '../../../../api/schema/validation/rule/resource-name.ts'
@@ -87,7 +87,8 @@ export class DevicePlugins {
       )
     }
     const plugin = await (await import('./device-plugin.ts')).DevicePlugin.connect(endpoint)
-    if (!this.#plugins.has(resource)) appendFileSync(this.#file, `\n${resource}`, { flush: true })
+    // In Bun 1.4.5, appendFile ignores `flush`.
+    if (!this.#plugins.has(resource)) writeFileSync(this.#file, `\n${resource}`, { flag: 'a', flush: true })
     this.#plugins.get(resource)?.close()
     this.#plugins.set(resource, plugin)
     const expire = () => {
