@@ -4,9 +4,9 @@ import { output } from '../../test/lab/command.ts'
 import { directOrProxied } from './connect.ts'
 import { hostProxy, usableProxy } from './proxy.ts'
 
-const { HTTPS_PROXY = '', NO_PROXY = '' } = process.env
-const useProxy = () => Object.assign(process.env, { HTTPS_PROXY: 'proxy.test:3128', NO_PROXY: 'near.test' })
-afterEach(() => void Object.assign(process.env, { HTTPS_PROXY, NO_PROXY }))
+const { https_proxy = '', no_proxy = '' } = process.env
+const useProxy = () => Object.assign(process.env, { https_proxy: 'proxy.test:3128', no_proxy: 'near.test' })
+afterEach(() => void Object.assign(process.env, { https_proxy, no_proxy }))
 
 test('a direct connection that works is the only attempt', async () => {
   useProxy()

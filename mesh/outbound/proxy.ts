@@ -26,9 +26,26 @@ export function upstreamProxy(target: URL, environment: NodeJS.ProcessEnv): stri
   return proxy.includes('://') ? proxy : `http://${proxy}`
 }
 
-/** This process's proxy for a URL. Loopback never has one. */
-export const hostProxy = (target: URL): string | undefined =>
-  /^(localhost|127\.[\d.]+|::1)$/.test(hostOf(target)) ? undefined : upstreamProxy(target, process.env)
+/**
+ * This process's proxy for a URL. Loopback never has one. Where curl and Bun's fetch differ from Go, it follows them: lower-case
+ * variables win, spaces also separate exceptions, and dots around a name are ignored.
+ */
+export function hostProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
+  if (/^(localhost|127\.[\d.]+|::1)$/.test(hostOf(target))) return undefined
+  const [HTTP_PROXY, HTTPS_PROXY, ALL_PROXY, exceptions = ''] = [
+    'http_proxy',
+    'https_proxy',
+    'all_proxy',
+    'no_proxy',
+  ].map((name) => (environment[name] || environment[name.toUpperCase()])?.replace(/^(""|'')$/, ''))
+  const NO_PROXY = exceptions
+    .split(/[\s,]/)
+    .map((entry) => entry.replace(/^\.|\.$/g, ''))
+    .join()
+  const url = new URL(target)
+  url.hostname = url.hostname.replace(/\.$/, '')
+  return upstreamProxy(url, { HTTP_PROXY, HTTPS_PROXY, ALL_PROXY, NO_PROXY })
+}
 
 /** Throws OutboundError for a malformed setting, so that no request bypasses the proxy by mistake. */
 export function usableProxy(text: string | undefined): URL | undefined {
@@ -42,7 +59,7 @@ export function usableProxy(text: string | undefined): URL | undefined {
 function matches(entry: string, target: URL): boolean {
   const host = hostOf(target)
   if (entry === '*' || entry === host) return true
-  const [network = '', bits] = entry.split('/')
+  const [network = '', bits = isIP(entry) === 6 ? '128' : undefined] = entry.split('/')
   if (bits !== undefined) {
     const [family, maxBits] = isIP(network) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const)
     if (!isIP(host) || isIP(host) !== isIP(network) || !/^\d+$/.test(bits) || Number(bits) > maxBits) return false
