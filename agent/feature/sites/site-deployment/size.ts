@@ -20,5 +20,6 @@ export function oversize(owner: SiteDeployment, bytes: number): SetAside | undef
 /** It grows with the cluster, so that further sites do not push out a SiteDeployment of ordinary size. */
 export function deploymentBudget(siteCount: number): WorkBudget {
   const perObject = 4_000_000 + 32_000 * siteCount
-  return new WorkBudget({ unit: 'bytes of Deployments', perObject, perNamespace: () => 4 * perObject, advice })
+  const perNamespace = () => 16_000_000 + 640_000 * siteCount
+  return new WorkBudget({ unit: 'bytes of Deployments', perObject, perNamespace, advice })
 }

@@ -58,11 +58,22 @@ export const noRange = (text: string): string =>
 export const overlap = (one: Range, other: Range): boolean =>
   one.family === other.family && one.first <= other.last && other.first <= one.last
 
-/** Each range is compared with all others. */
+/** In sorted ranges that do not overlap: the index of the first one that does not end before this one. */
+function positionOf(sorted: readonly { range: Range }[], { first }: Range): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (sorted[middle]!.range.last < first) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** The pools of all sites share one namespace. */
 const limits: WorkLimits = {
   unit: 'ranges',
   perObject: 1024,
-  perNamespace: () => 2048,
+  perNamespace: () => 8192,
   advice: 'the later ranges are not used, so join adjacent addresses into ranges',
 }
 
@@ -71,9 +82,10 @@ const limits: WorkLimits = {
  * ranges.
  */
 export function readPools(objects: readonly IPAddressPool[], inner: readonly string[]): Pool[] {
-  const taken = inner
+  const reserved = inner
     .flatMap((text) => parseRange(text) ?? [])
     .map((range) => ({ range, by: "the cluster's own addresses" }))
+  const taken: Record<Family, typeof reserved> = { IPv4: [], IPv6: [] }
   const budget = new WorkBudget(limits)
   const names = new Set<string>()
   return objects.toSorted(byCreation).map((object) => {
@@ -93,12 +105,14 @@ export function readPools(objects: readonly IPAddressPool[], inner: readonly str
       // The earlier ranges stay in use, so that their Services keep their addresses.
       if (refusal) return { ...pool, fault: refusal.message }
       const range = parseRange(text)
-      const other = range && taken.find((one) => overlap(one.range, range))
+      const sorted = range ? taken[range.family] : []
+      const at = range ? positionOf(sorted, range) : 0
+      const other = range && [...reserved, ...sorted.slice(at, at + 1)].find((one) => overlap(one.range, range))
       if (range === undefined) pool.fault ??= noRange(text)
       else if (other) pool.fault ??= `${text.trim()} overlaps ${other.by} and is ignored: choose other addresses`
       else {
         pool.ranges.push(range)
-        taken.push({ range, by: `the pool ${name}` })
+        sorted.splice(at, 0, { range, by: `the pool ${name}` })
       }
     }
     if (pool.ranges.length === 0) pool.fault ??= 'it has no addresses: name some in spec.addresses'
