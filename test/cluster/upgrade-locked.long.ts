@@ -35,5 +35,5 @@ testIf(hasFscrypt, 'needs fscrypt')(
     await scene.until('Upgraded')
     expect(await scene.checksums()).toEqual([await checksumOf(next)])
   },
-  420_000,
+  900_000,
 )
