@@ -45,7 +45,7 @@ export interface WorkLimits {
 
 const ageOf = ({ metadata }: KubernetesObject): string =>
   `${(metadata as { creationTimestamp?: string }).creationTimestamp} ${metadata?.name}`
-const shown = (amount: number): string => String(amount).replace(/\B(?=(\d{3})+$)/g, ',')
+const shown = (amount: number): string => amount.toLocaleString('en-US')
 
 /** The accounts of one pass over objects. Charge the oldest first, so that a new object displaces nothing. */
 export class WorkBudget {
