@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
 import { defineWarning, type Severity, type Warning } from '../../../framework/warning.ts'
 import { WarningCollector } from '../../../framework/warning-collector.ts'
+import { featureFailed } from '../../../framework/warnings.ts'
 import { activeAlerts } from './alert.ts'
 import { Debouncer } from './debouncer.ts'
 import { reportOf, uncertainNodes } from './report.ts'
@@ -42,6 +43,11 @@ test("a displaced alert stays open, and another namespace's alert is still resol
     0,
   )
   expect(due?.over.map(({ subject }) => subject)).toEqual(['quiet/web'])
+})
+
+test('the report of a node with a failed feature is incomplete', () => {
+  const reports = [reportOf('s1', [featureFailed('backup', 'no space', [])], []), reportOf('s2', [warn('sda')], [])]
+  expect(uncertainNodes(reports, ['s1', 's2'])).toEqual(['s1'])
 })
 
 test('no field of a warning has control characters', () => {

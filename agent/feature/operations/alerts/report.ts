@@ -3,7 +3,7 @@
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../framework/warning.ts'
 import { withinShares } from '../../../framework/warning-shares.ts'
-import { componentStarting, moreInNamespace } from '../../../framework/warnings.ts'
+import { componentStarting, featureFailed, moreInNamespace } from '../../../framework/warnings.ts'
 import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 
@@ -67,7 +67,9 @@ export function clusterWarnings(reports: readonly Report[], members: readonly st
   return [...silentNodes(reports, members), ...byKey.values()]
 }
 
-const incompleteCodes = [componentStarting, statusUnavailable, tooManyWarnings].map(({ kind }) => kind.code)
+const incompleteCodes = [componentStarting, featureFailed, statusUnavailable, tooManyWarnings].map(
+  ({ kind }) => kind.code,
+)
 
 /** Members whose report is missing or incomplete. A warning that one of them reported earlier may still be active. */
 export function uncertainNodes(reports: readonly Report[], members: readonly string[]): string[] {
