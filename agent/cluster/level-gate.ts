@@ -71,7 +71,10 @@ export class LevelGate {
 
   async #check(use: LevelUse): Promise<void> {
     await this.#request(use, true)
-    if (this.takeSnapshot === undefined) throw new AdminRefusal('the node is still starting: try again')
+    if (this.takeSnapshot === undefined)
+      throw new AdminRefusal(
+        `${use.what} needs a snapshot first, but the feature backup is still starting or has failed: see skein status`,
+      )
   }
 
   async #raise(use: LevelUse): Promise<{ snapshot?: string }> {

@@ -99,7 +99,8 @@ export class RotationDriver {
     const switched = { phase: 'switched', active: rotation.number, switchedMs: mesh.clock.nowMs() } as const
     await this.#write(rotation, switched, () => revokeJoinTokens(cluster.membership))
     // Earlier snapshots lack the keys of new volume backups, and a new recovery key opens none of them.
-    cluster.levels.takeSnapshot?.().catch(({ message }: Error) => {
+    const snapshot = cluster.levels.takeSnapshot?.() ?? Promise.reject(new Error('the feature backup is not running'))
+    snapshot.catch(({ message }: Error) => {
       log.warn('no snapshot with the new keys was taken: run skein snapshot take', { error: message })
     })
   }
