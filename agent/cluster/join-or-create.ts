@@ -16,6 +16,7 @@ import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
 import { WebSocketJoinDialler } from '../../mesh/websocket/join-dialler.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { assertFreeSpace } from '../framework/disk-space.ts'
+import { checkHost, UnusableRangeError } from '../network/pod-network/pod-network.ts'
 import {
   type ClusterSettings,
   type NodeAssignment,
@@ -106,6 +107,9 @@ async function found(
   stored: string | undefined,
 ): Promise<ClusterIdentity> {
   const assignment = firstAssignment(options)
+  // The ranges cannot be changed once the cluster exists.
+  const [obstacle] = checkHost(assignment).errors
+  if (obstacle !== undefined) throw new UnusableRangeError(obstacle)
   if (stored !== undefined) {
     await writeAssignment(directory.assignment, assignment)
     return { assignment, keyring: parseKeyring(directory.keyring, stored), created: {} }

@@ -16,6 +16,8 @@ test('nodes whose local network overlaps the pod range stay reachable, and recov
       [peer, edge].map(({ host }) => output(host.command(['ip', 'address', verb, '10.42.200.1/24', 'dev', 'wan']))),
     )
   await Promise.all([hub.up(), clash('add')])
+  // It refuses to create a cluster, and so can still join one.
+  expect(await peer.up().catch(String)).toMatch(/the agent ended with 1.*overlaps the route/s)
   await peer.start(['--join', await hub.token()])
   await edge.start(['--join', await hub.token('--edge')])
   const named = async () => {
