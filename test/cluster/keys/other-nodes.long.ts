@@ -47,8 +47,9 @@ test('a node of release 0.2.0 prevents a rotation, unless it is the stolen node'
     await lab.publicServer('s1', 1, { ...equipment, executable }),
     await lab.publicServer('s2', 2, equipment),
   ]
-  await old.up()
-  await peer.up(['--join', await old.token()])
+  // The old node is the learner: removing a sole voter of 0.2.0 loses the quorum, and 0.2.0 runs only with 0.1.0 or 0.3.0.
+  await peer.up(['--disable-secrets-encryption'])
+  await old.up(['--join', await peer.token()])
   expect(await peer.ask('keys', 'rotate').catch(String)).toContain('upgrade s1')
   expect((await keyringOf(peer)).format).toBe(1)
   expect(await peer.ask('keys', 'rotate', '--stolen', 's1', '--since', 'now', '--retire-after', '0s')).toContain(
