@@ -2,7 +2,7 @@
  * Health warnings. Each kind is defined once, in the `warnings.ts` beside the code that raises it, and its feature's manifest lists that
  * file. Programs identify a warning by its code and subject, never by its text. Pure.
  */
-import { printable } from '../../api/object/short-text.ts'
+import { printable } from '../../mesh/logger/printable.ts'
 
 /** `critical`: workloads, data or the control plane are affected now. `warning`: everything else. */
 export type Severity = 'critical' | 'warning'

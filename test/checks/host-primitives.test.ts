@@ -52,6 +52,16 @@ const primitives: Record<string, Primitive> = {
     refused: ["dlopen('libc.so.6', { flock: { args } })"],
     allowed: ['Kubernetes as a flock: every server'],
   },
+  'filters for control characters': {
+    file: 'mesh/logger/printable.ts',
+    pattern: /\.replace(All)?\(\s*\/[^/\n]*(\\p\{Cc?\}|\\(x|u00)1f|\^( |\\x20)-)/i,
+    exceptions: {
+      'agent/config/parse-config.ts': 'shows the code points in a misspelled key',
+      'api/server/request/call.ts': 'an HTTP header must be ASCII',
+    },
+    refused: ["a.replaceAll(/[<>\\p{C}]/gu, ' ')", "a.replace(/[\\x00-\\x1f]/g, '')", "a.replace(/[^ -~]/g, '?')"],
+    allowed: ['/\\p{Cc}/u.test(text)'],
+  },
   durations: {
     file: 'api/schema/form.ts',
     // A table of units, or a pattern that captures hours.

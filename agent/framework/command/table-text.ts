@@ -1,4 +1,4 @@
-import { printable } from '../../../api/object/short-text.ts'
+import { printable } from '../../../mesh/logger/printable.ts'
 
 /** Formats a table with a header row and aligned columns. */
 export function tableText(heads: readonly string[], rows: readonly (readonly string[])[]): string {

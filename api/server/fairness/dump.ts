@@ -1,3 +1,4 @@
+import { printableName } from '../../../mesh/logger/printable.ts'
 import { apiVersionOf } from '../../schema/resource.ts'
 import type { Levels } from './levels.ts'
 import type { PriorityLevel } from './priority-level.ts'
@@ -6,7 +7,7 @@ import type { FairTicket } from './ticket.ts'
 /** Rows of text in columns, as upstream's (Go's text/tabwriter). Users' names stay on their line. */
 function table(rows: unknown[][]): string {
   const texts = rows.map((row) =>
-    row.map((cell, index) => String(cell).replace(/[^\x20-\x7e]/g, '?') + (index < row.length - 1 ? ',' : '')),
+    row.map((cell, index) => printableName(String(cell)) + (index < row.length - 1 ? ',' : '')),
   )
   const widths = texts[0]!.map((_, column) => Math.max(...texts.map((row) => row[column]!.length)) + 1)
   const line = (row: string[]) =>

@@ -2,6 +2,7 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import { closeQuietly } from '../../link/first-to-open.ts'
 import type { PeerKey } from '../../link/links.ts'
+import { printable } from '../../logger/printable.ts'
 import { readmit } from '../admission.ts'
 import { clusterKeyPair, joinKeyPair } from '../cluster-key.ts'
 import { isSignedConnection, JoinMessages, type JoinResponse, signConnection } from '../join-protocol.ts'
@@ -147,7 +148,7 @@ export class RejoinService {
     if (isEarly && !(accepts && former && validInvitation(membership, this.#options.liveKeyring.current, former)))
       return
     this.#reportedMs.set(key, clock.monotonicMs())
-    const reason = typeof declined === 'string' ? declined.replace(/\p{C}/gu, ' ').slice(0, maxReasonLength) : undefined
+    const reason = typeof declined === 'string' ? printable(declined).slice(0, maxReasonLength) : undefined
     await membership.change('a former member asks to rejoin', () =>
       changeFormer(membership, [key], (record) => ({
         ...record,

@@ -1,3 +1,4 @@
+import { printable, printableName } from '../../../../mesh/logger/printable.ts'
 import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { isBareDate, parseTime } from '../../../framework/command/time.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
@@ -71,9 +72,9 @@ export function eventText(event: ShownEvent): string {
   const how = code >= 400 && message ? `${code} ${message}` : `${code}`
   const isBegun = stage === 'ResponseStarted' && code < 400
   const what = objectRef ? objectText(objectRef) : event.requestURI
-  const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${who}${as}: ${verb} ${what}: ${how}${isBegun ? ', begun' : ''}`
+  const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${printableName(who + as)}: ${verb} ${what}: ${how}${isBegun ? ', begun' : ''}`
   // Users choose names and messages, so control characters must not reach the terminal.
-  return line.replaceAll(/\p{C}/gu, ' ')
+  return printable(line)
 }
 
 function objectText({ resource = '', apiGroup, subresource, namespace, name }: NonNullable<SeenEvent['objectRef']>) {

@@ -1,4 +1,4 @@
-import { printable } from '../../../../api/object/short-text.ts'
+import { printable } from '../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type KeyStatus, phaseTexts, reasonTexts } from './shared/key-status.ts'
 

@@ -1,5 +1,5 @@
 import { privilegedGroup } from '../../../../api/auth/authorizer.ts'
-import { printableName } from '../../../../api/object/short-text.ts'
+import { printableName } from '../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { Revoked, Target } from './rpc.ts'
 import { type CertificateSummary, shortId, type UserOverview } from './shared/summary.ts'

@@ -1,4 +1,4 @@
-import { printable } from '../../../../api/object/short-text.ts'
+import { printable } from '../../../../mesh/logger/printable.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { printable } from '../../../../api/object/short-text.ts'
+import { printable } from '../../../../mesh/logger/printable.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'

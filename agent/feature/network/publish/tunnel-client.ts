@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Duplex } from 'streamx'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
+import { printableName } from '../../../../mesh/logger/printable.ts'
 import { sourceTest } from '../../../network/services/source-ranges.ts'
 import { socketSettings, splice } from '../../../network/splice.ts'
 import type { Route } from './allow-list.ts'
@@ -27,10 +28,7 @@ const redialBackoff = { firstMs: 250, maxMs: 10_000 }
 /** The length limit for a tunnel server's messages, which end up in events. */
 const maxSentence = 300
 
-const sentenceOf = (said: unknown): string =>
-  String(said)
-    .slice(0, maxSentence)
-    .replace(/[^ -~]/g, '?')
+const sentenceOf = (said: unknown): string => printableName(String(said).slice(0, maxSentence))
 
 /** Keeps a node's connection to one tunnel server. The server is untrusted: it can reach only what is published. */
 export class TunnelClient {

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { printableName } from '../../../../mesh/logger/printable.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import {
@@ -215,9 +216,7 @@ async function issuerOf(
 function listingText({ issuers, certificates }: CertificateListing): string {
   // Tenants write these Secrets, and a terminal obeys control characters.
   const rows = certificates.map(({ secret, names, signer, issuer, ends }) =>
-    [secret, issuerName(issuers, signer, issuer), ends.slice(0, 10), names.join(', ')].map((cell) =>
-      cell.replace(/[^ -~]/g, '?'),
-    ),
+    [secret, issuerName(issuers, signer, issuer), ends.slice(0, 10), names.join(', ')].map(printableName),
   )
   return [
     rows.length === 0 ? 'no certificate was issued yet' : tableText(['SECRET', 'ISSUER', 'EXPIRES', 'NAMES'], rows),

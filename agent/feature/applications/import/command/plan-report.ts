@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { printable } from '../../../../../api/object/short-text.ts'
+import { printable } from '../../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import { bytesText } from '../../../data/volumes/index.ts'
 import type { VolumeMover, VolumeState } from '../apply/volumes.ts'

@@ -6,6 +6,7 @@ import type { Call } from '../../../../../api/server/request/call.ts'
 import { isTrue } from '../../../../../api/server/request/query.ts'
 import { partialMetadata } from '../../../../../api/server/response/partial-metadata.ts'
 import { includedObject } from '../../../../../api/server/response/respond.ts'
+import { printable, printableName } from '../../../../../mesh/logger/printable.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { outlineOf } from '../model/origins.ts'
 import type { QueryContext } from '../model/query-context.ts'
@@ -19,15 +20,14 @@ const columns = printer<Operation>(
   columnsOf('Name', 'Age', 'User', 'Change', 'Loops#', 'Reason', '*Tool', '*Node'),
   (operation, nowMs) => {
     const { user, message, loops = 0, commit, reason = commit, tool, node } = operation.spec
-    const plain = (text = '') => text.replaceAll(/\p{C}/gu, ' ')
     return [
       operation.metadata.name,
       ageOf(operation, nowMs),
-      plain(user),
-      plain(message),
+      printableName(user),
+      printable(message),
       loops,
-      plain(reason),
-      plain(tool),
+      printable(reason ?? ''),
+      printable(tool ?? ''),
       node,
     ]
   },

@@ -1,7 +1,8 @@
+import { printable } from '../../../../../mesh/logger/printable.ts'
 import { momentForms, momentOf } from '../model/moment.ts'
 import { nameText, type ObjectDiff } from '../shared/kinds.ts'
 import { onNode } from './history-command.ts'
-import { momentIn, plain } from './log.ts'
+import { momentIn } from './log.ts'
 import { allNamespacesOption, objectsIn } from './object-arguments.ts'
 
 interface DiffFlags {
@@ -54,7 +55,7 @@ export function diffText({ change, lines, note, ...name }: ObjectDiff, color: bo
   const head = `${nameText(name)}: ${change}${note ? `; ${note}` : ''}`
   const shown = lines.map((line) => {
     const sign = colors[line[0]!]
-    return color && sign ? `${sign}${plain(line)}\x1b[0m` : plain(line)
+    return color && sign ? `${sign}${printable(line)}\x1b[0m` : printable(line)
   })
-  return [plain(head), ...shown].join('\n')
+  return [printable(head), ...shown].join('\n')
 }

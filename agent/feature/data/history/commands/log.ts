@@ -1,3 +1,4 @@
+import { printable, printableName } from '../../../../../mesh/logger/printable.ts'
 import { CommandError, usageStatus } from '../../../../framework/command.ts'
 import { momentForms, momentOf } from '../model/moment.ts'
 import type { LogRequest } from '../query/queries.ts'
@@ -102,15 +103,12 @@ export function momentIn(text: string): Moment {
 function operationText(operation: LoggedOperation): string {
   const { time, revision, user, message, loops } = operation
   const more = loops === 0 ? '' : ` (and ${loops} by controllers)`
-  return plain(`${time.slice(0, 19)}Z ${revision} ${user}: ${message}${more}${reasonText(operation)}`)
+  return printable(
+    `${time.slice(0, 19)}Z ${revision} ${printableName(user)}: ${message}${more}${reasonText(operation)}`,
+  )
 }
 
 /** The Git commit and the author's reason, for the end of a line. */
 export function reasonText({ reason, commit }: ShownOperation): string {
   return `${commit ? ` from commit ${commit}` : ''}${reason ? ` "${reason}"` : ''}`
-}
-
-/** Removes control characters, because users choose names and values and must not control the terminal. */
-export function plain(line: string): string {
-  return line.replaceAll(/\p{C}/gu, ' ')
 }

@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
+import { printable } from '../../../../../mesh/logger/printable.ts'
 import { type CommandContext, CommandError } from '../../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
 import { nameText, type ReversalSpec, type ReversalStatus } from '../shared/kinds.ts'
 import { diffText } from './diff.ts'
-import { plain } from './log.ts'
 
 /** The flags that undo and restore share. */
 export interface ReversalFlags {
@@ -37,12 +37,12 @@ export async function runReversal(
   let status = await history.reverse(spec, dryRun || isAsked)
   tell(status, context)
   if (isAsked && status.changes.length > 0) {
-    if (!(await agrees(`${plain(status.message)}: change ${countText(status)}? [y/N] `)))
+    if (!(await agrees(`${printable(status.message)}: change ${countText(status)}? [y/N] `)))
       throw new CommandError('nothing was changed')
     status = await history.reverse({ ...spec, digest: status.digest }, false)
     if (context.output === 'json' || status.obstacles.length > 0) tell(status, context)
   }
-  if (context.output === 'text') context.print(plain(`${status.message}: ${outcomeText(status)}`))
+  if (context.output === 'text') context.print(printable(`${status.message}: ${outcomeText(status)}`))
   if (status.unfinished) throw new CommandError('the request was only partly completed: the notes say what to do next')
   return 0
 }
@@ -51,13 +51,13 @@ export async function runReversal(
 function tell(status: ReversalStatus, { print, output, color }: CommandContext): void {
   const { message, changes, notes, obstacles } = status
   if (output === 'json') print(JSON.stringify(status))
-  else if (obstacles.length > 0) for (const one of obstacles) print(plain(`${nameText(one)}: ${one.message}`))
+  else if (obstacles.length > 0) for (const one of obstacles) print(printable(`${nameText(one)}: ${one.message}`))
   else {
     for (const change of changes) print(`${diffText(change, color)}\n`)
-    for (const note of notes) print(plain(`! ${note}`))
+    for (const note of notes) print(printable(`! ${note}`))
   }
   if (obstacles.length > 0)
-    throw new CommandError(plain(`${message} cannot be applied completely: nothing was changed`))
+    throw new CommandError(printable(`${message} cannot be applied completely: nothing was changed`))
 }
 
 const countText = ({ changes: { length } }: ReversalStatus) => (length === 1 ? '1 object' : `${length} objects`)

@@ -1,8 +1,9 @@
+import { printable, printableName } from '../../../../../mesh/logger/printable.ts'
 import { CommandError, usageStatus } from '../../../../framework/command.ts'
 import type { ShownOperation } from '../shared/kinds.ts'
 import { diffText } from './diff.ts'
 import { onNode } from './history-command.ts'
-import { plain, reasonText } from './log.ts'
+import { reasonText } from './log.ts'
 
 interface ShowFlags {
   secrets?: boolean
@@ -35,7 +36,7 @@ export function revisionIn(text: string): number {
 function operationText(operation: ShownOperation): string {
   const { revision, time, user, node, message, cause, tool } = operation
   const why = cause === undefined ? '' : `, because of revision ${cause}`
-  const head = plain(`revision ${revision}, ${time}, ${user} through ${node}: ${message}${why}`)
-  const said = plain(`${tool ? `with ${tool}` : ''}${reasonText(operation)}`).trim()
+  const head = printable(`revision ${revision}, ${time}, ${printableName(user)} through ${node}: ${message}${why}`)
+  const said = printable(`${tool ? `with ${tool}` : ''}${reasonText(operation)}`).trim()
   return said === '' ? head : `${head}\n${said}`
 }

@@ -1,5 +1,5 @@
+import { printable } from '../../../../../mesh/logger/printable.ts'
 import { onNode } from './history-command.ts'
-import { plain } from './log.ts'
 
 export const command = onNode<{ namespace?: string }>({
   description: 'The explanation follows the changes by controllers back to the user who caused them.',
@@ -16,7 +16,7 @@ export const command = onNode<{ namespace?: string }>({
     const object = name ? `${first}/${name}` : first
     for (const sentence of (await history.why({ object, namespace })).sentences) {
       const { text, depth, revision } = sentence
-      const line = `${depth > 0 ? '  because ' : ''}${plain(text)}${revision === undefined ? '' : ` [${revision}]`}`
+      const line = `${depth > 0 ? '  because ' : ''}${printable(text)}${revision === undefined ? '' : ` [${revision}]`}`
       context.print(context.output === 'json' ? JSON.stringify(sentence) : line)
     }
     return 0

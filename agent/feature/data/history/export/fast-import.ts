@@ -1,3 +1,4 @@
+import { printable, printableName } from '../../../../../mesh/logger/printable.ts'
 import type { ShownOperation } from '../shared/kinds.ts'
 import type { ExportedFile } from './commits.ts'
 
@@ -8,8 +9,8 @@ const data = (text: string) => `data ${Buffer.byteLength(text)}\n${text}\n`
 export function commitText({ revision, time, user, node, message, reason, tool, commit }: ShownOperation): string {
   const trailers = Object.entries({ Revision: revision, Node: node, Tool: tool, 'Applied-commit': commit })
   const lines = trailers.flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${value}`))
-  const body = [...(reason ? [reason, ''] : []), message, '', ...lines].map((line) => line.replaceAll(/\p{C}/gu, ' '))
-  const author = `${user.replaceAll(/[<>\p{C}]/gu, '_')} <> ${Math.floor(Date.parse(time) / 1000)} +0000`
+  const body = [...(reason ? [reason, ''] : []), message, '', ...lines].map(printable)
+  const author = `${printableName(user).replaceAll(/[<>]/g, '_')} <> ${Math.floor(Date.parse(time) / 1000)} +0000`
   return `commit refs/heads/main\ncommitter ${author}\n${data(`${body.join('\n')}\n`)}`
 }
 

@@ -3,6 +3,7 @@ import { externalDnsAnnotation } from '../../../../../api/object/host-claims.ts'
 import { shortened } from '../../../../../api/object/short-text.ts'
 import { parseDuration } from '../../../../../api/schema/form.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { printableName } from '../../../../../mesh/logger/printable.ts'
 import { formatAddress, parseAddress } from '../../../../network/address/address.ts'
 import { isHostName, plainName } from '../../../../network/address/host-name.ts'
 import { type ClaimingObjects, HostOwners, widerHosts } from '../../ingress/index.ts'
@@ -49,7 +50,7 @@ export function planZone(objects: ClaimingObjects, settings: ZoneSettings, siteZ
   const counts = new Map<string, number>()
   const unpublished: NameReport[] = []
   const report = (claim: Claim, state: NameReport['state'], message: string) => {
-    const name = shortened(claim.name, 253).replace(/[^ -~]/g, '?')
+    const name = printableName(shortened(claim.name, 253))
     if (unpublished.length < maxUnpublished)
       unpublished.push({ name, resource: resourceOf(claim), targets: [], state, message })
   }

@@ -1,6 +1,6 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
-import { printable } from '../../../../../api/object/short-text.ts'
+import { printable } from '../../../../../mesh/logger/printable.ts'
 import { field } from '../../../../framework/request-schema.ts'
 import { writeReport } from '../rollout/context.ts'
 import { nodePhases } from '../shared/kind.ts'

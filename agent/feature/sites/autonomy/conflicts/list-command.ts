@@ -1,3 +1,4 @@
+import { printable, printableName } from '../../../../../mesh/logger/printable.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import type { CommandModule } from '../../../../framework/command.ts'
@@ -28,8 +29,6 @@ export const command: CommandModule<RunningNodeFlags> = {
   },
 }
 
-const plain = (text: string): string => text.replaceAll(/\p{C}/gu, ' ')
-
 function listText(conflicts: Conflict[]): string {
   if (conflicts.length === 0) return 'There are no conflicts.'
   const rows = conflicts.map(({ metadata, spec }) => [
@@ -37,7 +36,7 @@ function listText(conflicts: Conflict[]): string {
     spec.siteName,
     targetText(spec.target),
     spec.reason,
-    plain(spec.site.authors.join(', ')),
+    printableName(spec.site.authors.join(', ')),
   ])
   return tableText(['NAME', 'SITE', 'OBJECT', 'REASON', 'CHANGED BY'], rows)
 }
@@ -54,5 +53,5 @@ function detailText({ metadata, spec, status }: Conflict): string {
     '',
     `To decide: skein resolve ${metadata.name} --keep site|main`,
   ]
-  return lines.map(plain).join('\n')
+  return lines.map(printable).join('\n')
 }

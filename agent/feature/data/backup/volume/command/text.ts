@@ -1,5 +1,5 @@
-import { printable } from '../../../../../../api/object/short-text.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
+import { printable } from '../../../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../../../framework/command/table-text.ts'
 import type { Progress } from '../model/backup.ts'
 import type { BackupListing, Outcome, Verdict } from '../model/rpc.ts'

@@ -1,6 +1,6 @@
 import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { printable } from '../../../../../../api/object/short-text.ts'
+import { printable } from '../../../../../../mesh/logger/printable.ts'
 import { startProgram } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import { linesOf } from '../../../../../framework/admin-socket/client.ts'

@@ -1,6 +1,6 @@
-import { printable } from '../../../../../../api/object/short-text.ts'
 import type { Clock } from '../../../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
+import { printable } from '../../../../../../mesh/logger/printable.ts'
 import type { Health } from '../model/backup.ts'
 import { collect, type RepositoryFiles } from '../restic/files.ts'
 import { Overlay } from '../restic/overlay.ts'
