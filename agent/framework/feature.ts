@@ -22,6 +22,8 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   name: string
   /** The line of `skein status` that shows how its start went. A line is ready when the last feature that names it has started. */
   readiness?: ComponentName
+  /** An agent that keeps crashing holds back the optional features without this field, then `serving`, then `pods`. */
+  neededFor?: 'repair' | 'pods' | 'serving'
   /** The commands that it adds to `skein`. */
   commands?: readonly CommandEntry[]
   /** The subcommands that it adds to other commands, by the name of the command. */

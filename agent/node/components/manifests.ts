@@ -92,6 +92,7 @@ export const siteClient = defineFeature({
 
 export const runtimeOutage = defineFeature({
   name: 'runtime-outage',
+  neededFor: 'repair',
   warnings: () => [import('../repair/warnings.ts')],
   load: () => import('../repair/runtime-outage.ts'),
   edge: 'same',
@@ -99,6 +100,7 @@ export const runtimeOutage = defineFeature({
 
 export const leaderHandover = defineFeature({
   name: 'leader-handover',
+  neededFor: 'repair',
   load: () => import('../repair/leader-handover.ts'),
   edge: servedByPeers,
 })
@@ -173,6 +175,7 @@ export const loopDelay = defineFeature({
 
 export const runtime = defineFeature({
   name: 'runtime',
+  neededFor: 'pods',
   readiness: 'runtime',
   warnings: () => [
     import('../../worker/image/integrity/warnings.ts'),

@@ -17,26 +17,20 @@ export interface Crashes {
 const shortRunMs = 60_000
 const holdMs = 600_000
 
-const forRepair = ['upgrade', 'backup-save', 'support-bundle', 'runtime-outage', 'leader-handover']
-const forPods = [...forRepair, 'runtime', 'volume-holder', 'alerts', 'bandwidth']
-const forServing = [...forPods, 'ingress', 'load-balancer', 'bgp', 'publish', 'site-dns', 'failover']
-/** The features that still start after this many crashes in a row. */
-const stages: [crashes: number, kept: string[]][] = [
-  [7, forRepair],
-  [5, forPods],
-  [3, forServing],
-]
+/** The number of crashes in a row after which a feature is held back, by its `neededFor`. */
+const crashLimits = { other: 3, serving: 5, pods: 7, repair: Number.POSITIVE_INFINITY }
 
 /** Pure. */
 export function holdsAfter(
   { count, error }: Crashes,
   entries: readonly ListEntry[],
 ): (feature: Feature) => OptionalFeature['hold'] {
-  const kept = new Set(stages.find(([crashes]) => count >= crashes)?.[1])
+  const kept = new Set<string>()
   for (const { feature, needs } of entries.toReversed())
-    if (kept.has(feature.name)) for (const { name } of needs) kept.add(name)
+    if (count < crashLimits[feature.neededFor ?? 'other'] || kept.has(feature.name))
+      for (const { name } of [feature, ...needs]) kept.add(name)
   const reason = `held back for ${holdMs / 60_000} minutes, because the agent crashed ${count} times in a row with "${error}"`
-  return ({ name }) => (kept.size === 0 || kept.has(name) ? undefined : { reason, durationMs: holdMs })
+  return ({ name }) => (kept.has(name) ? undefined : { reason, durationMs: holdMs })
 }
 
 /** Returns the crashes that directly preceded this start, and records the next one. Any other kind of restart resets the count. */

@@ -24,6 +24,7 @@ export const backup = defineFeature({
 /** Starts right after the store, so that a snapshot can be saved from a node that has no quorum. */
 export const snapshotSave = defineFeature({
   name: 'backup-save',
+  neededFor: 'repair',
   load: () => import('./save.ts'),
   edge: servedByPeers,
 })

@@ -13,6 +13,7 @@ export const volumes = defineFeature({
 /** Holds this node's images of `copied` and `mirrored` volumes, and provides them to its pods. */
 export const volumeHolder = defineFeature({
   name: 'volume-holder',
+  neededFor: 'pods',
   hooks: { checkHost: () => import('./node/check-host.ts'), uninstallAfterPods: () => import('./mirror/removal.ts') },
   load: () => import('./node/start.ts'),
   edge: { note: 'Has no `copied` or `mirrored` volumes.' },

@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Limits the rate and the hours of the images, upgrades and backups that cross a site's uplink. */
 export const bandwidth = defineFeature({
   name: 'bandwidth',
+  neededFor: 'pods',
   state: () => import('./settings.ts'),
   commands: [
     {

@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Announces LoadBalancer addresses and pod ranges to routers, with BIRD. */
 export const bgp = defineFeature({
   name: 'bgp',
+  neededFor: 'serving',
   state: () => import('./settings.ts'),
   commands: [
     { name: 'bgp', summary: 'announce LoadBalancer addresses to routers by BGP', load: () => import('./command.ts') },

@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Serves Ingresses and Gateways with HAProxy. */
 export const ingress = defineFeature({
   name: 'ingress',
+  neededFor: 'serving',
   state: () => import('./settings.ts'),
   commands: [
     {

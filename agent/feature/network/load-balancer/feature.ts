@@ -4,6 +4,7 @@ import { loadBalancerFlags } from './flags.ts'
 /** Allocates addresses to LoadBalancer Services and announces them on the local network. */
 export const loadBalancer = defineFeature({
   name: 'load-balancer',
+  neededFor: 'serving',
   state: () => import('./settings.ts'),
   flags: loadBalancerFlags,
   commands: [

@@ -4,6 +4,7 @@ import { publishFlags } from './flags.ts'
 /** Exposes applications behind NAT through a public host, by reverse tunnels. */
 export const publish = defineFeature({
   name: 'publish',
+  neededFor: 'serving',
   state: () => import('./settings.ts'),
   flags: publishFlags,
   commands: [

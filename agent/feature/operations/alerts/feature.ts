@@ -3,6 +3,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Sends alerts by webhook and email. */
 export const alerts = defineFeature({
   name: 'alerts',
+  neededFor: 'pods',
   state: () => import('./settings.ts'),
   commands: [
     {

@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Collects diagnostics from all nodes on request. It has no background work. */
 export const supportBundle = defineFeature({
   name: 'support-bundle',
+  neededFor: 'repair',
   commands: [
     {
       name: 'support-bundle',

@@ -10,6 +10,7 @@ export const upgradeCatchUp = defineFeature({
 /** Rolls out signed releases and reboots hosts, one node at a time. */
 export const upgrade = defineFeature({
   name: 'upgrade',
+  neededFor: 'repair',
   state: () => import('./model/settings.ts'),
   commands: [
     {

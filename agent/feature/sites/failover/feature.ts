@@ -3,6 +3,7 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Reports neighbours that have gone silent. The node controller decides from these reports which nodes are dead. */
 export const failover = defineFeature({
   name: 'failover',
+  neededFor: 'serving',
   state: () => import('./settings.ts'),
   commands: [
     {
