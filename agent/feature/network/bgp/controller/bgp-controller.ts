@@ -20,6 +20,7 @@ import { sessionsOf } from '../shared/sessions.ts'
 import type { Inputs } from './inputs.ts'
 import { planAdvertisements } from './plan-advertisements.ts'
 import { planPeers } from './plan-peers.ts'
+import { planBudget, withProblems } from './plan-size.ts'
 import { accepted, established, StatusWriter } from './statuses.ts'
 
 const all = () => [planKey]
@@ -68,9 +69,10 @@ export function bgpController(
         inputs.peers = []
         inputs.advertisements = []
       }
-      const peersByUid = new Map([...planPeers(inputs)].map(([object, peer]) => [uidOf(object), peer]))
+      const fit = planBudget(inputs)
+      const peersByUid = new Map([...planPeers(inputs, fit)].map(([object, peer]) => [uidOf(object), peer]))
       const peers = [...peersByUid.values()]
-      const advertisements = planAdvertisements(inputs, peers)
+      const advertisements = planAdvertisements(inputs, peers, fit)
       const verdicts = withStatus.flatMap((ref) =>
         listed(ref).map((object) => ({
           ref,
@@ -81,7 +83,7 @@ export function bgpController(
           },
         })),
       )
-      await writePlan({ peers, advertisements, problems: [...problems.values()] }, stored, writer)
+      await writePlan(withProblems({ peers, advertisements }, [...problems.values()]), stored, writer)
       await statuses.write(verdicts, writer, clock.nowMs())
       return undefined
     },

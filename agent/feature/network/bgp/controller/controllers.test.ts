@@ -73,6 +73,21 @@ test('a peer keeps its last valid settings, also under the next leader', async (
   expect((await plan()).peers[0]!.password).toBe('hunter2')
 })
 
+test('objects that do not fit into the plan say so, displace nothing, and start once there is room', async () => {
+  const advertisements = cluster.client.resource(bgpAdvertisementsRef, namespace)
+  const specOf = (kilobytes: number) => ({ peers: Array(kilobytes * 111).fill('router') })
+  await advertisements.create({ metadata: { name: 'huge' }, spec: specOf(70) })
+  await says(bgpAdvertisementsRef, 'huge', 'at most 64 kB')
+  for (let at = 10; at < 28; at++) await advertisements.create({ metadata: { name: `a${at}` }, spec: specOf(62) })
+  await says(bgpAdvertisementsRef, 'a27', 'limited to 900 kB')
+  const before = await plan()
+  await advertisements.patch('router', { spec: specOf(62) }, { type: 'merge' })
+  await says(bgpAdvertisementsRef, 'router', 'its last valid settings stay in use')
+  expect({ ...(await plan()), problems: [] }).toEqual({ ...before, problems: [] })
+  await advertisements.delete('a10')
+  await cluster.until('another one fits', async () => (await plan()).problems.length === before.problems.length)
+}, 60_000)
+
 test('MetalLB itself takes over, also from a namespace of its own', async () => {
   const labels = { app: 'metallb', component: 'controller' }
   const template = {

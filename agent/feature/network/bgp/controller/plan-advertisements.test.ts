@@ -4,6 +4,7 @@ import { emptyPlan } from '../model/plan.ts'
 import type { Inputs } from './inputs.ts'
 import { planAdvertisements } from './plan-advertisements.ts'
 import { planPeers } from './plan-peers.ts'
+import { planBudget } from './plan-size.ts'
 
 const metadata = { name: 'one', namespace: 'metallb-system' }
 const nothing = [{ matchLabels: { a: 'b' } }]
@@ -31,7 +32,8 @@ test.each<[BGPAdvertisement['spec'], string[], RegExp]>([
     previous: emptyPlan,
     report: (_, message) => problems.push(message),
   }
-  const [planned] = planAdvertisements(inputs, [...planPeers(inputs).values()])
+  const fit = planBudget(inputs)
+  const [planned] = planAdvertisements(inputs, [...planPeers(inputs, fit).values()], fit)
   expect(planned!.routes.map(({ prefix }) => prefix)).toEqual(prefixes)
   expect(problems.join()).toMatch(problem)
 })

@@ -5,24 +5,30 @@ import { readAdvertisement, readAliases } from '../model/advertisement.ts'
 import { attempt, InvalidField, quoted } from '../model/fields.ts'
 import type { AdvertisementSettings, PlannedAdvertisement, PlannedPeer } from '../model/plan.ts'
 import { type Inputs, keptNote } from './inputs.ts'
+import type { Fit } from './plan-size.ts'
 
 type Spec = AdvertisementSettings['spec']
 type Report = (message: string) => void
 
 /** Decides which prefixes each BGPAdvertisement announces, and from which nodes. */
-export function planAdvertisements(inputs: Inputs, peers: readonly PlannedPeer[]): PlannedAdvertisement[] {
+export function planAdvertisements(inputs: Inputs, peers: readonly PlannedPeer[], fit: Fit): PlannedAdvertisement[] {
   const aliases = aliasesOf(inputs)
   return inputs.advertisements.flatMap((object) => {
     const key = keyOf(object)
     const report: Report = (message) => inputs.report(object, message)
     const result = attempt(() => readAdvertisement(object, aliases))
-    const settings =
-      result instanceof InvalidField ? inputs.previous.advertisements.find((one) => one.key === key) : result
+    const before = inputs.previous.advertisements.find((one) => one.key === key)
+    const settings = result instanceof InvalidField ? before : result
     if (result instanceof InvalidField) report(result.message + (settings ? keptNote : ''))
     if (settings === undefined) return []
     const { spec } = settings
     const nodes = inputs.nodes.filter(({ metadata }) => isChosen(spec.nodeSelectors, metadata?.labels)).map(nameOf)
     const planned = { ...settings, key, nodes, routes: routesOf(spec, inputs, report) }
+    if (fit(object, planned, before) !== planned) {
+      // A full plan must not delay a withdrawal.
+      const wanted = new Set(planned.routes.map(({ address }) => address))
+      return before ? { ...before, routes: before.routes.filter(({ address }) => wanted.has(address)) } : []
+    }
     const gap = gapOf(planned, inputs.pools, peers)
     if (gap) report(gap)
     return planned

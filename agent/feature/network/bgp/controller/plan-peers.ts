@@ -5,9 +5,10 @@ import type { BGPPeer } from '../model/kinds.ts'
 import { readPassword, readPeer, readProfile } from '../model/peer.ts'
 import type { Bfd, PeerSettings, PlannedPeer } from '../model/plan.ts'
 import { type Inputs, keptNote } from './inputs.ts'
+import type { Fit } from './plan-size.ts'
 
 /** Decides which nodes connect to which routers. The older BGPPeer wins a conflict. */
-export function planPeers(inputs: Inputs): Map<BGPPeer, PlannedPeer> {
+export function planPeers(inputs: Inputs, fit: Fit): Map<BGPPeer, PlannedPeer> {
   const { report } = inputs
   for (const profile of inputs.profiles) {
     const result = attempt(() => readProfile(profile))
@@ -32,7 +33,9 @@ export function planPeers(inputs: Inputs): Map<BGPPeer, PlannedPeer> {
         )
       return !rival
     })
-    planned.set(peer!, { ...settings, name, nodes })
+    const before = inputs.previous.peers.find((one) => one.name === name)
+    const fitted = fit(peer!, { ...settings, name, nodes }, before)
+    if (fitted) planned.set(peer!, fitted)
   }
   return planned
 }

@@ -24,6 +24,10 @@ export function attempt<T>(read: () => T): T | InvalidField {
 
 export const maxUint32 = 2 ** 32 - 1
 const maxNetworks = 64
+/** Specs are copied into the plan, which all objects share. */
+const maxSpecBytes = 64_000
+
+export const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value) ?? '')
 
 export const quoted = (value: unknown): string => JSON.stringify(shortened(String(value), 80))
 
@@ -60,5 +64,7 @@ export function annotatedNetworks({ metadata }: KubernetesObject, name: string):
 }
 
 /** A later MetalLB's CRD may have more fields. Their empty defaults are harmless. */
-export const specFields = (spec: unknown, known: object): Fields =>
-  new Fields(spec, 'spec', Object.keys(known), { allowsUnknown: (_, value) => !value })
+export function specFields(spec: unknown, known: object): Fields {
+  if (jsonBytes(spec) > maxSpecBytes) refuse('spec', `expected at most ${maxSpecBytes / 1000} kB: shorten its lists`)
+  return new Fields(spec, 'spec', Object.keys(known), { allowsUnknown: (_, value) => !value })
+}
