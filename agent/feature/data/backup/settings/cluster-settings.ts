@@ -153,7 +153,12 @@ export class BackupSettings {
     const invalid = [
       ...problems.map(({ key, message }) => `${key}: ${message}`),
       ...unknownKeys.map((key) => `${key}: unknown key`),
-      ...this.listed.flatMap(({ address: { text } }) => (all.has(text) ? [] : `no node of ${text} is a full peer`)),
+      ...this.listed.flatMap(({ address: { text }, nodes = [] }) => {
+        if (!all.has(text)) return `no node of ${text} is a full peer`
+        return nodes.flatMap((node) =>
+          all.get(text)!.includes(node) ? [] : `the node ${node} of ${text} is not a full peer`,
+        )
+      }),
     ]
     return [
       ...(invalid.length > 0 ? [backupSettingsInvalid(invalid.slice(0, 5))] : []),

@@ -53,6 +53,8 @@ test.each([
 
 test('nothing restarts before the named canary, during a reboot or during a pause', () => {
   const rollout = new Rollout('a1! b1 c1')
+  rollout.upgrade.spec.canary = 'unknown'
+  expect(rollout.run()).toBe('Progressing')
   rollout.upgrade.spec.canary = 'c1'
   rollout.closed.add('c')
   expect(rollout.run()).toBe('Progressing')

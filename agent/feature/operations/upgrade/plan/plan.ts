@@ -103,6 +103,8 @@ function chooseNext(remaining: NodeFacts[], { upgrade, nodes, isOpen, rebooting 
   const groups = [named, edges, peers.filter(({ role }) => role !== 'leader'), peers, online]
   const candidates = groups.find((list) => list.length > 0) ?? []
   const isFirst = !isBack && !nodes.some(({ phase, isEdge }) => phase === 'Done' && !isEdge)
+  if (isFirst && canary && !nodes.some(({ name }) => name === canary))
+    return `there is no node ${canary}: correct or remove spec.canary`
   let reason: string | undefined
   for (const node of candidates) {
     const { name, site, phase, message } = node
