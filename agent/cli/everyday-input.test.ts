@@ -77,3 +77,9 @@ test('--since and --as-of accept the same times', () => {
   for (const text of ['soon', '2026-02-30']) expect(() => parseAsOf(text)).toThrow('--as-of: expected')
   for (const text of ['soon', '99999999999d']) expect(() => timeOf(text)).toThrow('expected a duration')
 })
+
+test.each(['pack --out', 'snapshot save'])('skein %s checks the path before it calls the node', async (words) => {
+  const write = (path: string) => skein([...words.split(' '), path])
+  expect(await write(join(root, 'absent', 'file'))).toStartWith(`1 skein: cannot find the directory ${root}/absent:`)
+  expect(await write(root)).toContain('is a directory')
+})

@@ -1,6 +1,6 @@
 import { appendFile, copyFile, type FileHandle } from 'node:fs/promises'
-import { resolve } from 'node:path'
 import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
+import { outputFile } from '../../framework/command/output-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { packedToken, tokenTail } from '../../payload/packed-token.ts'
@@ -23,7 +23,7 @@ export const command: CommandModule<Flags> = {
   },
   /** The copy is this executable with a token appended, which the loader ignores. Anyone who has it can join, hence mode 0700. */
   async run(flags, _args, context) {
-    const out = resolve(flags.out)
+    const out = outputFile(flags.out)
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
     const { token, warning } = await askNode(flags, tokenCall(flags), tokenRequest(flags))
     if (warning) context.log.warn(warning)

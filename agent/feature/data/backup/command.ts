@@ -7,6 +7,7 @@ import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
 import { streamAdmin } from '../../../framework/admin-socket/client.ts'
+import { outputFile } from '../../../framework/command/output-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
@@ -151,7 +152,7 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
     command.argument('<file>', 'file to write').option('--plain', "do not encrypt the cluster's keys")
   },
   async run({ dataDir, plain = false }, [path = ''], context) {
-    const file = resolve(path)
+    const file = outputFile(path)
     const { adminSocket } = dataDirectoryAt(resolve(dataDir))
     const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, saveSnapshotCall, { plain }), file)
     const isSealed = !plain
