@@ -206,3 +206,9 @@ test('the commands add and remove a destination, also for a node that is down', 
   expect(await announced()).toEqual(['s2:/usb'])
   expect((await client.resource(secrets, 'kube-system').list()).items).toEqual([])
 })
+
+test('an unknown node of a destination is named, although another node serves it', async () => {
+  await write('skein-backup', { destinations: `${bucket} nodes=s1,gone` })
+  await settle()
+  expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('the node gone of s3://backups/shop')])
+})
