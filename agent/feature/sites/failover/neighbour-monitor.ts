@@ -17,7 +17,6 @@ interface MonitorOptions {
   /** The witnesses that the Site names. */
   witnesses(): Promise<string[]>
   report(silent: string[]): void
-  suspected(): void
   log: Logger
 }
 
@@ -86,7 +85,6 @@ export class NeighbourMonitor {
     for (const node of silent)
       if (!before.includes(node)) log.info('a neighbour does not respond on the local network', { node })
     report(silent)
-    if (this.#watch.hasNewSuspect) this.#options.suspected()
     this.#error = undefined
     if (unlinked.size === 0) {
       this.#prober?.close()

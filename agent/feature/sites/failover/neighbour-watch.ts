@@ -57,11 +57,6 @@ export class NeighbourWatch {
     this.#suspicions.delete(name)
   }
 
-  /** Whether a neighbour has just missed its second round, which is an early sign of its death. */
-  get hasNewSuspect(): boolean {
-    return this.#names(({ rounds }) => rounds === 2).length > 0
-  }
-
   /** Sorted. */
   get silent(): string[] {
     return this.#names(({ rounds }) => rounds >= silentRounds)

@@ -32,13 +32,7 @@ interface Needs {
   log: Logger
 }
 
-interface Gives {
-  /** Calls the listener when a neighbour's host stops responding, about 5 s before the neighbour is reported. */
-  onSilentNeighbour(listener: () => void): void
-}
-
-export async function start(node: Needs): Promise<Started<Gives>> {
-  const listeners: (() => void)[] = []
+export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('failover')
   const { nodeName } = node.assignment
   const client = node.siteClient(`system:node:${nodeName}`)
@@ -46,15 +40,11 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const monitor = new NeighbourMonitor({
     witnesses: () => witnessesOf(client, siteOf(writer.node)),
     report: (silent) => writer.set(silent),
-    suspected() {
-      for (const listener of listeners) listener()
-    },
     log,
   })
   const unfollow = await followNeighbours(node, monitor, log)
   const admin = () => import('./admin.ts')
   return {
-    gives: { onSilentNeighbour: (listener) => void listeners.push(listener) },
     async stop() {
       writer.stop()
       await Promise.all([unfollow(), monitor.stop()])
