@@ -1,4 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
+import { output } from '../lab/command.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { finishRequests, startRequests } from '../lab/sites/pod-requests.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 
@@ -10,7 +12,7 @@ test('restarts of agents break no connection between neighbours, and lose no DNS
   await cluster.start()
   const [admin, { uplink, servers }] = [cluster.servers[0]!, cluster.sites[1]!]
   const script = `mkdir -p /www/cgi-bin; cd /www; echo ok >index.html
-printf '#!/bin/sh\\necho; until [ -e /stop ]; do echo .; sleep 0.1; done; echo end' >cgi-bin/stream
+printf '#!/bin/sh\\necho; printf . >>/streams; until [ -e /stop ]; do echo .; sleep 0.1; done; echo end' >cgi-bin/stream
 chmod +x cgi-bin/stream; exec httpd -f`
   const place = ['--image=skein.local/busybox:1', '--overrides={"spec":{"nodeName":"n3"}}', '--labels=app=web']
   await admin.kubectl(['run', 'web', ...place, '--command', '--', 'sh', '-c', script])
@@ -35,6 +37,25 @@ chmod +x cgi-bin/stream; exec httpd -f`
   expect([stdout.slice(-4), stderr, byName!.failed, byName!.over5s <= 1]).toEqual(['end\n', '', 0, true])
 }, 600_000)
 
+test('forwarded connections survive killed agents, within a site and between sites', async () => {
+  const [admin, { uplink }] = [cluster.servers[0]!, cluster.sites[1]!]
+  const inPod = (script: string) => admin.kubectl(['exec', 'web', '--', 'sh', '-c', script])
+  await inPod('rm /stop /streams')
+  const streams = ['192.168.2.2', '51.10.0.1'].map((address) =>
+    uplink.run(['curl', '-sS', `http://${address}:30080/cgi-bin/stream`], { timeoutMs: 300_000 }),
+  )
+  await cluster.until('both streams are open', async () => (await inPod('cat /streams')).startsWith('..'))
+  for (const server of cluster.servers) {
+    await server.end('SIGKILL')
+    await Bun.sleep(3000)
+    await server.up()
+    await Bun.sleep(4000)
+  }
+  await inPod('touch /stop')
+  const ends = (await Promise.all(streams)).map(({ stdout, stderr }) => stderr || stdout.slice(-4))
+  expect(ends).toEqual(['end\n', 'end\n'])
+}, 600_000)
+
 test("a killed agent's pods stay reachable from its neighbour", async () => {
   const [client, killed] = cluster.sites[1]!.servers
   const address = await client!.kubectl(['get', 'pod', 'web', '-o', 'jsonpath={.status.podIP}'])
@@ -46,3 +67,17 @@ test("a killed agent's pods stay reachable from its neighbour", async () => {
   console.log(results.join(''))
   await cluster.until('the pod responds', responds)
 }, 600_000)
+
+test('pods are reachable after a downgrade to 0.3.0, which ignores blackhole routes', async () => {
+  const release = await releaseExecutable('0.3.0')
+  for (const server of cluster.servers.toReversed()) {
+    await server.end('SIGTERM')
+    await output(['cp', '--remove-destination', release, server.executable])
+    await server.up()
+    expect(await server.host.output(['ip', 'route'])).toContain('blackhole')
+    for (const { name, host } of cluster.servers) {
+      const responds = async () => (await host.run(['curl', '-m', '2', 'http://127.0.0.1:30080/'])).exitCode === 0
+      await cluster.until(`the pod responds to ${name}`, responds)
+    }
+  }
+}, 2_400_000)

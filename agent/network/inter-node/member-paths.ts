@@ -172,7 +172,7 @@ export class MemberPaths {
       const isSame = isSameLink && link.heard === path.link.heard && Bun.deepEquals(node, path.node)
       const isSameWay = link.status.isLocal === path.link.status.isLocal && link.status.via === path.link.status.via
       if (known === undefined || !isSame || !isSameWay) this.#pending.add(path)
-      path.node = node
+      path.setNode(node, performance.now())
       this.all.set(name, path)
     }
     this.#areLinksStale = false

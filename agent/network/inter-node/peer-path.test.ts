@@ -1,23 +1,44 @@
 import { expect, test } from 'bun:test'
 import { addressOf, parseCidr } from '../address/address.ts'
+import type { Peer } from './peer.ts'
 import { type PathContext, PeerPath } from './peer-path.ts'
 
-test('a neighbour keeps its route while its agent restarts, and loses it if only the link returns', () => {
-  const message = { endpoints: [{ address: '10.0.0.2', port: 1 }], offered: ['route', 'link'], wakes: 0 }
-  let link = { status: {}, isLinked: true, sessionId: 1, heard: { keys: {}, message, sessionId: 1 } }
-  let isAlive = true
-  let isInnerAlive = false
-  const paths = () => [{ isAlive, address: '10.0.0.2', observed: { address: '10.0.0.1' } }]
-  const metrics = () => ({ paths: paths(), inner: { isAlive: isAlive || isInnerAlive, roundTripMs: 1 } })
+const message = { endpoints: [{ address: '10.0.0.2', port: 1 }], offered: ['route', 'link'], wakes: 0 }
+const node: Peer = { name: 'b', nodeAddress: addressOf('10.44.0.2'), podCidrs: [], outerAddresses: [] }
+
+function pathOf(linkOf: () => object, metrics: () => object): PeerPath {
   const prober = { metrics, schedule: { sweep() {} }, restart() {}, round: () => 0 }
-  const path = new PeerPath('b', 'b', false, {
-    links: { linkOf: () => link, hold: () => () => {}, announce() {} },
+  return new PeerPath('b', 'b', false, {
+    links: { linkOf, hold: () => () => {}, announce() {} },
     tunnel: { setPeer: () => prober, commit() {}, link: 9 },
     hasVxlan: true,
     underlay: () => ({ networks: [{ address: addressOf('10.0.0.1'), cidr: parseCidr('10.0.0.0/24'), link: 2 }] }),
     holdsEndpoints: () => true,
     idleAfterMs: 30_000,
   } as unknown as PathContext)
+}
+
+test('a new neighbour gets its route as soon as its Node appears', () => {
+  const link = { status: {}, isLinked: true, sessionId: 1, heard: { keys: {}, message, sessionId: 1 } }
+  const paths = [{ isAlive: true, address: '10.0.0.2', observed: { address: '10.0.0.1' } }]
+  const path = pathOf(
+    () => link,
+    () => ({ paths }),
+  )
+  for (let nowMs = 0; nowMs < 4000; nowMs += 250) path.update(nowMs)
+  path.setNode(node, 4000)
+  path.update(4000)
+  expect(path.transport?.kind).toBe('route')
+})
+
+test('a neighbour keeps its route while its agent restarts, and loses it if only the link returns', () => {
+  let link = { status: {}, isLinked: true, sessionId: 1, heard: { keys: {}, message, sessionId: 1 } }
+  let isAlive = true
+  let isInnerAlive = false
+  const paths = () => [{ isAlive, address: '10.0.0.2', observed: { address: '10.0.0.1' } }]
+  const metrics = () => ({ paths: paths(), inner: { isAlive: isAlive || isInnerAlive, roundTripMs: 1 } })
+  const path = pathOf(() => link, metrics)
+  path.setNode(node, 0)
   let nowMs = 0
   const kinds = new Set<string | undefined>()
   const run = (durationMs: number) => {
@@ -26,14 +47,14 @@ test('a neighbour keeps its route while its agent restarts, and loses it if only
       kinds.add(path.transport?.kind)
     }
   }
-  const restart = (sessionId: number) => {
+  const restart = (sessionId: number, offered = message.offered) => {
     isAlive = false
     link = { ...link, isLinked: false }
     run(2000)
     // The mesh starts before the pod network.
     link = { ...link, isLinked: true, sessionId }
     run(5000)
-    link = { ...link, heard: { keys: {}, message, sessionId } }
+    link = { ...link, heard: { keys: {}, message: { ...message, offered }, sessionId } }
     run(500)
   }
   run(60_000)
@@ -46,8 +67,8 @@ test('a neighbour keeps its route while its agent restarts, and loses it if only
   run(8000)
   link = { ...link, isLinked: false }
   run(60_000)
-  expect(path.transport?.kind).toBe('route')
-  restart(3)
+  expect([...kinds]).toEqual(['route'])
+  restart(3, ['link'])
   run(3000)
   expect(path.transport?.kind).toBe('link')
   // Once the link has carried probes, the route is known to be the part that failed.

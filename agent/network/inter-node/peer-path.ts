@@ -109,6 +109,11 @@ export class PeerPath {
     this.#wokeMs = this.#roundedMs = this.dueMs = nowMs
   }
 
+  setNode(node: Peer | undefined, nowMs: number): void {
+    if (node && !this.node) this.selector.restart(nowMs)
+    this.node = node
+  }
+
   /** Pods have used the path. Returns true if that woke it. */
   use(nowMs: number): boolean {
     this.usedMs = nowMs
@@ -213,7 +218,8 @@ export class PeerPath {
     }
     const before = { kind: selector.transport?.kind, offered: selector.offered.join() }
     const working = workingTransports(view, networks, forcedTransport)
-    if (this.#context.alwaysEncrypts)
+    // Without the peer's Node there are no routes to probe, and the selector would block these transports as broken.
+    if (this.#context.alwaysEncrypts || this.node === undefined)
       for (const [kind, transport] of working) if (isByKernel(transport)) working.delete(kind)
     if (!this.#context.hasVxlan) working.delete('vxlan')
     selector.update(working, offered, inner?.isAlive ?? false, nowMs)
@@ -235,7 +241,10 @@ export class PeerPath {
     const selected = this.selector.transport
     this.lastSelected = selected ?? this.lastSelected
     if (this.selector.isWorking) this.#noteRoute(selected!, nowMs)
-    else if (this.#lastRoute && this.#isOnLocalNetwork(formatAddress(this.#lastRoute.transport.gateway))) {
+    // The link to a killed agent looks connected until it times out. A running agent withdraws a route that has failed.
+    const isUnconfirmed = selected?.kind === 'link' && this.link.heard?.message.offered.includes('route')
+    const isDown = !this.selector.isWorking || isUnconfirmed
+    if (isDown && this.#lastRoute && this.#isOnLocalNetwork(formatAddress(this.#lastRoute.transport.gateway))) {
       // Nothing responds, so the neighbour's agent is down. Its kernel may still forward to its pods.
       this.transport = this.#lastRoute.transport
       return

@@ -1,4 +1,5 @@
 import { type NodeFacts, nodePorts } from '../address/frontend.ts'
+import { tunnelName, vxlanName } from '../netlink/device-names.ts'
 
 /** Two kinds of frontends: by destination address, and by port at any of this node's addresses. */
 export interface Kind {
@@ -57,11 +58,15 @@ export function baseChains(facts: NodeFacts): string[] {
   const { address, port } = kinds
   const isIpv4 = facts.family === 'IPv4'
   const loopback = isIpv4 ? '127.0.0.0/8' : '::1'
-  // Other nodes accept IPv6 packets for their pods only from the cluster's ranges, not from this node's LAN address.
-  const hidesAsNode = !isIpv4 && facts.nodeAddress !== undefined
+  const hidesAsNode = facts.nodeAddress !== undefined
   const hide = hidesAsNode ? 'goto hide-source' : 'masquerade fully-random'
+  // Masquerading would choose the same address on Skein's devices, but Linux forgets a masqueraded connection when its
+  // output device changes or disappears. Other nodes accept IPv6 only from the cluster's ranges, also over a plain route.
+  const toOtherNodes = isIpv4
+    ? [tunnelName(''), vxlanName('')].map((prefix) => `oifname "${prefix}*"`)
+    : [`ip daddr @cluster-networks ip daddr != ${podCidr}`]
   const hideSource = `chain hide-source {
-      ip daddr @cluster-networks ip daddr != ${podCidr} snat ip to ${facts.nodeAddress} fully-random
+      ${toOtherNodes.map((match) => `${match} snat ip to ${facts.nodeAddress} fully-random`).join('\n')}
       masquerade fully-random
     }`
   return [
