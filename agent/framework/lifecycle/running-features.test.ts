@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeEach, expect, test } from 'bun:test'
+import { afterAll, afterEach, beforeEach, expect, mock, test } from 'bun:test'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
 import { defineFeature, type Started } from '../feature.ts'
@@ -110,6 +110,61 @@ test('a source of status, warnings or metrics that fails costs only itself', asy
   ])
   warnings = () => []
   expect(await lines()).toHaveLength(2)
+})
+
+test('calls to a source that is slow do not pile up', async () => {
+  const status = mock(async () => ({}))
+  await running.start(empty.optional(feature('slow', async () => ({ status }))), {})
+  await Promise.all([running.status(), running.status()])
+  expect(status).toHaveBeenCalledTimes(1)
+})
+
+test("another feature's retries start no feature that is starting or held back", async () => {
+  const hanging = Promise.withResolvers<Started>()
+  const [slow, held, failing] = [mock(() => hanging.promise), mock(async () => ({})), mock(broken)]
+  const list = empty
+    .optional(feature('slow', slow))
+    .optional(feature('held', held))
+    .optional(feature('failing', failing))
+  void running.start(list, {}, ({ name }) =>
+    name === 'held' ? { reason: 'held back', durationMs: 600_000 } : undefined,
+  )
+  await until('it is retried', () => failing.mock.calls.length > 2)
+  hanging.resolve({})
+  expect([slow.mock.calls.length, held.mock.calls.length]).toEqual([1, 0])
+  await running.stop()
+  failing.mockClear()
+  await Bun.sleep(3 * startTimes.retry.maxMs)
+  expect(failing).not.toHaveBeenCalled()
+})
+
+test('a failed attempt is aborted and waits for its back-off, and a running feature has no deadline', async () => {
+  Object.assign(startTimes, { overdueMs: 10, cancelMs: 10, retry: { firstMs: 600_000, maxMs: 600_000 } })
+  const signals: AbortSignal[] = []
+  const noted = (name: string, start: () => Started) =>
+    feature(name, async ({ signal }: { signal: AbortSignal }) => {
+      signals.push(signal)
+      return start()
+    })
+  await running.start(empty.optional(noted('bad', broken)).optional(noted('good', () => ({}))), {})
+  await Bun.sleep(5 * startTimes.cancelMs)
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false])
+})
+
+test('a warning names the first cause of a chain', async () => {
+  const [network, pods] = [feature('network', broken), feature('pods', broken)]
+  await running.start(empty.optional(network).optional(pods, network).optional(feature('volumes', broken), pods), {})
+  expect(await lines()).toEqual(['the feature network is not running: broken (also affected: pods, volumes)'])
+})
+
+test('an edge node starts what each manifest declares for it', async () => {
+  running = new RunningFeatures({ role: 'edge', signal: new AbortController().signal, log })
+  const start = mock(async () => ({}))
+  const list = empty
+    .essential({ ...feature('absent', broken), edge: { note: 'None.' } })
+    .essential({ ...feature('other', broken), edge: { note: 'Other.', load: async () => ({ start }) } })
+  await running.start(list, {})
+  expect(start).toHaveBeenCalledTimes(1)
 })
 
 test('a feature can use only what its role and the features that it names provide', () => {
