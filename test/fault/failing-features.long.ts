@@ -83,10 +83,11 @@ test('an upgrade reaches a cluster that has neither a pod network nor backups', 
   await untilWarning('node-without-runtime', scene.first.name)
   const release = await scene.release('still-broken', { executable: faulty })
   await scene.start(release)
-  await scene.until('Upgraded')
+  const { snapshot } = await scene.until('Upgraded')
   expect(await scene.checksums()).toEqual([await checksumOf(release)])
   await inject('')
   for (const server of cluster.servers) await server.ready()
+  expect(await node.ask('snapshot', 'list', '--output', 'json')).toContain(snapshot!.split(' ')[0]!)
 })
 
 test('a leader with a failed feature hands over to a healthy voter', async () => {

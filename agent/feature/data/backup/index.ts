@@ -1,2 +1,2 @@
 export { saveEncryptedSnapshot } from './archive/snapshot.ts'
-export { takeSnapshotCall } from './rpc.ts'
+export { takeSnapshot } from './take.ts'

@@ -1,6 +1,5 @@
 /** Connects the rollout and the reboots to a running node. */
 
-import { join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
@@ -9,7 +8,6 @@ import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
-import { createPrivateDirectory } from '../../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { votersOf } from '../../../../mesh/raft/configuration.ts'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
@@ -21,7 +19,7 @@ import type { RunningNode } from '../../../framework/feature.ts'
 import { counter, gauge } from '../../../framework/metrics.ts'
 import { Reconciler, type Requeue } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { saveEncryptedSnapshot, takeSnapshotCall } from '../../data/backup/index.ts'
+import { takeSnapshot } from '../../data/backup/index.ts'
 import { releaseCall } from './model/peer-rpc.ts'
 import { configMapIn, rebootLockName } from './model/settings.ts'
 import {
@@ -64,16 +62,6 @@ function membersOf({ mesh: { links, consensus }, cluster }: Needs): ReturnType<C
     role: key === leader ? 'leader' : voters.includes(key) ? 'voter' : 'learner',
     isLinked: key === links.self || linked.has(key),
   }))
-}
-
-/** Returns the snapshot's name. If the backup feature is down, which this upgrade may be meant to repair, it saves a file instead. */
-async function snapshotBeforeUpgrade(node: Needs): Promise<string> {
-  const taken = await node.running.admin.call(takeSnapshotCall)
-  if (taken) return taken.name
-  const file = join(node.directory.upgrade, 'before-upgrade.snapshot')
-  await createPrivateDirectory(node.directory.upgrade)
-  await saveEncryptedSnapshot({ ...node, store: node.cluster.store }, file)
-  return `${file} on ${node.assignment.nodeName}`
 }
 
 export class UpgradeService {
@@ -148,9 +136,10 @@ export class UpgradeService {
   /** Takes the client of this node's term as leader, or undefined when that has ended. */
   lead(client: Client | undefined): void {
     void this.#leading?.stop()
-    const takeSnapshot = () => snapshotBeforeUpgrade(this.#node)
-    this.#leading =
-      client && this.#reconciler('rollout', leadRollout({ ...this.context, client }, takeSnapshot), 60_000)
+    const { running, cluster, mesh } = this.#node
+    const take = () =>
+      takeSnapshot({ ...this.#node, admin: running.admin, store: cluster.store, clock: mesh.consensus.clock })
+    this.#leading = client && this.#reconciler('rollout', leadRollout({ ...this.context, client }, take), 60_000)
     this.#leading?.wake()
   }
 

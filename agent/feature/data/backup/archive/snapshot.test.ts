@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { systemClock } from '../../../../../mesh/clock/clock.ts'
 import { createKeyring, type Keyring } from '../../../../../mesh/identity/keyring.ts'
 import { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import { createRecoveryKey, type RecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
@@ -19,6 +20,8 @@ import { serveAdmin } from '../../../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../../../framework/data-directory.ts'
 import { saveSnapshotCall } from '../rpc.ts'
 import { snapshotHandlers } from '../save.ts'
+import { clusterFingerprint, takenMsOf } from '../scheduled/name.ts'
+import { takeSnapshot } from '../take.ts'
 import { assignmentOf } from '../test/assignment.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
 import { restoreSnapshot, writeSnapshot } from './snapshot.ts'
@@ -85,6 +88,17 @@ test('a cluster comes back from its snapshot alone, on a fresh server, in a new 
   expect((await store.commit(put('registry/new', 'x'))).revision).toBe(old.store.revision + revisionGap + 1)
   await close()
   expect(await messageOf(restore(file, directory, recoveryKey.text))).toContain('already belongs to a node')
+}, 120_000)
+
+test('a snapshot taken while the backup feature is down is stored like the scheduled ones', async () => {
+  const directory = dataDirectoryAt(join(root, 'old'))
+  const sources = { store: old.store, liveKeyring: new LiveKeyring(keyring), assignment, directory }
+  const taken = await takeSnapshot({ ...sources, admin: new AdminRegistry(), clock: systemClock, log: silentLogger })
+  const [name = ''] = readdirSync(directory.snapshots)
+  expect(taken).toBe(`${name} on server-7`)
+  expect(takenMsOf(name, clusterFingerprint(keyring))).toBeNumber()
+  const restored = await restore(join(directory.snapshots, name), join(root, 'rolled-back'), recoveryKey.text)
+  expect(restored.revision).toBe(old.store.revision)
 }, 120_000)
 
 test('without the recovery key, or with another, nothing is restored', async () => {
