@@ -119,7 +119,7 @@ export class NodePodStreams implements PodStreams {
 
   #own(): PodStreams {
     if (this.#local !== undefined) return this.#local
-    const message = `the container runtime of node "${this.#nodeName}" is still starting: try again`
+    const message = `the container runtime of node "${this.#nodeName}" is starting or has failed: see skein status`
     throw new ApiError(503, 'ServiceUnavailable', message)
   }
 }

@@ -342,7 +342,7 @@ describe('nodes', () => {
     const error = await refused(streams.logs({ ...pod, nodeName: 'n1' }, log))
     expect([error.code, error.message]).toEqual([
       503,
-      'the container runtime of node "n1" is still starting: try again',
+      'the container runtime of node "n1" is starting or has failed: see skein status',
     ])
   })
 

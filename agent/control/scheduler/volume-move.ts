@@ -1,4 +1,5 @@
 /** Finds a node for a pod that cannot run on the primary of its volumes. The volume controller then hands them over. */
+import { hasCapability } from '../../../api/object/capabilities.ts'
 import { siteOf } from '../../../api/object/site.ts'
 import { holdersOf, type ReplicatedVolume, replicatedVolumes } from '../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../api/schema/generated/resources.ts'
@@ -68,7 +69,9 @@ function costOf(volume: ReplicatedVolume, node: Node, pod: Pod, snapshot: Snapsh
 /** A node that has just returned keeps these taints for a moment, which is no reason to move its volumes. */
 const absenceTaints = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
 
-function isReady({ spec, status }: Node): boolean {
+function isReady(node: Node): boolean {
+  const { spec, status } = node
+  if (!hasCapability(node, 'volume-holder')) return false
   if (spec?.taints?.some(({ key }) => absenceTaints.includes(key))) return false
   return status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 }

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { CommandError, type Subcommand } from '../../../../framework/command.ts'
 import { promoteVolumeCall } from '../rpc.ts'
-import { planText } from '../shared/promotion.ts'
+import { planText, runningPrimaryText } from '../shared/promotion.ts'
 
 type Flags = RunningNodeFlags & { to?: string; force?: boolean; yes?: boolean; dryRun?: boolean }
 
@@ -31,9 +31,7 @@ export const promote: Subcommand<Flags> = {
     if (!isJson) context.print(planText(plan))
     if (!flags.dryRun) {
       if (plan.isPrimaryRunning && !flags.force)
-        throw new CommandError(
-          `${plan.from} is running: kubectl drain ${plan.from} moves the volume without loss. To promote anyway, add --force`,
-        )
+        throw new CommandError(`${runningPrimaryText(plan)} To promote anyway, add --force`)
       if (!flags.yes && (isJson || !(await confirms(`Promote ${plan.to}? [y/N] `))))
         throw new CommandError('nothing was changed: to promote, answer y or add --yes')
       await askNode(flags, promoteVolumeCall, { ...request, to: plan.to, digest: plan.digest })

@@ -12,7 +12,7 @@ import { promoteSet } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import type { HolderReports } from '../holder/report.ts'
 import type { Loss } from '../shared/promotion.ts'
-import { askNodes, nodesOf } from './node-view.ts'
+import { askNodes, nodesOf, runsWithoutHolder } from './node-view.ts'
 import { setOf } from './volume-set.ts'
 
 export interface PromotionPlan {
@@ -27,13 +27,14 @@ export async function planPromotion(
   holders: HolderReports,
   name: string,
   options: { to?: string; isForced?: boolean } = {},
-): Promise<PromotionPlan> {
+): Promise<PromotionPlan & { isHolderDown: boolean }> {
   const { items: all } = await client.resource(replicatedVolumes).list()
   const volume = all.find((one) => nameOf(one) === name)
   if (!volume) throw new AdminRefusal(`there is no volume ${name}: see skein volumes list`)
   const from = volume.status.primary
   if (options.to === from) throw new AdminRefusal(`${from} is the primary already`)
-  const facts = nodesOf((await client.resource(nodes).list()).items, Date.now())
+  const { items: allNodes } = await client.resource(nodes).list()
+  const facts = nodesOf(allNodes, Date.now())
   const asked = namedNodes(volume.status).filter((node) => node !== from && (options.to ?? node) === node)
   const reports = await askNodes(holders, asked, volume)
   const linked = await linkedVolumes(
@@ -49,7 +50,13 @@ export async function planPromotion(
   const to = options.to ?? linked.find(({ status }) => status.promotion?.from === from)?.status.primary
   const result = promoteSet(members, facts, { ...options, to })
   if ('refusal' in result) throw new AdminRefusal(`${name} cannot be promoted: ${result.refusal}`)
-  return { from, to: result.to, volumes: result.promoted.map((one, index) => ({ ...one, volume: set[index]! })) }
+  const isHolderDown = allNodes.some((node) => nameOf(node) === from && runsWithoutHolder(node))
+  return {
+    from,
+    to: result.to,
+    isHolderDown,
+    volumes: result.promoted.map((one, index) => ({ ...one, volume: set[index]! })),
+  }
 }
 
 /** The controller then deletes the pods on the former primary. */

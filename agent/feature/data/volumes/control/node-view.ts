@@ -1,5 +1,6 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
 
+import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -19,6 +20,7 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
     health: ready?.status === 'True' ? 'ready' : absenceOf(node),
     forMs: Math.max(0, nowMs - Date.parse(ready?.lastTransitionTime ?? '')) || 0,
     deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
+    isHolderDown: !hasCapability(node, 'volume-holder'),
     isCordoned: node.spec?.unschedulable === true,
     ...volumeSupportOf(node),
   }
@@ -27,6 +29,12 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
 function absenceOf(node: Node): NodeFacts['health'] {
   if (node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return 'out-of-service'
   return verdictOf(node) === 'dead' ? 'dead' : 'away'
+}
+
+/** Such a node sends heartbeats and may run pods, but answers no request about its volumes. */
+export function runsWithoutHolder(node: Node): boolean {
+  const isHeard = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'Unknown') === true
+  return isHeard && absenceOf(node) === 'away' && !hasCapability(node, 'volume-holder')
 }
 
 export function nodesOf(all: readonly Node[], nowMs: number): Nodes {

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
+import { capabilitiesAnnotation } from '../../../../../api/object/capabilities.ts'
 import { nodes, pods, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { startBranchControl } from '../../../../control/branch-control.ts'
@@ -53,6 +54,31 @@ test('an uncordon cancels a slow handover, and an unused volume leaves a cordone
   await scene.of(statefulsets).delete('db')
   await scene.pass(3)
   expect((await scene.volume()).status).toMatchObject({ epoch: 3, primary: 'node-1' })
+})
+
+const setHolder = (node: string, state: string) =>
+  scene.patch(nodes, node, { metadata: { annotations: { [capabilitiesAnnotation]: `volume-holder=${state}` } } })
+
+test('a drain passes over a copy whose volume holder is down', async () => {
+  scene = await VolumeScene.start(['a', 'a', 'a'])
+  await scene.run('copied')
+  await setHolder('node-1', 'failed')
+  await scene.drain('node-0')
+  expect(await scene.podNode()).toBe('node-2')
+})
+
+test("a handover is cancelled when its target's volume holder fails, and repeated when it runs again", async () => {
+  scene = await VolumeScene.start()
+  await scene.run('copied')
+  scene.isStalled = true
+  await scene.drain('node-0')
+  await setHolder('node-1', 'failed')
+  await scene.pass(3)
+  expect((await scene.volume()).status.handover).toBeUndefined()
+  scene.isStalled = false
+  await setHolder('node-1', 'ok')
+  await scene.pass(15)
+  expect(await scene.podNode()).toBe('node-1')
 })
 
 test('a pod with spec.nodeName pulls its volume', async () => {

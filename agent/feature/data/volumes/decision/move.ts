@@ -1,6 +1,6 @@
 import { holdersOf, type VolumeSpec, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { beginHandover, cancelHandover, completeHandover, isCurrentPeer } from './handover.ts'
-import { areNeighbours, type Nodes } from './node-facts.ts'
+import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { canHold } from './placement.ts'
 
 /** What the pods of a volume need. */
@@ -13,9 +13,11 @@ export interface Demand {
   isIdle: boolean
 }
 
+const canTakePart = (node: NodeFacts | undefined): node is NodeFacts => node?.health === 'ready' && !node.isHolderDown
+
 /** Begins, completes or cancels a handover. Undefined if there is nothing to do now. */
 export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, demand: Demand): VolumeState | undefined {
-  const isReady = (name: string): boolean => nodes.get(name)?.health === 'ready'
+  const isReady = (name: string): boolean => canTakePart(nodes.get(name))
   const { handover } = state
   if (handover) {
     const { to } = handover
@@ -28,7 +30,7 @@ export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, dem
   }
   if (demand.isUsed || !isReady(state.primary)) return undefined
   const target = nodes.get(demand.wanted ?? (demand.isIdle ? drainTarget(state, nodes) : undefined) ?? '')
-  if (target?.health !== 'ready' || !(holdersOf(state).includes(target.name) || canHold(target, spec))) return undefined
+  if (!canTakePart(target) || !(holdersOf(state).includes(target.name) || canHold(target, spec))) return undefined
   return beginHandover(state, spec.mode, target.name)
 }
 
@@ -38,6 +40,6 @@ function drainTarget(state: VolumeState, nodes: Nodes): string | undefined {
   if (!primary?.isCordoned) return undefined
   return holdersOf(state).find((name) => {
     const node = nodes.get(name)
-    return node?.health === 'ready' && !node.isCordoned && areNeighbours(primary, node)
+    return canTakePart(node) && !node.isCordoned && areNeighbours(primary, node)
   })
 }

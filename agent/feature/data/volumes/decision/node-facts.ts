@@ -12,6 +12,8 @@ export interface NodeFacts {
   forMs: number
   /** Since the verdict `dead`, if its time is known. A node that was cut off may have run until then. */
   deadForMs?: number | undefined
+  /** The feature volume-holder does not run there, although the node may be ready. */
+  isHolderDown?: boolean
   isCordoned: boolean
   modes: readonly VolumeMode[]
   freeBytes: number

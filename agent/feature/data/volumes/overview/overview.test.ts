@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { capabilitiesAnnotation } from '../../../../../api/object/capabilities.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import {
+  nodes,
   persistentvolumeclaims,
   persistentvolumes,
   statefulsets,
@@ -9,7 +11,7 @@ import { messageOf } from '../../../../../test/lab/failure.ts'
 import { manifestFor } from '../../../../worker/volume/local-path/folder-manifest.ts'
 import { VolumeScene } from '../control/test/scene.ts'
 import type { VolumeListing } from '../listing.ts'
-import { planText } from '../shared/promotion.ts'
+import { planText, runningPrimaryText } from '../shared/promotion.ts'
 import { promote } from './promotion.ts'
 import { ofNamespace } from './report-api.ts'
 import type { Sources } from './sources.ts'
@@ -59,6 +61,21 @@ test('a promotion shows the loss first, and is stored only as it was confirmed',
   expect((await scene.volume()).status.primary).toBe('node-0')
   await promote(await sources(), { ...request, digest: plan.digest })
   expect((await scene.volume()).status.primary).toBe('node-1')
+})
+
+test('a primary without its volume holder counts as running until it is off', async () => {
+  await scene.patch(nodes, 'node-0', {
+    metadata: { annotations: { [capabilitiesAnnotation]: 'volume-holder=failed' } },
+  })
+  const down = await sources()
+  const { ask } = down.holders
+  down.holders.ask = (node) => (node === 'node-0' ? Promise.reject(new Error('no holder')) : ask(node))
+  const plan = await promote(down, request)
+  expect(plan.isPrimaryRunning).toBe(true)
+  expect(runningPrimaryText(plan)).toContain('may still be writing')
+  await scene.killPrimary()
+  await scene.pass(60)
+  expect((await promote(down, request)).isPrimaryRunning).toBe(false)
 })
 
 test('a deleted volume is shown only to its own namespace, and is found only if the name is unambiguous', async () => {

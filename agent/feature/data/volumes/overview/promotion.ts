@@ -30,13 +30,14 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   if (keepsPrimary || !(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
     return promoteAlone(sources, volume, request)
   const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
-  const { from, to } = plan
-  const isPrimaryRunning = from !== current || (primary !== undefined && !primary.missing && !primary.isWaiting)
+  const { from, to, isHolderDown } = plan
+  const isPrimaryRunning =
+    from !== current || isHolderDown || (primary !== undefined && !primary.missing && !primary.isWaiting)
   const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
   const digest = digestOf(to, isPrimaryRunning, terms)
   if (isConfirmed(request, digest)) await applyPromotion(client, plan)
   const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
-  return { from, to, isPrimaryRunning, volumes, digest }
+  return { from, to, isPrimaryRunning, isHolderDown, volumes, digest }
 }
 
 async function keepWaitingPrimary(

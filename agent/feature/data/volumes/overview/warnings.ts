@@ -12,7 +12,7 @@ export const volumeWithoutCopy = defineWarning(
   (pvc: string, count: number, wanted: number) => ({
     object: pvc,
     text: `the PVC ${pvc} has ${count === 0 ? 'no copy' : `only ${count} of ${wanted} copies`}`,
-    remedy: 'add a server, or free disk space on another node',
+    remedy: "add a server to the primary's site, or free disk space on another node",
   }),
 )
 

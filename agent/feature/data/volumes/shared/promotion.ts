@@ -15,8 +15,10 @@ export type Loss =
 export interface PromotionPlan {
   from: string
   to: string
-  /** The primary responds, so a drain would move the volumes without loss. */
+  /** The primary responds, so the volumes can be moved without loss. */
   isPrimaryRunning: boolean
+  /** Only its agent responds. It can neither hand the volumes over nor stop the pods that write to them. */
+  isHolderDown?: boolean
   /** The primary continues without its mirror and without quorum. */
   isAlone?: boolean
   /** The volumes of one pod are promoted together. */
@@ -54,4 +56,11 @@ function lossText(loss: Loss, from: string): string {
       ? ''
       : ` (at most ${periodText(loss.lagSeconds)} of writes until the last contact with ${from})`
   return `all writes after ${new Date(loss.takenAtMs).toISOString().slice(0, 19)}Z${bound}`
+}
+
+/** What to do instead of a promotion while the primary runs. */
+export function runningPrimaryText({ from, isHolderDown }: PromotionPlan): string {
+  return isHolderDown
+    ? `${from} is running without the feature volume-holder, and its pods may still be writing: see skein status there, or power it off.`
+    : `${from} is running: kubectl drain ${from} moves the volume without loss.`
 }

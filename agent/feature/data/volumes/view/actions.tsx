@@ -10,7 +10,7 @@ import {
   useFields,
   useResponse,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type PromotionPlan, planText } from '../shared/promotion.ts'
+import { type PromotionPlan, planText, runningPrimaryText } from '../shared/promotion.ts'
 import { type DeletedSummary, pvcText, type VolumeSummary } from '../shared/summary.ts'
 
 /** A folder's ID is unique only on its node. A replicated volume belongs to no single node. */
@@ -70,7 +70,7 @@ function Promote({ volume }: { volume: VolumeSummary }) {
       <Failure error={error} />
       {!plan && !error && <Empty isLoading />}
       {plan?.isPrimaryRunning ? (
-        <p>{plan.from} is running. Drain that node to move the volume without loss.</p>
+        <p>{runningPrimaryText(plan)}</p>
       ) : (
         <Notes lines={plan && planText(plan).split('\n')} />
       )}
