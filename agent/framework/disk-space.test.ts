@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { testAsRoot } from '../../test/lab/as-root.ts'
 import { output } from '../../test/lab/command.ts'
 import { hasRoot } from '../../test/lab/root.ts'
-import { assertFreeSpace } from './disk-space.ts'
+import { assertFreeSpace, noteFullDisk } from './disk-space.ts'
 
 let disk: string
 
@@ -24,4 +24,12 @@ testAsRoot('a disk that is too small for a new node is named, with what is neede
 
 test('any other disk will do', async () => {
   await assertFreeSpace(import.meta.dir)
+})
+
+testAsRoot('an error names the disk only if it is full', async () => {
+  const error = new Error('disk I/O error')
+  await noteFullDisk(error, disk)
+  await output(['fallocate', '-l', '20M', join(disk, 'ballast')])
+  await noteFullDisk(error, disk)
+  expect(error.message).toBe(`disk I/O error; the disk of ${disk} is full: free some space`)
 })

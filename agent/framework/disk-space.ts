@@ -13,3 +13,13 @@ export async function assertFreeSpace(directory: string): Promise<void> {
     `${inMb(free)} are free at ${directory}, and a new node needs ${inMb(neededBytes)}: free some space, or choose another disk with --data-dir`,
   )
 }
+
+/** Names a full disk in the error of a failed start. SQLite reports it as "disk I/O error", which suggests broken hardware. */
+export async function noteFullDisk(error: unknown, directory: string): Promise<void> {
+  const disk = await statfs(directory).catch(() => undefined)
+  if (!(error instanceof Error) || !disk || disk.bavail * disk.bsize >= 1e6) return
+  // The message of a DOMException has no setter.
+  Object.defineProperty(error, 'message', {
+    value: `${error.message}; the disk of ${directory} is full: free some space`,
+  })
+}

@@ -4,6 +4,7 @@ import type { Role } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { startsAsEdge } from '../cluster/first-start.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
+import { noteFullDisk } from '../framework/disk-space.ts'
 import { RunningFeatures } from '../framework/lifecycle/running-features.ts'
 import { quarantine } from '../framework/object-work/quarantine.ts'
 import { assertNoneRuns } from '../framework/status.ts'
@@ -38,6 +39,7 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
     const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context, holds), aborted])
     return { firstSecrets, stop }
   } catch (error) {
+    await noteFullDisk(error, directory.root)
     await stop()
     throw error
   }
