@@ -80,20 +80,6 @@ test('a chart comes from a private OCI registry, in the pod network and in the h
   expect(await kubectl('get nodes -l !skein.local/helm -o name')).toBe('')
 })
 
-test('where a user has edit, values cannot grant a role until an administrator allows it', async () => {
-  await kubectl('create namespace shop')
-  await kubectl('-n shop create rolebinding ann --clusterrole=edit --user=ann')
-  const binding = await kubectl('create rolebinding more --clusterrole=admin --user=ann --dry-run=client -o json')
-  await apply(helmChart('shop', 'plain'))
-  await apply(helmChart('shop', 'roles', { values: { extra: [JSON.parse(binding)] } }))
-  await untilReady('-n shop plain')
-  await until('the chart says why it fails', async () =>
-    /forbidden.*only the role edit/s.test(await kubectl('-n shop get helmchart roles -o json')),
-  )
-  await kubectl('-n shop create rolebinding helm --clusterrole=admin --serviceaccount=shop:helm-roles')
-  await untilReady('-n shop roles')
-})
-
 test('an installation finishes once, although the leader is killed meanwhile', async () => {
   await until('all three vote', async () => (await servers[0]!.status())?.quorum?.voters.length === 3, 200_000)
   const leader = await leaderOf(servers)

@@ -3,7 +3,6 @@ import {
   configmaps,
   jobs,
   pods,
-  rolebindings,
   secrets,
   serviceaccounts,
 } from '../../../../api/schema/generated/resources.ts'
@@ -32,7 +31,6 @@ import {
   jobOf,
   ownedMetadata,
   requestLabel,
-  roleFor,
   secretName,
 } from './objects.ts'
 import { hasCondition, type Progress, progressOf, workingPhase } from './progress.ts'
@@ -53,7 +51,6 @@ export function chartKeysOf({ metadata }: KubernetesObject): string[] {
 export class ChartJobs {
   readonly #namespace: string
   readonly #name: string
-  readonly #role: string
 
   constructor(
     private readonly context: ControlContext,
@@ -63,14 +60,10 @@ export class ChartJobs {
     const { namespace, name } = splitKey(key)
     this.#namespace = namespace
     this.#name = name
-    this.#role = roleFor(namespace, context.informers.of(rolebindings).list(namespace))
   }
 
   /** Takes the next step. `Deployed` means that the Job has succeeded, also for a deleted HelmChart. */
   async advance(chart: HelmChart): Promise<Progress> {
-    // First, because a user with `edit` can make the later steps fail. A binding's role cannot be updated.
-    if (await this.#unbind(this.#role))
-      return { phase: workingPhase(chart), installedInputs: chart.status?.installedInputs }
     const refusal = await this.#authorRefusal(chart)
     // Before the inputs are read, because a missing Secret leaves a running Job alone.
     if (refusal && this.isRunning) {
@@ -103,7 +96,7 @@ export class ChartJobs {
       if (hasCondition(job, 'Failed')) await this.revoke()
       else await this.#grant(chart, inputs)
       if (job.spec?.suspend) await this.writer.update(jobs, { ...job, spec: { ...job.spec, suspend: false } })
-      const progress = progressOf(chart, job, this.#labelled(pods), this.context.clock.nowMs(), this.#role)
+      const progress = progressOf(chart, job, this.#labelled(pods), this.context.clock.nowMs())
       return hasCondition(job, 'Failed')
         ? progress
         : { ...progress, recheckMs: Math.min(authorCheckMs, progress.recheckMs ?? authorCheckMs) }
@@ -132,7 +125,9 @@ export class ChartJobs {
 
   /** Removes the Job's permissions, and its copy of the values and credentials. */
   async revoke(): Promise<void> {
-    await this.#unbind()
+    const { ref, object } = bindingOf(this.#namespace, this.#name)
+    const binding = this.context.informers.of(ref).get(keyOf(object))
+    if (binding && chartKeysOf(binding)[0] === this.key) await this.writer.delete(ref, binding)
     const secret = this.#get(secrets, secretName(this.#name))
     if (secret && chartKeysOf(secret)[0] === this.key) await this.writer.delete(secrets, secret)
   }
@@ -141,15 +136,6 @@ export class ChartJobs {
   async revokeImported(): Promise<void> {
     const binding = this.context.informers.of(clusterrolebindings).get(`helm-${this.#namespace}-${this.#name}`)
     if (binding && chartOfK3sBinding(binding) === this.key) await this.writer.delete(clusterrolebindings, binding)
-  }
-
-  /** Deletes the Job's binding, unless it grants `keptRole`. Returns whether it did. */
-  async #unbind(keptRole?: string): Promise<boolean> {
-    const { ref, object } = bindingOf(this.#namespace, this.#name, this.#role)
-    const binding = this.context.informers.of(ref).get(keyOf(object))
-    if (!binding || chartKeysOf(binding)[0] !== this.key || binding.roleRef.name === keptRole) return false
-    await this.writer.delete(ref, binding)
-    return true
   }
 
   /** Whoever deleted a HelmChart has asked for the uninstall, so its author no longer matters. */
@@ -169,7 +155,7 @@ export class ChartJobs {
     const account = accountName(this.#name)
     if (!this.#get(serviceaccounts, account))
       await writer.create(serviceaccounts, { metadata: ownedMetadata(chart, account) })
-    const { ref, object } = bindingOf(this.#namespace, this.#name, this.#role)
+    const { ref, object } = bindingOf(this.#namespace, this.#name)
     if (!this.#own(ref, object)) await writer.create(ref, object)
   }
 

@@ -115,27 +115,6 @@ test("a new leader keeps the running Job, which has only its namespace's permiss
   expect(await created(clusterrolebindings)).toEqual([])
 })
 
-test('a Job has no more than edit while a user has that role, whatever the user does to its values', async () => {
-  const roles = () => settle().then(async () => (await created(rolebindings)).map(({ roleRef }) => roleRef.name))
-  const setValues = (a: string | null) => of(secrets).patch('values', { data: { a: a && btoa(a) } }, merge)
-  fate = 'run'
-  await of(secrets).create({ metadata: { name: 'values' }, stringData: { a: 'a: 1' } })
-  await create({ valuesSecrets: [{ name: 'values', keys: ['a'] }] })
-  expect(await roles()).toEqual(['admin'])
-  await setValues(null)
-  await settle()
-  await of(rolebindings).create({
-    metadata: { name: 'ann' },
-    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'edit' },
-    subjects: [{ kind: 'User', name: 'ann' }],
-  })
-  expect(await roles()).toEqual([])
-  await setValues('a: 2')
-  expect(await roles()).toEqual(['edit'])
-  await of(rolebindings).delete('ann')
-  expect(await roles()).toEqual(['admin'])
-})
-
 test('a pod that cannot start is reported', async () => {
   fate = 'pend'
   await create()

@@ -28,7 +28,6 @@ import {
 } from '../../../control/object/meta.ts'
 import type { KubernetesObject, ResourceRef } from '../../../control/object/types.ts'
 import { ChartJobs, chartKeysOf } from './chart-jobs.ts'
-import { grantsEdit } from './objects.ts'
 import { type Progress, statusOf } from './progress.ts'
 import { ChartError } from './request.ts'
 import {
@@ -71,7 +70,6 @@ export function helmController(context: ControlContext): ControllerDefinition {
       watchMetadata(configmaps, usersOf),
       watchMetadata(customresourcedefinitions, (crd) => (nameOf(crd) === crdNameOf(helmCharts) ? all() : [])),
       watch(namespaces, (namespace) => (isDeleting(namespace) ? all() : [])),
-      watch(rolebindings, (binding) => (grantsEdit(binding) ? charts.list(namespaceOf(binding)).map(keyOf) : [])),
       ...created.map((ref) => watch(ref, chartKeysOf)),
     ],
     async reconcile(key, writer) {

@@ -33,31 +33,15 @@ export function ownedMetadata(chart: HelmChart, name: string, labels = {}): Obje
   }
 }
 
-/**
- * Users with `edit` control a Job's account, pod, values and stored release, so the Job gets no more than they have.
- * Whoever can edit kube-system is an administrator already. `bindings` are those of the namespace.
- */
-export function roleFor(namespace: string, bindings: readonly RoleBinding[]): string {
-  if (namespace === trustedNamespace) return 'cluster-admin'
-  return bindings.some(grantsEdit) ? 'edit' : 'admin'
-}
-
-export const grantsEdit = ({ metadata, roleRef, subjects = [] }: RoleBinding): boolean =>
-  roleRef.kind === 'ClusterRole' && roleRef.name === 'edit' && subjects.length > 0 && !metadata?.labels?.[chartLabel]
-
 /** Has no owner, because a ClusterRoleBinding cannot belong to a namespaced object. The controller deletes it. */
-export function bindingOf(
-  namespace: string,
-  chart: string,
-  role: string,
-): { ref: ResourceRef<RoleBinding>; object: RoleBinding } {
+export function bindingOf(namespace: string, chart: string): { ref: ResourceRef<RoleBinding>; object: RoleBinding } {
   const isTrusted = namespace === trustedNamespace
   const object = {
     metadata: { name: `skein:helm:${chart}`, ...(!isTrusted && { namespace }), labels: { [chartLabel]: chart } },
     roleRef: {
       apiGroup: 'rbac.authorization.k8s.io',
       kind: 'ClusterRole',
-      name: role,
+      name: isTrusted ? 'cluster-admin' : 'admin',
     },
     subjects: [{ kind: 'ServiceAccount', namespace, name: accountName(chart) }],
   }

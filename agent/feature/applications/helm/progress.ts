@@ -2,7 +2,6 @@ import { shortened } from '../../../../api/object/short-text.ts'
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { isControlledBy, isDeleting, nameOf } from '../../../control/object/meta.ts'
-import { accountName } from './objects.ts'
 import { type ChartPhase, type HelmChart, readyConditionOf } from './shared/kind.ts'
 
 export interface Progress {
@@ -24,17 +23,13 @@ export const hasCondition = (job: Job, wanted: 'Complete' | 'Failed'): boolean =
 export const workingPhase = (chart: HelmChart): ChartPhase => (isDeleting(chart) ? 'Uninstalling' : 'Installing')
 
 /** Of a Job that has not succeeded. */
-export function progressOf(chart: HelmChart, job: Job, pods: readonly Pod[], nowMs: number, role: string): Progress {
+export function progressOf(chart: HelmChart, job: Job, pods: readonly Pod[], nowMs: number): Progress {
   const jobName = nameOf(job)
   const failed = (message: string): Progress => ({ phase: 'Failed', message, jobName })
   const { status } = pods.find((pod) => isControlledBy(pod, job) && !isDeleting(pod)) ?? {}
   const { state, lastState } = status?.containerStatuses?.[0] ?? {}
   const exit = state?.terminated ?? lastState?.terminated
-  const advice =
-    role === 'edit'
-      ? ` (like this namespace's users, the Job has only the role edit: if the chart needs more, bind a role to the ServiceAccount ${accountName(nameOf(chart))})`
-      : ''
-  if (exit?.exitCode) return failed((exit.message || `Helm exited with ${exit.exitCode} (${exit.reason})`) + advice)
+  if (exit?.exitCode) return failed(exit.message || `Helm exited with ${exit.exitCode} (${exit.reason})`)
   // The pod is deleted when the retries are used up, and its message would be lost.
   const earlier = readyConditionOf(chart)?.message
   if (earlier && !status) return failed(earlier)
