@@ -50,6 +50,11 @@ export class Server {
     return this.#agent?.pid
   }
 
+  /** The exit code of the agent that was started last. */
+  get exited(): Promise<number> | undefined {
+    return this.#agent?.exited
+  }
+
   get name(): string {
     return this.#options.name
   }

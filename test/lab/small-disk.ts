@@ -1,6 +1,6 @@
 import { dlopen } from 'bun:ffi'
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
-import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises'
+import { chmod, mkdir, rm, rmdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output, run } from './command.ts'
 import { until } from './until.ts'
@@ -32,6 +32,8 @@ export class SmallDisk {
 
   /** Takes all the room that is left, to the last block. Called again, it takes what was freed since. */
   async fill(): Promise<void> {
+    const { bavail, bsize } = await statfs(this.#directory)
+    await run(['fallocate', '--length', String(bavail * bsize), `${this.#ballast}-allocated`])
     for (const block of ['1M', '4k']) {
       await run([
         'dd',
@@ -46,23 +48,7 @@ export class SmallDisk {
 
   /** Gives the room back. */
   async free(): Promise<void> {
-    for (const block of ['1M', '4k']) await rm(`${this.#ballast}-${block}`, { force: true })
-  }
-
-  /**
-   * Copies what has reached the block device, which excludes unflushed data. No process may be writing. The returned function
-   * mounts the copy in place of the disk, as after a power cut.
-   */
-  async captureFlushed(): Promise<() => Promise<void>> {
-    const copy = `${this.#image}.flushed`
-    // The kernel may write back during the copy, which would mix two moments.
-    do await output(['cp', '--sparse=always', this.#image, copy])
-    while ((await run(['cmp', '-s', this.#image, copy])).exitCode === 1)
-    return async () => {
-      await output(['umount', '-l', this.#directory])
-      await rename(copy, this.#image)
-      await output(['mount', '-o', 'loop', this.#image, this.#directory])
-    }
+    for (const block of ['allocated', '1M', '4k']) await rm(`${this.#ballast}-${block}`, { force: true })
   }
 
   /** Stops the file system at once, while programs write, and discards unflushed data. All I/O fails until `remount`. */
@@ -89,8 +75,10 @@ export class SmallDisk {
     await until('the disk is released', async () => (await output(['losetup', '--associated', this.#image])) === '')
   }
 
-  async remount(): Promise<void> {
+  /** `change` may copy or replace the image while it is not mounted. */
+  async remount(change?: (image: string) => Promise<unknown>): Promise<void> {
     await this.detach()
+    await change?.(this.#image)
     await output(['mount', '-o', 'loop', this.#image, this.#directory])
   }
 

@@ -156,7 +156,7 @@ export class SiteCluster {
 
   async close(): Promise<void> {
     try {
-      // A power cut would copy and compare each disk.
+      // A power cut would mount each disk again.
       const disks = this.servers.flatMap(({ disk }) => disk ?? [])
       for (const server of this.servers) server.disk = undefined
       await this.powerOffAll()

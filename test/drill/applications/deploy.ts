@@ -1,0 +1,69 @@
+import { helmChart } from '../../fixtures/helm-chart.ts'
+import { manifest } from '../../lab/script-pod.ts'
+import { storageClass } from '../../storage/copied-volumes.ts'
+import { backUp } from '../repair/backups.ts'
+import { ports, serveRecorder } from '../world/services.ts'
+import { marker } from '../world/site.ts'
+import type { World } from '../world/world.ts'
+import { copyIntervalSeconds, Ledger } from './ledger.ts'
+import { composeFile, cronJob, type Engine, ledgerObjects } from './manifests.ts'
+
+/** Creates the applications of the setup, starts their clients, and orders their first backup. */
+export async function deploy(world: World): Promise<void> {
+  const { admin, outside, ledgers, peers, present } = world
+  const [first, last] = [peers[0]!, peers.at(-1)!]
+  const ledger = (
+    name: string,
+    engine: Engine,
+    className: string,
+    machine = last,
+    owner: Ledger['owner'] = 'kubectl',
+  ) => {
+    ledgers.push(new Ledger(name, `shop/${name}`, owner))
+    return ledgerObjects(name, engine, className, machine)
+  }
+  const replicated = storageClass('replicated', {
+    mode: 'copied',
+    every: `${copyIntervalSeconds}s`,
+    // The first copy stays in the primary's site.
+    copies: world.sites.length > 1 ? '2' : '1',
+    failover: world.has('automatic-failover') ? 'auto' : 'manual',
+  })
+  const labels = world.has('autonomy') ? { 'skein.local/autonomy': 'site' } : {}
+  const objects = [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'marker' }, stringData: { MARKER: marker } },
+    { ...replicated, allowVolumeExpansion: true },
+    ...ledger('local', 'file', 'local-path'),
+    ...ledger('copied', 'file', 'replicated', peers.at(-2)),
+  ]
+  const edge = present.find(({ role }) => role === 'edge')
+  if (edge) objects.push(...ledger('till', 'file', 'local-path', edge))
+  if (world.has('postgres'))
+    objects.push(
+      ...ledger('pg-local', 'postgres', 'local-path', first),
+      ...ledger('pg-copied', 'postgres', 'replicated'),
+    )
+  if (world.has('helm'))
+    objects.push(
+      helmChart('shop', 'chart', { values: { extra: ledger('chart', 'file', 'local-path', first, 'helm') } }),
+    )
+  if (world.has('cron')) {
+    await serveRecorder(outside)
+    objects.push(cronJob('local', `http://${outside.address}:${ports.recorder}`))
+  }
+  await admin.require(
+    `kubectl -n shop apply --validate=false -o jsonpath={.kind} -f ${outside.write('shop.json', manifest(...objects))}`,
+  )
+  if (world.has('compose')) {
+    await admin.require(`skein up ${outside.write('compose.yaml', composeFile)}`, last)
+    ledgers.push(new Ledger('project', 'project/data', 'compose'))
+  }
+  world.clients.start()
+  world.tasks.set('make the first backup', [
+    async () => ledgers.every(({ writes }) => writes.length > 0),
+    () => admin.succeeds('skein snapshot schedule --volumes'),
+    () => admin.succeeds('skein snapshot take'),
+    () => backUp(world),
+  ])
+}

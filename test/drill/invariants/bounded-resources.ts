@@ -1,0 +1,39 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { run } from '../../lab/command.ts'
+import { processUse } from '../../lab/process-use.ts'
+import type { Invariant } from '../contracts.ts'
+
+/** A server's memory, files, mounts and processes stay within limits that do not grow with the rounds. */
+export const invariant: Invariant = async ({ present, ledgers, log }) => {
+  const pods = ledgers.length + 2
+  const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n')
+  const violations: string[] = []
+  for (const machine of present) {
+    const [{ dataDirectory }, pid] = [machine.server, (await machine.status())?.pid]
+    if (!pid) continue
+    const files = await run([
+      'find',
+      dataDirectory,
+      '-xdev',
+      '-name',
+      'pg',
+      '-prune',
+      '-o',
+      '-type',
+      'f',
+      '-printf',
+      '.',
+    ])
+    const usage: [string, number, number][] = [
+      ['MB of memory', Math.round(processUse(pid).ownMb), 500],
+      ['open files', readdirSync(`/proc/${pid}/fd`).length, 200 + 10 * pods],
+      ['files', files.stdout.length, 500 + 50 * pods],
+      ['mounts', mounts.filter((line) => line.includes(`${dataDirectory}/`)).length, 10 + 6 * pods],
+      ['processes', (await machine.processes()).length, 15 + 2 * pods],
+    ]
+    log(`${machine.name} has ${usage.map(([what, count]) => `${count} ${what}`).join(', ')}`)
+    for (const [what, count, limit] of usage)
+      if (count > limit) violations.push(`${machine.name} has ${count} ${what}, more than ${limit}`)
+  }
+  return violations
+}

@@ -1,0 +1,28 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { containsMarker, filesWithMarker } from '../../lab/marker-search.ts'
+import type { Invariant } from '../contracts.ts'
+import { marker } from '../world/site.ts'
+
+/** The marker is in no log, on no uplink, and on no edge node. */
+export const invariant: Invariant = ({ machines, present, sites }) => {
+  const logs = machines
+    .map(({ logFile }) => logFile)
+    .filter((file) => existsSync(file) && containsMarker(readFileSync(file), marker))
+  const folders = present.flatMap(({ role, server: { dataDirectory } }) =>
+    readdirSync(dataDirectory, { withFileTypes: true })
+      // The runtime's programs and images are large, and contain mounts.
+      .filter(
+        (entry) =>
+          entry.isDirectory() &&
+          (role === 'edge' ? !['payload', 'worker', 'upgrade'].includes(entry.name) : entry.name === 'audit'),
+      )
+      .map(({ name }) => join(dataDirectory, name)),
+  )
+  const files = folders.flatMap((folder) => filesWithMarker(folder, marker).map((file) => join(folder, file)))
+  const uplinks = sites.filter(({ uplink }) => uplink.hasMarker).map(({ name }) => `the uplink of ${name}`)
+  return [
+    ...[...logs, ...files, ...uplinks].map((place) => `the marker is in ${place}`),
+    ...sites.filter(({ uplink }) => uplink.bytes === 0).map(({ name }) => `tcpdump has captured nothing in ${name}`),
+  ]
+}

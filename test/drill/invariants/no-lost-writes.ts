@@ -1,0 +1,30 @@
+import type { Invariant } from '../contracts.ts'
+
+/** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
+export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
+  const affected = ledgers.filter(({ missing }) => missing.length > 0)
+  if (affected.length === 0) return []
+  const columns = '{{.reason}}:{{.involvedObject.namespace}}/{{.involvedObject.name}};'
+  const events = await admin.read(`kubectl get events -A -o go-template={{range(.items)}}${columns}{{end}}`)
+  return affected.flatMap((ledger) => {
+    const { pvc, missing } = ledger
+    const reports = [...round.reports, ...events.stdout.split(';')].filter((text) => text.includes(pvc))
+    const [first, last] = [missing[0]!, missing.at(-1)!].map(({ acknowledgedMs }) =>
+      new Date(acknowledgedMs).toISOString(),
+    )
+    const loss = `${pvc} has lost ${missing.length} writes from ${first} to ${last}`
+    const keptMs = ledger.keptUntilMs({
+      lostDisks: round.lostDisks,
+      isRewound: round.rewound.has(pvc),
+      hasFailedOver: round.hasDiverged(pvc),
+    })
+    if (missing.some(({ acknowledgedMs }) => acknowledgedMs < keptMs))
+      return `${loss}, which the manual promises to keep`
+    const isReported = reports.some((text) =>
+      /^skein volumes (promote|restore)|volume-diverged|^(FailedOver|Restored)|restored/.test(text),
+    )
+    if (!isReported && !round.isRolledBack) return `${loss}, and no command, warning or event has said so`
+    log(`${loss}, as the manual allows`)
+    return []
+  })
+}

@@ -1,0 +1,109 @@
+/** What a seed chooses: the cluster, and the steps of each round. Pure. */
+import { Random } from '../random/random.ts'
+
+export type Role = 'peer' | 'edge'
+
+/** The roles of each site's servers. Every site is behind its own NAT router. */
+export const topologies = {
+  one: [['peer']],
+  two: [['peer', 'peer']],
+  three: [['peer'], ['peer'], ['peer']],
+  shops: [['peer'], ['peer', 'peer'], ['edge', 'edge']],
+} satisfies Record<string, Role[][]>
+
+/** The probability of each. */
+const features = {
+  postgres: 0.5,
+  helm: 0.5,
+  compose: 0.5,
+  cron: 0.5,
+  autonomy: 0.5,
+  'automatic-failover': 0.5,
+  'last-release': 0.2,
+}
+
+export interface Setup {
+  topology: keyof typeof topologies
+  features: (keyof typeof features)[]
+}
+
+export interface StepTraits {
+  name: string
+  /** It destroys or replaces data, or removes a server. A round has at most one such step. */
+  isDestructive?: boolean
+  /** The number of servers that it needs. */
+  minServers?: number
+}
+
+export interface PlannedStep {
+  name: string
+  /** Chooses its server, volume and duration. */
+  seed: number
+  delaySeconds: number
+  manner: 'once' | 'repeated' | 'interrupted'
+}
+
+/** The steps of a round overlap. After each round, the cluster must heal. */
+export interface Plan extends Setup {
+  rounds: PlannedStep[][]
+}
+
+const roundsPerPlan = 200
+const candidatesPerRound = 4
+
+export function pairsOf(round: readonly { name: string }[]): string[] {
+  const names = round.map(({ name }) => name).sort()
+  return names.flatMap((first, index) => names.slice(index + 1).map((second) => `${first} + ${second}`))
+}
+
+export function possiblePairs(steps: readonly StepTraits[]): string[] {
+  const excluded = pairsOf(steps.filter(({ isDestructive }) => isDestructive))
+  return pairsOf(steps).filter((pair) => !excluded.includes(pair))
+}
+
+/** Prefers pairs of steps that are neither in `covered` nor in an earlier round. */
+export function planOf(seed: number, steps: readonly StepTraits[], covered: readonly string[] = []): Plan {
+  const random = new Random(seed)
+  const topology = random.pick(Object.keys(topologies)) as Setup['topology']
+  const chosen = (Object.keys(features) as Setup['features']).filter((name) => random.chance(features[name]))
+  const usable = steps.filter(({ minServers = 1 }) => topologies[topology].flat().length >= minServers)
+  const destructive = usable.filter(({ isDestructive }) => isDestructive)
+  const others = usable.filter(({ isDestructive }) => !isDestructive)
+  const seen = new Set(covered)
+  const novelty = (round: StepTraits[]) => pairsOf(round).filter((pair) => !seen.has(pair)).length
+  const candidate = (isUpgrade: boolean): StepTraits[] => {
+    const first = isUpgrade ? { name: 'upgrade' } : random.pick(random.chance(0.7) ? destructive : others)
+    const rest = others.filter(({ name }) => name !== first.name)
+    return [first, ...random.sample(rest, 2)]
+  }
+  const rounds = Array.from({ length: roundsPerPlan }, (_, index) => {
+    const isUpgrade = index === 0 && chosen.includes('last-release')
+    const candidates = Array.from({ length: candidatesPerRound }, () => candidate(isUpgrade))
+    const round = candidates.reduce((best, other) => (novelty(other) > novelty(best) ? other : best))
+    for (const pair of pairsOf(round)) seen.add(pair)
+    return round.map(({ name }) => ({
+      name,
+      seed: random.below(1_000_000),
+      delaySeconds: random.below(15),
+      manner: random.pick(['once', 'once', 'repeated', 'interrupted'] as const),
+    }))
+  })
+  return { topology, features: chosen, rounds }
+}
+
+/** Removes rounds, steps and features for as long as the plan still fails. */
+export async function shorten(plan: Plan, fails: (plan: Plan) => Promise<boolean>): Promise<Plan> {
+  for (const shorter of shorterPlans(plan)) if (await fails(shorter)) return shorten(shorter, fails)
+  return plan
+}
+
+function* shorterPlans(plan: Plan): Generator<Plan> {
+  const { rounds } = plan
+  if (rounds.length > 2) yield { ...plan, rounds: rounds.slice(-1) }
+  for (let index = 0; index < rounds.length - 1; index++) yield { ...plan, rounds: rounds.toSpliced(index, 1) }
+  for (const [index, round] of rounds.entries()) {
+    if (round.length > 1)
+      for (const at of round.keys()) yield { ...plan, rounds: rounds.with(index, round.toSpliced(at, 1)) }
+  }
+  for (const index of plan.features.keys()) yield { ...plan, features: plan.features.toSpliced(index, 1) }
+}

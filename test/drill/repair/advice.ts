@@ -1,0 +1,82 @@
+/** How the administrator follows the advice of warnings. Only commands that a warning names are run. */
+import type { Warning } from '../../../agent/framework/warning.ts'
+import type { Machine } from '../world/machine.ts'
+import type { World } from '../world/world.ts'
+import { backUp, replaceWithBackup } from './backups.ts'
+import { recoverCluster } from './disaster.ts'
+import { giveUp, promoteCopies } from './membership.ts'
+
+interface Advice {
+  world: World
+  warning: Warning
+  /** The node that reports the warning. */
+  machine: Machine
+  /** The text that has matched. */
+  command: string
+}
+
+const asWritten = ({ world, command }: Advice) => world.admin.run(command)
+
+/** The first match counts, so the commands that keep data come first. */
+const responses: [RegExp, (advice: Advice) => unknown][] = [
+  [/use it with (skein volumes promote \S+ --to [\w-]+)/, ({ world, command }) => world.admin.run(`${command} --yes`)],
+  [/skein volumes convert \S+ --class/, ({ world, command }) => world.admin.run(`${command} replicated`)],
+  [/skein volumes restore \S+ --replace/, restoreNewerBackup],
+  [/skein volumes restore --lost/, restoreLost],
+  [/skein volumes describe \S+$/, purgeDiverged],
+  [/skein volumes purge \S+ --orphan --node [\w-]+/, (advice) => isServing(advice.world) && asWritten(advice)],
+  [/skein volumes backup\b/, ({ world }) => backUp(world)],
+  [/skein keys admit [a-z][\w-]+/, asWritten],
+  [/skein keys rotate|skein keys retire|skein snapshot take|skein upgrade resume/, asWritten],
+  [/skein lock test/, ({ world, command, machine }) => world.admin.run(command, machine)],
+  [/skein time correct/, correctTime],
+  [/skein node remove [\w-]+ --(?:drain|force)/, removeIfGone],
+  [/skein recover/, recoverIfVotersAreGone],
+]
+
+export async function follow(world: World, warning: Warning, machine: Machine): Promise<void> {
+  for (const text of [warning.line, warning.remedy]) {
+    for (const [pattern, respond] of responses) {
+      const command = pattern.exec(text)?.at(-1)
+      if (command) return void (await respond({ world, warning, machine, command }))
+    }
+  }
+}
+
+/** "Do not run skein volumes purge until the application works again." */
+const isServing = ({ round }: World): boolean => round.unhealed.outages.length === 0
+
+function restoreNewerBackup({ world, command }: Advice): void {
+  const pvc = command.split(' ')[3]!
+  if (!world.round.rewound.has(pvc)) replaceWithBackup(world, pvc)
+}
+
+async function restoreLost({ world, command }: Advice): Promise<void> {
+  if (![...world.tasks.keys()].some((name) => /^(join|replace) /.test(name))) await world.admin.run(command)
+}
+
+async function purgeDiverged({ world, command }: Advice): Promise<void> {
+  if (!isServing(world)) return
+  const volume = await world.admin.json<{ name: string; diverged: { snapshot: string }[] }>(command)
+  for (const { snapshot } of volume?.diverged ?? [])
+    await world.admin.run(`skein volumes purge ${volume!.name} --diverged ${snapshot}`)
+}
+
+async function correctTime({ world, command, machine }: Advice): Promise<void> {
+  const leader = world.named((await machine.status())?.quorum?.leader)
+  if (await world.admin.succeeds(command, leader)) await world.admin.renewKubeconfig()
+}
+
+async function removeIfGone({ world, command }: Advice): Promise<void> {
+  const name = command.split(' ')[3]!
+  if (world.named(name) || world.tasks.has(`replace ${name}`)) return
+  if (await promoteCopies(world, name)) await giveUp(world, name)
+}
+
+async function recoverIfVotersAreGone({ world, machine }: Advice): Promise<void> {
+  const { voters = [], hasQuorum } = (await machine.status())?.quorum ?? {}
+  const remaining = voters.filter((name) => world.named(name))
+  const { isRestored, lostDisks } = world.round
+  if (!isRestored && lostDisks.size > 0 && !hasQuorum && remaining.length <= voters.length / 2)
+    await recoverCluster(world, machine)
+}

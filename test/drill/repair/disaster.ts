@@ -1,0 +1,77 @@
+/** The procedures of docs/tasks/disaster-recovery.md. */
+import type { Machine } from '../world/machine.ts'
+import type { Action, World } from '../world/world.ts'
+import { flagsOf, hasQuorum, joining, tokenFor } from './membership.ts'
+
+/** Deletes the machine's keys and cluster state, and leaves it off. */
+export async function uninstallState(world: World, machine: Machine): Promise<boolean> {
+  await machine.powerOff()
+  if (machine.isEncrypted) await world.admin.run(`skein unlock ${world.recoveryKeyFlag}`, machine)
+  return world.admin.succeeds(
+    `skein uninstall --state --discard-unmerged --cgroup-root /${machine.server.host.name}`,
+    machine,
+  )
+}
+
+/** Restores the newest snapshot of the bucket on a machine without cluster state. */
+export function restoreCluster(world: World, machine: Machine): void {
+  const { admin, bucket, outside } = world
+  const restore = async () => {
+    const confirmation = (await admin.offers('skein snapshot restore', '--take-over', machine)) ? ' --take-over' : ''
+    const access = `${world.recoveryKeyFlag} --snapshots-credentials ${outside.path('credentials')}`
+    await machine.setCable('up')
+    if (
+      !(await admin.succeeds(
+        `skein snapshot restore ${bucket.url} --name ${machine.name} ${access}${confirmation}`,
+        machine,
+      ))
+    )
+      return false
+    machine.isGone = false
+    machine.flags = flagsOf(world, machine)
+    await machine.boot()
+    continueOn(world, machine)
+    return true
+  }
+  world.round.isRestored = true
+  world.tasks.set('restore the cluster', [restore])
+}
+
+export async function recoverCluster(world: World, survivor: Machine): Promise<boolean> {
+  if (!(await world.admin.succeeds('skein recover --from-this-node --cluster-name skein', survivor))) return false
+  world.round.isRestored = true
+  await survivor.server.end('SIGTERM')
+  continueOn(world, survivor)
+  return true
+}
+
+function continueOn(world: World, home: Machine): void {
+  const { admin, revoked, tasks } = world
+  admin.home = home
+  // The snapshot may have the keys from before a theft.
+  for (const { name } of world.machines) revoked.delete(name)
+  for (const machine of world.present)
+    if (machine !== home && machine.isOn)
+      tasks.set(`join ${machine.name}`, [() => hasQuorum(world), ...rejoining(world, machine)])
+  tasks.set('repeat the changes since the snapshot', [
+    () => admin.renewKubeconfig(),
+    () => hasQuorum(world),
+    ...[...revoked.keys()].map((user) => () => admin.succeeds(`skein user revoke ${user}`)),
+    () => admin.succeeds('kubectl uncordon -l kubernetes.io/os'),
+    () => admin.succeeds('kubectl -n shop scale statefulset --all --replicas 1'),
+  ])
+}
+
+function rejoining(world: World, machine: Machine): Action[] {
+  const { admin } = world
+  const invite = async () => {
+    if (!(await admin.offers('skein node', 'rejoin', machine)) || !(await machine.status())?.node) {
+      world.tasks.set(`reinstall ${machine.name}`, [() => uninstallState(world, machine), ...joining(world, machine)])
+      return true
+    }
+    if (await admin.succeeds(`skein node admit ${machine.name} ${world.recoveryKeyFlag}`)) return true
+    const token = await tokenFor(world, machine)
+    return token !== undefined && admin.succeeds(`skein node rejoin ${token}`, machine)
+  }
+  return [invite, async () => (await admin.members())?.includes(machine.name) === true]
+}

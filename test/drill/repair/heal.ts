@@ -1,0 +1,103 @@
+/** After the faults have ended, the administrator finishes the procedures and follows the warnings until all is well. */
+import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { Warning } from '../../../agent/framework/warning.ts'
+import type { Machine } from '../world/machine.ts'
+import type { World } from '../world/world.ts'
+import { follow } from './advice.ts'
+import { isLasting } from './lasting-warnings.ts'
+import { advance } from './tasks.ts'
+
+/** Longer than the five minutes of evictions, restart back-offs and `workload-unavailable`. It restarts when a task ends. */
+const patienceMs = 420_000
+const adviceIntervalMs = 20_000
+const cronPatienceMs = 150_000
+
+export async function heal(world: World): Promise<void> {
+  const { round, tasks, log } = world
+  const followedMs = new Map<string, number>()
+  log('the faults have ended')
+  for (let endMs = Date.now() + patienceMs, last = ''; Date.now() < endMs; await world.sleep(3000)) {
+    const before = [...tasks.keys()]
+    await advance(world)
+    if (before.some((name) => !tasks.has(name))) endMs = Date.now() + patienceMs
+    const [outages, warnings] = [await findOutages(world), await readWarnings(world)]
+    if (outages.length + warnings.size + tasks.size === 0) outages.push(...(await unsettledVolumes(world)))
+    round.unhealed = { outages, warnings: [...warnings.values()].map(({ text }) => text), tasks: [...tasks.keys()] }
+    const waiting = [...tasks.keys(), ...warnings.keys(), ...outages].join('; ')
+    if (waiting === '') return log('the cluster is healthy')
+    if (waiting !== last) log(`waiting for: ${waiting}`)
+    last = waiting
+    const isDue = (key: string) =>
+      Date.now() - (followedMs.get(key) ?? 0) > adviceIntervalMs && followedMs.set(key, Date.now())
+    for (const [key, { warning, machine, text }] of warnings) {
+      if (!followedMs.has(key)) log(`! ${text}`)
+      if (isDue(key)) await follow(world, warning, machine)
+    }
+    if (tasks.size === 0 && round.lostDisks.size > 0 && isDue('compose')) await moveComposeProject(world)
+  }
+}
+
+async function readWarnings(world: World): Promise<Map<string, { warning: Warning; machine: Machine; text: string }>> {
+  const found = new Map()
+  for (const machine of world.present.toReversed()) {
+    for (const warning of (await machine.status())?.warnings ?? []) {
+      const { code, subject, scope, line } = warning
+      const text = `${machine.name}: ${line} [${code}]`
+      world.round.reports.add(text)
+      const key = `[${[code, subject, scope === 'node' && `on ${machine.name}`].filter(Boolean).join(' ')}]`
+      if (!isLasting(world, warning)) found.set(key, { warning, machine, text })
+    }
+  }
+  return found
+}
+
+/** Every server must serve the API and every Ingress. */
+async function findOutages(world: World): Promise<string[]> {
+  const { present, ledgers, clients } = world
+  const probe = async (what: string, attempt: (machine: Machine) => Promise<string | undefined>) => {
+    const problems = await Promise.all(present.map(attempt))
+    const [working, failing] = [present.filter((_, at) => !problems[at]), present.filter((_, at) => problems[at])]
+    const where = working.length > 0 ? ` on ${failing.map(({ name }) => name)}` : ''
+    return { working, outages: failing.length > 0 ? [`${what} fails${where} (${problems.find(Boolean)})`] : [] }
+  }
+  const isCronLate = world.has('cron') && Date.now() - (await clients.collectCronRuns()) > cronPatienceMs
+  const api = probe('the API', (machine) => clients.putRegister(machine))
+  const applications = ledgers.map(async (ledger) => {
+    const { working, outages } = await probe(ledger.pvc, (machine) => clients.append(ledger, machine))
+    ledger.read = undefined
+    // A Compose project listens only on its own server.
+    if (!working[0] || (outages.length > 0 && ledger.owner !== 'compose')) return outages
+    return (await clients.read(ledger, working[0])) ? [] : [`${ledger.pvc} cannot be read`]
+  })
+  return [
+    ...(await api).outages,
+    ...(await Promise.all(applications)).flat(),
+    ...(isCronLate ? ['the CronJob does not run'] : []),
+  ]
+}
+
+async function unsettledVolumes(world: World): Promise<string[]> {
+  const { admin, round } = world
+  round.volumes = await admin.volumes()
+  if (!round.volumes) return ['skein volumes list fails']
+  // The list does not query edge nodes.
+  return round.volumes
+    .filter(({ primary }) => world.named(primary)?.role !== 'edge')
+    .filter(
+      ({ state, copies }) =>
+        !['ready', 'degraded', 'retained'].includes(state) || copies.some(({ state }) => state !== 'current'),
+    )
+    .map(
+      (volume) =>
+        `${pvcText(volume)} is ${volume.state}, with copies that are ${volume.copies.map(({ state }) => state)}`,
+    )
+}
+
+/** The last step of "One server" in docs/tasks/recovery.md. */
+async function moveComposeProject(world: World): Promise<void> {
+  const { admin, ledgers, outside } = world
+  const project = ledgers.find(({ owner, read, held }) => owner === 'compose' && !read && !world.named(held.primary))
+  if (!project) return
+  const machine = world.named((await admin.volumes())?.find((volume) => pvcText(volume) === project.pvc)?.primary)
+  if (machine) await admin.run(`skein up ${outside.path('compose.yaml')} --timeout 1m`, machine)
+}

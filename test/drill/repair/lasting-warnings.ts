@@ -1,0 +1,16 @@
+import type { Warning } from '../../../agent/framework/warning.ts'
+import type { World } from '../world/world.ts'
+
+/** The manual says that these stay for some time after their cause has ended. */
+const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop', 'link-unstable', 'control-traffic-high']
+
+/** The lab has one rendezvous server, and no name server. */
+const ofTheLab = ['discovery-single-point', 'outside-dns']
+
+/** Whether a healthy cluster of the drill may have this warning. */
+export function isLasting({ peers }: World, { code }: Warning): boolean {
+  // The first copy needs a second server in the primary's site.
+  if (code === 'volume-without-copy')
+    return [...Map.groupBy(peers, ({ site }) => site).values()].some(({ length }) => length === 1)
+  return timed.includes(code) || ofTheLab.includes(code)
+}

@@ -1,0 +1,94 @@
+/** The procedures of docs/tasks/add-and-remove-servers.md, and "One server" of docs/tasks/recovery.md. */
+import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import { until } from '../../lab/until.ts'
+import type { Machine } from '../world/machine.ts'
+import type { Action, World } from '../world/world.ts'
+import { advance } from './tasks.ts'
+
+export const flagsOf = (world: World, { site, role }: Machine): string[] => [
+  '--site',
+  site.name,
+  ...(role === 'peer' ? world.peerFlags : []),
+]
+
+export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
+  admin.machine !== undefined && !(await clients.putRegister(admin.machine))
+
+export async function createCluster(world: World): Promise<void> {
+  const { admin, outside, bucket } = world
+  const [first, ...others] = world.machines as [Machine, ...Machine[]]
+  const [credentials, hasSetting] = [
+    outside.path('credentials'),
+    await admin.offers('skein snapshot', 'add-destination', first),
+  ]
+  if (!hasSetting) world.peerFlags = ['--snapshots', bucket.url, '--snapshots-credentials', credentials]
+  first.flags = [...flagsOf(world, first), ...world.recoveryKeyFlag.split(' ')]
+  await first.boot()
+  await first.server.ready()
+  first.flags = flagsOf(world, first)
+  await admin.renewKubeconfig()
+  if (hasSetting) await admin.require(`skein backup add-destination ${bucket.url} --credentials ${credentials}`)
+  for (const machine of others) world.tasks.set(`join ${machine.name}`, joining(world, machine))
+  await until('all servers have joined', () => world.sleep(1000).then(() => advance(world)), 400_000)
+}
+
+/** Returns the file of a new join token. */
+export async function tokenFor({ admin, outside }: World, { name, role }: Machine): Promise<string | undefined> {
+  const { ok, stdout } = await admin.read(`skein token create${role === 'edge' ? ' --edge' : ''}`)
+  return ok ? outside.write(`${name}.token`, stdout) : undefined
+}
+
+export function joining(world: World, machine: Machine, ...flags: string[]): Action[] {
+  const start = async () => {
+    const token = await tokenFor(world, machine)
+    if (!token) return false
+    machine.flags = [...flagsOf(world, machine), '--join', token, ...flags]
+    machine.isGone = false
+    await machine.powerOff()
+    await machine.boot()
+    return true
+  }
+  const isReady = async () => {
+    // For example, a key rotation has revoked the token.
+    if (machine.refusal && !machine.isBusy) await start()
+    if (!(await machine.status())?.ready) return false
+    machine.flags = flagsOf(world, machine)
+    return true
+  }
+  const annotate = `kubectl annotate --overwrite node ${machine.name} skein.local/ingress-namespaces=shop`
+  return [start, isReady, async () => machine.role === 'peer' || world.admin.succeeds(annotate)]
+}
+
+/** Promotes the copies of the volumes whose primary was on this server. */
+export async function promoteCopies(world: World, name: string): Promise<boolean> {
+  const volumes = await world.admin.volumes()
+  let isDone = volumes !== undefined
+  for (const volume of volumes ?? []) {
+    const hasCopy = volume.copies.some(({ node, state }) => world.named(node) && state !== 'incomplete')
+    if (
+      volume.primary === name &&
+      hasCopy &&
+      !(await world.admin.succeeds(`skein volumes promote ${pvcText(volume)} --yes`))
+    )
+      isDone = false
+  }
+  return isDone
+}
+
+export async function giveUp({ admin }: World, name: string): Promise<boolean> {
+  const { ok, text } = await admin.run(`skein node remove ${name} --drain --force --timeout 1s`)
+  return ok || text.includes('no node is named')
+}
+
+/** A new server takes the place of a dead one. Warnings then say what its volumes need. */
+export function replacing(world: World, dead: Machine, keepsName: boolean): Action[] {
+  const first = [() => hasQuorum(world), () => promoteCopies(world, dead.name)]
+  if (keepsName) return [...first, ...joining(world, dead, '--replace')]
+  return [...first, () => giveUp(world, dead.name), () => addServer(world, dead)]
+}
+
+export async function addServer(world: World, { site, role }: Machine): Promise<boolean> {
+  const machine = await world.addMachine(site, role)
+  world.tasks.set(`join ${machine.name}`, joining(world, machine))
+  return true
+}

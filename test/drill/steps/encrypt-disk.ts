@@ -1,0 +1,24 @@
+import { join } from 'node:path'
+import { hasFscrypt } from '../../lab/encrypted-disk.ts'
+import { SmallDisk } from '../../lab/small-disk.ts'
+import { type Step, skipped } from '../contracts.ts'
+
+/** A server's data is encrypted. The power may fail meanwhile. */
+export const step: Step = {
+  async run(world, { random, command }) {
+    if (!hasFscrypt) return skipped
+    return world.withMachine(
+      random,
+      world.present.filter(({ isEncrypted }) => !isEncrypted),
+      async (machine) => {
+        machine.isEncrypted = true
+        const stick = join(machine.server.directory, 'stick')
+        machine.usbStick ??= await SmallDisk.mount(stick, 8)
+        await command(`skein lock enable file --key-file ${stick}/key --no-wipe ${world.recoveryKeyFlag}`, machine)
+        if (random.chance(0.5)) return
+        await machine.powerOff()
+        await machine.boot()
+      },
+    )
+  },
+}

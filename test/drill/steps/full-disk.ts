@@ -1,0 +1,14 @@
+import type { Step } from '../contracts.ts'
+
+/** Another program fills a data disk to the last block. */
+export const step: Step = {
+  async run(world, { random, hold }) {
+    return world.withMachine(random, world.present, async (machine) => {
+      world.log(`the disk of ${machine.name} is full`)
+      await machine.server.disk!.fill()
+      await hold()
+      await machine.server.disk!.free()
+      world.log(`the disk of ${machine.name} has room again`)
+    })
+  },
+}

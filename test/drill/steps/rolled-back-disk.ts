@@ -1,0 +1,30 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { output } from '../../lab/command.ts'
+import { type Step, skipped } from '../contracts.ts'
+
+/** "Start a node from a disk image or VM snapshot" in docs/tasks/disaster-recovery.md. */
+export const step: Step = {
+  isDestructive: true,
+  async run(world, { random }) {
+    return world.withMachine(random, world.present, async (machine) => {
+      const { disk, dataDirectory } = machine.server
+      const isAlone = world.present.length === 1
+      if (machine.isEncrypted || (!isAlone && (await machine.isOnlyVoter()))) return skipped
+      await machine.powerOff()
+      await disk!.remount((image) => output(['cp', '--sparse=always', image, `${image}.old`]))
+      await machine.boot()
+      await world.sleep(60_000)
+      await machine.powerOff()
+      await disk!.remount((image) => output(['mv', `${image}.old`, image]))
+      world.log(`${machine.name} is put back to the disk of its last boot`)
+      world.round.lostDisks.add(machine.name)
+      world.round.isRolledBack = true
+      world.round.isRestored ||= isAlone
+      if (!isAlone)
+        for (const folder of ['operations', 'view'])
+          rmSync(join(dataDirectory, folder), { recursive: true, force: true })
+      await machine.boot()
+    })
+  },
+}

@@ -1,0 +1,24 @@
+import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+
+/** What has happened since the cluster was last healthy. Invariants use it to decide what the manual allows. */
+export class Round {
+  /** Servers whose disks were destroyed, or put back to an older state. */
+  readonly lostDisks = new Set<string>()
+  /** PVCs that the administrator has put back to an older state. */
+  readonly rewound = new Set<string>()
+  /** Warnings, events, and the output of commands. */
+  readonly reports = new Set<string>()
+  /** The cluster's state was restored or recovered. */
+  isRestored = false
+  /** The administrator has started a server from an older disk, and so knows that data is missing. */
+  isRolledBack = false
+  /** As listed when the cluster had healed. */
+  volumes: VolumeSummary[] | undefined
+  /** What remained when the healing ended. */
+  unhealed: Record<'outages' | 'warnings' | 'tasks', string[]> = { outages: [], warnings: [], tasks: [] }
+
+  /** Whether a former primary has reported writes that its successor lacks. */
+  hasDiverged(pvc: string): boolean {
+    return [...this.reports].some((text) => text.includes(`${pvc},`) && text.endsWith('[volume-diverged]'))
+  }
+}

@@ -1,0 +1,163 @@
+import { copyFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import { mountEncryptable } from '../../lab/encrypted-disk.ts'
+import { Lab } from '../../lab/lab.ts'
+import { releaseExecutable } from '../../lab/other-release.ts'
+import { type Destination, OutsideHost } from '../../outside/outside-host.ts'
+import { serveS3 } from '../../outside/s3-server.ts'
+import type { Random } from '../../random/random.ts'
+import { Clients } from '../applications/clients.ts'
+import type { Ledger } from '../applications/ledger.ts'
+import { skipped } from '../contracts.ts'
+import { type Role, type Setup, topologies } from '../plan.ts'
+import { Administrator } from './administrator.ts'
+import { diskMb, Machine } from './machine.ts'
+import { Round } from './round.ts'
+import { registriesFile, serveRegistry } from './services.ts'
+import { Site } from './site.ts'
+
+/** One action of a procedure. It is repeated until it returns true. */
+export type Action = () => Promise<boolean>
+
+/** The servers, their surroundings, and what their administrator knows. */
+export class World {
+  readonly sites: Site[] = []
+  readonly machines: Machine[] = []
+  readonly ledgers: Ledger[] = []
+  readonly admin: Administrator = new Administrator(this)
+  readonly clients: Clients = new Clients(this)
+  /** The remaining actions of the procedures that the administrator has begun. */
+  readonly tasks = new Map<string, Action[]>()
+  /** By the name of the user, or of the stolen server. */
+  readonly revoked = new Map<string, Bun.TLSOptions | undefined>()
+  round = new Round()
+  lab!: Lab
+  outside!: OutsideHost
+  bucket!: Destination
+  /** What a new server gets. */
+  installed!: string
+  /** Flags of `skein start` for each full peer. */
+  peerFlags: string[] = []
+
+  constructor(
+    readonly setup: Setup,
+    readonly log: (text: string) => void,
+    readonly signal?: AbortSignal,
+  ) {}
+
+  get present(): Machine[] {
+    return this.machines.filter(({ isGone }) => !isGone)
+  }
+
+  get peers(): Machine[] {
+    return this.present.filter(({ role }) => role === 'peer')
+  }
+
+  /** The executable under test. */
+  get executable(): string {
+    return this.outside.path('skein')
+  }
+
+  get recoveryKeyFlag(): string {
+    return `--recovery-key-file ${this.outside.path('recovery-key')}`
+  }
+
+  named(name: string | null | undefined): Machine | undefined {
+    return this.present.find((machine) => machine.name === name)
+  }
+
+  has(feature: Setup['features'][number]): boolean {
+    return this.setup.features.includes(feature)
+  }
+
+  sleep(ms: number): Promise<void> {
+    return setTimeout(ms, undefined, { signal: this.signal })
+  }
+
+  /** Accepts the losses of the last round, and notes where the data is now. */
+  beginRound(): void {
+    for (const ledger of this.ledgers) {
+      const { primary, copies = [] } = this.round.volumes?.find((volume) => pvcText(volume) === ledger.pvc) ?? {}
+      ledger.settle(
+        primary,
+        copies.map(({ node }) => node),
+      )
+    }
+    if (this.round.isRestored) this.clients.register = { key: `register-${Date.now()}`, history: [] }
+    this.round = new Round()
+  }
+
+  /** Reserves one of the candidates that no other step is using. */
+  async withMachine(
+    random: Random,
+    candidates: Machine[],
+    act: (machine: Machine) => Promise<unknown>,
+  ): Promise<unknown> {
+    const machine = random.pick(candidates.filter(({ isBusy, isOn }) => isOn && !isBusy))
+    if (!machine) return skipped
+    machine.isBusy = true
+    return act(machine).finally(() => {
+      machine.isBusy = false
+    })
+  }
+
+  async open(executable: string): Promise<void> {
+    this.lab = await Lab.forTest('drill')
+    this.outside = await OutsideHost.open(this.lab, ['tcpdump', ...(this.has('postgres') ? ['postgresql'] : [])])
+    await copyFile(executable, this.executable)
+    this.installed = this.has('last-release') ? this.outside.path('last-release') : this.executable
+    if (this.has('last-release')) await copyFile(await releaseExecutable(), this.installed)
+    await this.lab.rendezvous('meet', 250, 49737, this.executable)
+    this.bucket = await serveS3(this.outside)
+    this.outside.write('credentials', this.bucket.credentials)
+    await serveRegistry(this.outside)
+    for (const roles of topologies[this.setup.topology]) {
+      const number = this.sites.length + 1
+      const { router } = await (await this.lab.segment()).network(`site${number}`, number, 'plain')
+      this.sites.push(new Site(`site${number}`, number, router))
+      for (const role of roles) await this.addMachine(this.sites.at(-1)!, role)
+    }
+  }
+
+  /** The machine is off, and its disk is empty. */
+  async addMachine(site: Site, role: Role): Promise<Machine> {
+    const number = site.nextHostNumber()
+    const name = `${role}${site.number}-${number}`
+    const server = await this.lab.networkServer(name, site.router, site.number, number, {
+      executable: this.installed,
+      sharesExecutable: true,
+      images: [],
+      flags: ['--dht', 'none', '--rendezvous', '51.10.0.250:49737'],
+      async prepare(server) {
+        server.disk = await mountEncryptable(server.dataDirectory, diskMb)
+      },
+    })
+    await Bun.write(join(server.configDirectory, 'registries.yaml'), registriesFile(this.outside))
+    site.ports.set(name, `host${number}`)
+    const machine = new Machine(server, site, role, number, this.log)
+    this.machines.push(machine)
+    return machine
+  }
+
+  /** The machine and its data are lost permanently. */
+  async destroy(machine: Machine): Promise<void> {
+    machine.isGone = true
+    await machine.powerOff()
+    await machine.replaceDisk()
+    this.log(`${machine.name} is gone, with its disk`)
+  }
+
+  async close(): Promise<void> {
+    this.clients.stop()
+    for (const machine of this.machines) {
+      await machine.powerOff()
+      await machine.server.disk?.detach()
+      await machine.usbStick?.detach()
+    }
+    for (const site of this.sites) await site.close()
+    await this.outside?.close()
+    await this.lab?.close()
+  }
+}
