@@ -6,18 +6,22 @@ export const step: Step = {
   isDestructive: true,
   minServers: 2,
   async run(world, { random }) {
-    return world.withMachine(random, world.peers, async (machine) => {
-      if (machine.isEncrypted || (await machine.isOnlyVoter())) return skipped
-      await machine.powerOff()
-      const files = new Bun.Glob(random.pick(['operations/db/*.segment', 'view/view.sqlite']))
-      const [file] = [...files.scanSync({ cwd: machine.server.dataDirectory, absolute: true })].sort()
-      if (file) {
-        const bytes = readFileSync(file)
-        const offset = random.below(Math.max(0, bytes.findLastIndex(Boolean) - 64))
-        writeFileSync(file, bytes.fill(0xa5, offset, offset + 64), { flush: true })
-        world.log(`${file} is damaged at ${offset}`)
-      }
-      await machine.boot()
-    })
+    return world.withMachine(
+      random,
+      (await world.redundant()).filter(({ role }) => role === 'peer'),
+      async (machine) => {
+        if (machine.isEncrypted) return skipped
+        await machine.powerOff()
+        const files = new Bun.Glob(random.pick(['operations/db/*.segment', 'view/view.sqlite']))
+        const [file] = [...files.scanSync({ cwd: machine.server.dataDirectory, absolute: true })].sort()
+        if (file) {
+          const bytes = readFileSync(file)
+          const offset = random.below(Math.max(0, bytes.findLastIndex(Boolean) - 64))
+          writeFileSync(file, bytes.fill(0xa5, offset, offset + 64), { flush: true })
+          world.log(`${file} is damaged at ${offset}`)
+        }
+        await machine.boot()
+      },
+    )
   },
 }

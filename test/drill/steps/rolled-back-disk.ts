@@ -7,10 +7,10 @@ import { type Step, skipped } from '../contracts.ts'
 export const step: Step = {
   isDestructive: true,
   async run(world, { random }) {
-    return world.withMachine(random, world.present, async (machine) => {
+    const isAlone = world.present.length === 1
+    return world.withMachine(random, isAlone ? world.present : await world.redundant(), async (machine) => {
       const { disk, dataDirectory } = machine.server
-      const isAlone = world.present.length === 1
-      if (machine.isEncrypted || (!isAlone && (await machine.isOnlyVoter()))) return skipped
+      if (machine.isEncrypted) return skipped
       await machine.powerOff()
       await disk!.remount((image) => output(['cp', '--sparse=always', image, `${image}.old`]))
       await machine.boot()

@@ -1,4 +1,4 @@
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 import { replacing } from '../repair/membership.ts'
 import { begin } from '../repair/tasks.ts'
 import { credentialOf } from '../world/administrator.ts'
@@ -8,9 +8,8 @@ export const step: Step = {
   isDestructive: true,
   minServers: 2,
   async run(world, { random }) {
-    return world.withMachine(random, world.present, async (machine) => {
+    return world.withMachine(random, await world.redundant(), async (machine) => {
       const [{ admin, round, revoked }, { name, role }] = [world, machine]
-      if (await machine.isOnlyVoter()) return skipped
       machine.isGone = true
       round.lostDisks.add(name)
       await machine.powerOff()

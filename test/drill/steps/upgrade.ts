@@ -15,7 +15,7 @@ export const step: Step = {
       executable: world.executable,
     })
     chmodSync(release, 0o755)
-    const start = `skein upgrade start ${release} --detach --min-healthy 5s`
+    const start = `skein upgrade start ${release} --detach --min-healthy 30s`
     // A restore pauses or forgets the rollout, and a lost server may have had the only copy of the release.
     const isDisturbed = () => world.round.isRestored || world.round.lostDisks.size > 0
     const reaches = (phase: string) => async () =>

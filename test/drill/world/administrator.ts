@@ -47,7 +47,7 @@ export class Administrator {
 
   async run(line: string, on = this.machine, timeoutMs?: number): Promise<Result> {
     const result = await this.read(line, on, timeoutMs)
-    const entry = `${on?.name}$ ${line}${result.ok ? '' : '  (failed)'}\n${result.text
+    const entry = `${on?.name ?? ''}$ ${line}${result.ok ? '' : '  (failed)'}\n${result.text
       .replace(/^[-+ ] .*\n/gm, '')
       .trim()
       .split('\n')

@@ -55,12 +55,6 @@ export class Machine {
     return this.server.status().catch(() => undefined)
   }
 
-  /** Also true if a full peer cannot tell. */
-  async isOnlyVoter(): Promise<boolean> {
-    const voters = (await this.status())?.quorum?.voters ?? []
-    return this.role === 'peer' && voters.every((name) => name === this.name)
-  }
-
   async request(url: string, init: BunFetchRequestInit = {}): Promise<Reply> {
     return (await this.#relay?.call(url, init).catch(() => undefined)) ?? { status: 0, body: 'the server is off' }
   }

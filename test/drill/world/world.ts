@@ -89,13 +89,21 @@ export class World {
     this.round = new Round()
   }
 
-  /** Reserves one of the candidates that no other step is using. */
+  /** The servers whose cluster state others can replace: all but an only voter. */
+  async redundant(): Promise<Machine[]> {
+    const voters = (await this.admin.machine?.status())?.quorum?.voters ?? []
+    return this.present.filter(({ name }) => voters.some((voter) => voter !== name))
+  }
+
+  /** Reserves one of the candidates, as soon as no other step is using it. */
   async withMachine(
     random: Random,
     candidates: Machine[],
     act: (machine: Machine) => Promise<unknown>,
   ): Promise<unknown> {
-    const machine = random.pick(candidates.filter(({ isBusy, isOn }) => isOn && !isBusy))
+    const free = () => candidates.filter(({ isBusy, isOn, isGone }) => isOn && !isBusy && !isGone)
+    while (free().length === 0 && candidates.some(({ isBusy }) => isBusy)) await this.sleep(1000)
+    const machine = random.pick(free())
     if (!machine) return skipped
     machine.isBusy = true
     return act(machine).finally(() => {
