@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { Client } from '../../../../../api/client/client.ts'
+import type { EventSink } from '../../../../../api/client/event/event-sink.ts'
 import type { Clock } from '../../../../../mesh/clock/clock.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import type { Peer, Peers } from '../../../../framework/peer-rpc.ts'
@@ -18,6 +19,7 @@ import type { Stores } from './store/stores.ts'
 export interface BackupContext extends DiskContext {
   clock: Clock
   client: Client
+  events: EventSink
   peers: Peers
   /** All members of the cluster. `peers` leaves out the edge nodes. */
   nodes(): readonly Peer[]

@@ -16,6 +16,7 @@ import type { Outcome, RestoreRequest } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
 import { assertSameTenant, assertUnused, classNamed, needsImage } from './restore/checks.ts'
 import { Diagnosis } from './restore/diagnosis.ts'
+import { restoredEvent } from './restore/event.ts'
 import { removeLeftovers, swapClaim, temporaryPrefix } from './restore/swap-claim.ts'
 import type { Found } from './store/stores.ts'
 
@@ -131,6 +132,7 @@ export class Restores {
         await replicatedData.untilFilled(name, running.progress, signal)
         this.#parts.users.retryMounts(volume.namespace, volume.claimName)
       }
+      if (volume.isLost) this.#parts.events.record(restoredEvent(volume, backup, node))
       // The holder is cleared first, because `undo --last` would skip a command that has changed no object.
       for (const holder of [null, nodes().find((one) => one.name === node)?.key]) {
         // The next backup records the holder too.

@@ -1,3 +1,4 @@
+import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
 import type { Informer } from '../../../../../api/client/informer.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
@@ -63,6 +64,7 @@ export async function start(node: Needs): Promise<Started> {
     ...partsOf(node),
     clock: node.mesh.consensus.clock,
     client,
+    events: new EventRecorder(client, node.mesh.consensus.clock, log),
     settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
     volumes: () =>
       (cached ??= localVolumes(
@@ -134,7 +136,7 @@ function onJoinOrRemoval(membership: Needs['cluster']['membership'], changed: ()
   })
 }
 
-function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' | 'settings' | 'volumes'> {
+function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' | 'events' | 'settings' | 'volumes'> {
   const { mesh, cluster, attribution, liveKeyring, snapshots, replicatedData } = node
   const tunnels = attribution.tunnels(mesh.tunnels, 'backups')
   return {
