@@ -63,8 +63,11 @@ export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
 /** The former members that a restored or recovered cluster awaits. */
 export const listAwaitedCall = adminCall('node-list-awaited').returns<AwaitedNode[]>()
 
-/** The data that would be lost with the node, one phrase for each volume. */
-export const nodeDataCall = adminCall('node-data', { name: field.string }).returns<string[]>()
+/** The data that would be lost with the node, one phrase for each volume. `onlyMovable` leaves out what no drain moves. */
+export const nodeDataCall = adminCall('node-data', {
+  name: field.string,
+  onlyMovable: field.optional(field.boolean),
+}).returns<string[]>()
 /** What other nodes lose when this node is removed. */
 export const removalWarningsCall = adminCall('node-removal-warnings', { name: field.string }).returns<string[]>()
 /** The parts of that response, from the features that know them. */

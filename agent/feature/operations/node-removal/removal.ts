@@ -87,7 +87,7 @@ async function* drain(
     }
     const remaining = listText([
       ...(await evictPods(client, name)),
-      ...((await admin.call(nodeDataCall, { name })) ?? []),
+      ...((await admin.call(nodeDataCall, { name, onlyMovable: force })) ?? []),
     ])
     if (remaining === '') return
     if (performance.now() >= endMs) {

@@ -16,8 +16,10 @@ export function dataOnlyOn(
   node: string,
   volumes: readonly ReplicatedVolume[],
   holders: HolderReports,
+  onlyMovable = false,
 ): Promise<string[]> {
-  return describeEach(node, volumes, holders, (inventory, pvc, { status }) => {
+  return describeEach(node, volumes, holders, (all, pvc, { status }) => {
+    const inventory = all.filter(({ kind }) => !onlyMovable || kind !== 'diverged')
     if (!inventory.some((place) => place.node === node)) return []
     // The snapshots of a deleted volume are on its copies too.
     const allowedLossSeconds = status.trashedAt ? 'any' : undefined

@@ -24,9 +24,11 @@ export async function start({
   const raiseLevel = () => cluster.levels.tryRaise(replicatedVolumesUse)
   const check =
     (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
-    async ({ name }: { name: string }): Promise<string[]> => {
+    async ({ name, onlyMovable }: { name: string; onlyMovable?: boolean }): Promise<string[]> => {
       const volumes = localApi.registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]
-      return volumes.length === 0 ? [] : (await import('./node-removal.ts'))[step](name, volumes, holderReports)
+      return volumes.length === 0
+        ? []
+        : (await import('./node-removal.ts'))[step](name, volumes, holderReports, onlyMovable)
     }
   return {
     gives: { volumeControllers: volumeControllers({ holderReports, raiseLevel }) },
