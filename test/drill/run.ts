@@ -63,6 +63,7 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
       )
       await Promise.allSettled(results)
       outcome.pairs.push(...pairsOf((await Promise.all(results)).flat()))
+      log('the faults have ended')
       await settle()
     }
   } catch (error) {
@@ -71,7 +72,7 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
   try {
     for (const { invariant, text } of violations) log(`FAILED ${invariant}: ${text}`)
     writeFileSync(join(directory, 'plan.json'), JSON.stringify(played, null, 2))
-    if (violations.length > 0) await keepEvidence(world, directory)
+    if (violations.length > 0 && !signal?.aborted) await keepEvidence(world, directory)
   } finally {
     await world.close()
   }

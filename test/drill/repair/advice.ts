@@ -51,8 +51,11 @@ function restoreNewerBackup({ world, command }: Advice): void {
   if (!world.round.rewound.has(pvc)) replaceWithBackup(world, pvc)
 }
 
-async function restoreLost({ world, command }: Advice): Promise<void> {
-  if (![...world.tasks.keys()].some((name) => /^(join|replace) /.test(name))) await world.admin.run(command)
+/** Waits for the new servers. A site that has lost its only server needs `--node`. */
+async function restoreLost({ world: { admin, tasks, peers }, command }: Advice): Promise<void> {
+  if ([...tasks.keys()].some((name) => /^(join|replace) /.test(name))) return
+  const { ok, text } = await admin.run(command)
+  if (!ok && text.includes('--node')) await admin.run(`${command} --node ${peers.at(-1)!.name}`)
 }
 
 async function purgeDiverged({ world, command }: Advice): Promise<void> {

@@ -15,7 +15,6 @@ const cronPatienceMs = 150_000
 export async function heal(world: World): Promise<void> {
   const { round, tasks, log } = world
   const followedMs = new Map<string, number>()
-  log('the faults have ended')
   for (let endMs = Date.now() + patienceMs, last = ''; Date.now() < endMs; await world.sleep(3000)) {
     const before = [...tasks.keys()]
     await advance(world)

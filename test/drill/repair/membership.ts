@@ -5,11 +5,7 @@ import type { Machine } from '../world/machine.ts'
 import type { Action, World } from '../world/world.ts'
 import { advance } from './tasks.ts'
 
-export const flagsOf = (world: World, { site, role }: Machine): string[] => [
-  '--site',
-  site.name,
-  ...(role === 'peer' ? world.peerFlags : []),
-]
+export const flagsOf = (world: World, { role }: Machine): string[] => (role === 'peer' ? world.peerFlags : [])
 
 export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
   admin.machine !== undefined && !(await clients.putRegister(admin.machine))

@@ -29,7 +29,7 @@ export class Site {
   #hostNumber = 1
 
   constructor(
-    public name: string,
+    readonly name: string,
     readonly number: number,
     readonly router: Host,
   ) {
