@@ -1,9 +1,10 @@
 import '../../../../../test/lab/needs-root.ts'
 import { expect, test } from 'bun:test'
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
+import { until } from '../../../../../test/lab/until.ts'
 import { allocateFile, attachLoop, loopsBelow, releaseImages } from './loop.ts'
 
 test("the loop device of another mount namespace's file with the same path is left alone", async () => {
@@ -26,4 +27,17 @@ test("the loop device of another mount namespace's file with the same path is le
     await other.exited
     rmSync(directory, { recursive: true })
   }
+})
+
+test('the release waits for a program that still has the device open', async () => {
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'skein-loops-')))
+  await allocateFile(join(directory, 'image'), 2 ** 20)
+  const device = await attachLoop(join(directory, 'image'))
+  const user = openSync(device, 'r')
+  const left = releaseImages(directory).then(() => loopsBelow(directory))
+  await until('the detach is pending', async () =>
+    (await runDiskProgram(['losetup', '-nO', 'AUTOCLEAR', device])).includes('1'),
+  )
+  closeSync(user)
+  expect(await left.finally(() => rmSync(directory, { recursive: true }))).toEqual([])
 })

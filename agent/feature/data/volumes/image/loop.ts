@@ -5,6 +5,8 @@ import { runDiskProgram, tryProgramSync } from '../../../../../mesh/program/prog
 import { unmountBelow } from '../../../../worker/host/mount.ts'
 import { succeeds } from './program.ts'
 
+const releaseMs = 10_000
+
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
 
 /** Creates or grows a file with all its blocks reserved, so that writes to it succeed on a full disk. Never shrinks it. */
@@ -87,4 +89,7 @@ export async function releaseImages(directory: string): Promise<void> {
   if (!existsSync(directory)) return
   unmountBelow([realpathSync(directory)])
   await detachLoopsBelow(realpathSync(directory))
+  // udev, or the mount namespace of a container that is starting, may use a device for a moment.
+  const endMs = performance.now() + releaseMs
+  while (loopsBelow(realpathSync(directory)).length > 0 && performance.now() < endMs) await Bun.sleep(100)
 }
