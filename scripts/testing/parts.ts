@@ -46,13 +46,14 @@ export function allParts(): Part[] {
     ...fileByFile('conformance', 60),
     ...fileByFile('cluster', 20),
     ...fileByFile('fault', 20),
+    ...fileByFile('drill', 20),
   ]
   return parts.filter(({ files }) => files.length > 0)
 }
 
 /** Rows of parts that run beside each other: whole clusters mostly wait, and the other tests compute on one core. */
 export function lanesOf(parts: readonly Part[]): Part[][] {
-  const isCluster = ({ name }: Part) => /^(outside|conformance|cluster|fault)\//.test(name)
+  const isCluster = ({ name }: Part) => /^(outside|conformance|cluster|fault|drill)\//.test(name)
   return [parts.filter((part) => !isCluster(part)), parts.filter(isCluster)].filter((lane) => lane.length > 0)
 }
 

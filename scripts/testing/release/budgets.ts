@@ -53,6 +53,11 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/kubectl-scripts': 45,
   'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   [kubernetesBuild]: 45,
+  'test/drill/drill': ['6', '15', '22', '27'].map((seed) => ({
+    minutes: 45,
+    variant: seed,
+    environment: { SKEIN_SEED: seed },
+  })),
   'test/executable/arm64': 20,
   'test/fault/failing-features': 45,
   'test/fault/consensus': 30,

@@ -1,5 +1,7 @@
 /** How the administrator follows the advice of warnings. Only commands that a warning names are run. */
+
 import type { Warning } from '../../../agent/framework/warning.ts'
+import { encryptCommand } from '../steps/encrypt-disk.ts'
 import type { Machine } from '../world/machine.ts'
 import type { World } from '../world/world.ts'
 import { backUp, replaceWithBackup } from './backups.ts'
@@ -28,6 +30,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/skein volumes backup\b/, ({ world }) => backUp(world)],
   [/skein keys admit [a-z][\w-]+/, asWritten],
   [/skein keys rotate|skein keys retire|skein snapshot take|skein upgrade resume/, asWritten],
+  [/skein lock enable/, ({ world, machine }) => world.admin.run(encryptCommand(world, machine), machine)],
   [/skein lock test/, ({ world, command, machine }) => world.admin.run(command, machine)],
   [/skein time correct/, correctTime],
   [/skein node remove [\w-]+ --(?:drain|force)/, removeIfGone],

@@ -2,6 +2,11 @@ import { join } from 'node:path'
 import { hasFscrypt } from '../../lab/encrypted-disk.ts'
 import { SmallDisk } from '../../lab/small-disk.ts'
 import { type Step, skipped } from '../contracts.ts'
+import type { Machine } from '../world/machine.ts'
+import type { World } from '../world/world.ts'
+
+export const encryptCommand = (world: World, { server }: Machine): string =>
+  `skein lock enable file --key-file ${server.directory}/stick/key --no-wipe ${world.recoveryKeyFlag}`
 
 /** A server's data is encrypted. The power may fail meanwhile. */
 export const step: Step = {
@@ -14,7 +19,7 @@ export const step: Step = {
         machine.isEncrypted = true
         const stick = join(machine.server.directory, 'stick')
         machine.usbStick ??= await SmallDisk.mount(stick, 8)
-        await command(`skein lock enable file --key-file ${stick}/key --no-wipe ${world.recoveryKeyFlag}`, machine)
+        await command(encryptCommand(world, machine), machine)
         if (random.chance(0.5)) return
         await machine.powerOff()
         await machine.boot()

@@ -1,0 +1,38 @@
+import { expect, test } from 'bun:test'
+import { type Plan, pairsOf, planOf, possiblePairs, shorten } from './plan.ts'
+
+const steps = [...'abcdefghijklmnop'].map((name) => ({
+  name,
+  isDestructive: name < 'e',
+  minServers: name === 'p' ? 2 : 1,
+}))
+const seeds = [...Array(12).keys()]
+const namesOf = ({ rounds }: Plan) => rounds.map((round) => round.map(({ name }) => name))
+
+test('a seed decides the plan, whose rounds fit the topology and have at most one destructive step', () => {
+  const plans = seeds.map((seed) => planOf(seed, steps))
+  expect(planOf(3, steps)).toEqual(plans[3]!)
+  expect(new Set(plans.map(({ topology }) => topology)).size).toBe(4)
+  for (const plan of plans) {
+    expect(namesOf(plan).flat().includes('p')).toBe(plan.topology !== 'one')
+    expect(namesOf(plan).filter((round) => round.filter((name) => name < 'e').length > 1)).toEqual([])
+  }
+})
+
+test('pairs that earlier runs have covered are avoided', () => {
+  const covered = possiblePairs(steps).filter((_, index) => index % 2 === 0)
+  const repeats = (known: string[]) =>
+    seeds
+      .flatMap((seed) => planOf(seed, steps, known).rounds.slice(0, 5).flatMap(pairsOf))
+      .filter((pair) => covered.includes(pair)).length
+  expect(repeats(covered)).toBeLessThan(0.7 * repeats([]))
+})
+
+test('shortening keeps only what the failure needs', async () => {
+  const rounds = ['abc', 'def', 'ghi'].map((names) =>
+    [...names].map((name) => ({ name, seed: 0, delaySeconds: 0, manner: 'once' as const })),
+  )
+  const fails = async (plan: Plan) => /b.*h/.test(namesOf(plan).join()) && plan.features.includes('cron')
+  const shortest = await shorten({ topology: 'two', features: ['helm', 'cron'], rounds }, fails)
+  expect([namesOf(shortest), shortest.features]).toEqual([[['b'], ['h']], ['cron']])
+})
