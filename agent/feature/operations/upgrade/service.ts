@@ -52,6 +52,9 @@ export interface Needs extends ThisNode {
   log: Logger
 }
 
+/** The last release without `skein upgrade` cannot be a member of a cluster with a higher feature level. */
+const levelOfRelease02 = 3
+
 function membersOf({ mesh: { links, consensus }, cluster }: Needs): ReturnType<Context['members']> {
   const { configuration, leader } = consensus.status
   const voters = votersOf(configuration)
@@ -89,7 +92,8 @@ export class UpgradeService {
       isTooOld: (name) =>
         releaseCall.ask(mesh.tunnels, cluster.membership.named(name)?.key ?? '', {}).then(
           () => false,
-          (error) => error instanceof UnknownPurposeError,
+          // A node that is still starting does not serve the call either.
+          (error) => error instanceof UnknownPurposeError && !cluster.levels.has(levelOfRelease02 + 1),
         ),
       health: () => node.running.status(),
       nowMs: () => mesh.consensus.clock.nowMs(),

@@ -252,6 +252,9 @@ test('a release without the feature is refused on a voter, and otherwise passed 
     await reconcile()
   }
   expect([installed(), stored().status!.message]).toEqual(['old new new', 'install the release by hand on: node-0'])
+  // The node was only starting, or has been upgraded by hand to an earlier release.
+  await step(0)
+  expect(stored().status!.nodes!['node-0']!.phase).not.toBe('Manual')
 })
 
 test('a node that still counts as offline does not download, because its neighbours would ignore its claim', async () => {

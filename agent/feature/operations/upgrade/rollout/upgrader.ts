@@ -214,7 +214,8 @@ export class Upgrader {
       (file) => (!this.#options.sendReport && isStored(folder, file) && file.target) || [],
     )
     const { latest } = this.fetcher
-    const receivedBytes = latest?.goal === goal ? latest.sizeBytes : before?.goal === goal ? before.receivedBytes : 0
+    const receivedBytes =
+      latest?.goal === goal ? latest.sizeBytes : before?.goal === goal ? (before.receivedBytes ?? 0) : 0
     const report = { goal, phase, message: message.slice(0, 300), version: release.version, holds, receivedBytes }
     if (phase !== 'Trial' && Bun.deepEquals(before, report)) return
     const version = phase === 'Downloading' || phase === 'Trial' ? upgrade.metadata.resourceVersion : undefined
