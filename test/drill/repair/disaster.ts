@@ -6,7 +6,7 @@ import { flagsOf, hasQuorum, joining, tokenFor } from './membership.ts'
 /** Deletes the machine's keys and cluster state, and leaves it off. */
 export async function uninstallState(world: World, machine: Machine): Promise<boolean> {
   await machine.powerOff()
-  if (machine.isEncrypted) await world.admin.run(`skein unlock ${world.recoveryKeyFlag}`, machine)
+  await world.unlock(machine)
   return world.admin.succeeds(
     `skein uninstall --state --discard-unmerged --cgroup-root /${machine.server.host.name}`,
     machine,

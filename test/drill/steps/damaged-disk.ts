@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 
 /** Some bytes of a learner's or a redundant voter's cluster state change while it is off. */
 export const step: Step = {
@@ -10,8 +10,8 @@ export const step: Step = {
       random,
       (await world.redundant()).filter(({ role }) => role === 'peer'),
       async (machine) => {
-        if (machine.isEncrypted) return skipped
         await machine.powerOff()
+        await world.unlock(machine)
         const files = new Bun.Glob(random.pick(['operations/db/*.segment', 'view/view.sqlite']))
         const [file] = [...files.scanSync({ cwd: machine.server.dataDirectory, absolute: true })].sort()
         if (file) {

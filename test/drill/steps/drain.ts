@@ -3,8 +3,8 @@ import { type Step, skipped } from '../contracts.ts'
 /** A server is drained for maintenance. */
 export const step: Step = {
   async run(world, { random, command, hold }) {
-    const { name } = random.pick(world.machines)
-    if (!world.named(name)) return skipped
+    const name = random.pick(world.present)?.name
+    if (!name) return skipped
     await command(`kubectl drain ${name} --ignore-daemonsets --delete-emptydir-data --timeout=40s`)
     await hold()
     world.tasks.set(`uncordon ${name}`, [

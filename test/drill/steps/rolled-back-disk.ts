@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { output } from '../../lab/command.ts'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 
 /** "Start a node from a disk image or VM snapshot" in docs/tasks/disaster-recovery.md. */
 export const step: Step = {
@@ -10,7 +10,6 @@ export const step: Step = {
     const isAlone = world.present.length === 1
     return world.withMachine(random, isAlone ? world.present : await world.redundant(), async (machine) => {
       const { disk, dataDirectory } = machine.server
-      if (machine.isEncrypted) return skipped
       await machine.powerOff()
       await disk!.remount((image) => output(['cp', '--sparse=always', image, `${image}.old`]))
       await machine.boot()
@@ -21,6 +20,7 @@ export const step: Step = {
       world.round.lostDisks.add(machine.name)
       world.round.isRolledBack = true
       world.round.isRestored ||= isAlone
+      await world.unlock(machine)
       if (!isAlone)
         for (const folder of ['operations', 'view'])
           rmSync(join(dataDirectory, folder), { recursive: true, force: true })

@@ -149,6 +149,11 @@ export class World {
     return machine
   }
 
+  /** Lets the administrator work on the files of a machine whose agent is not running. */
+  async unlock(machine: Machine): Promise<void> {
+    if (machine.isEncrypted) await this.admin.run(`skein unlock ${this.recoveryKeyFlag}`, machine)
+  }
+
   /** The machine and its data are lost permanently. */
   async destroy(machine: Machine): Promise<void> {
     machine.isGone = true
