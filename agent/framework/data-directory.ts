@@ -34,6 +34,8 @@ export interface DataDirectory {
   view: string
   /** The history of this disk, and what this node remembers of its peers' disks. It is deleted with the view. */
   ancestry: string
+  /** Which damaged file was last set aside, and when. */
+  lastRepair: string
   /** A temporary copy of the log and the view for a support bundle. It contains Secrets, so it stays in the data directory. */
   stateCopy: string
   /** The changes that this node's site made while it was cut off, until they are merged. */
@@ -104,6 +106,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
     ancestry: below('view', 'ancestry.json'),
+    lastRepair: below('view', 'last-repair.json'),
     stateCopy: below('view', 'support-copy'),
     branch: below('branch'),
     recoveryOrder: below('view', 'recover.json'),

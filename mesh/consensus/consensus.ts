@@ -2,6 +2,7 @@ import { setAlignedInterval } from '../clock/aligned-interval.ts'
 import type { Clock } from '../clock/clock.ts'
 import { ClusterClock, skewWarningMs } from '../clock/cluster-clock.ts'
 import type { Links } from '../link/links.ts'
+import { awaitReadmission } from '../log/await-readmission.ts'
 import { timeSetLevel } from '../log/codec/feature-level.ts'
 import type { LogDurations, MemberLog } from '../log/member-log.ts'
 import { openMemberLog } from '../log/open-member-log.ts'
@@ -201,6 +202,27 @@ export class Consensus {
     this.#stopTimers.push(setAlignedInterval(() => this.#report(), reportTicks * tickMs))
     logger.info('the log is open', { operations: log.length })
     return log
+  }
+
+  /**
+   * For a node whose files are damaged: closes its log, and resolves once the other voters have committed an entry without it.
+   * They then have every write that this node has acknowledged. Rejects at `close`.
+   */
+  async awaitOtherQuorum(): Promise<void> {
+    const { links, logger } = this.#options
+    const log = this.#log
+    this.#log = undefined
+    await log?.close()
+    await awaitReadmission({
+      id: links.self,
+      transport: this.#channel,
+      random: Math.random,
+      logger,
+      signal: this.#stopping.signal,
+      isLate: () => {
+        this.#waitsForQuorum = true
+      },
+    })
   }
 
   /** Who the members are, once the state above the log is there: from now on this node, when it leads, sees to who votes. */

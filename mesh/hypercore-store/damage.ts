@@ -17,9 +17,7 @@ export class DamagedFile extends Error implements Damage {
   readonly keys: Damage['keys']
 
   constructor(file: string, offset: number, what: string, keys?: Damage['keys']) {
-    super(
-      `${file} is damaged at offset ${offset}: ${what}. Restore the directory from a copy, or join this node to the cluster again`,
-    )
+    super(`${file} is damaged at offset ${offset}: ${what}`)
     this.file = file
     this.offset = offset
     this.what = what

@@ -131,3 +131,29 @@ test('sites compare the first checkpoint after a pause', async () => {
   now.mockRestore()
   expect(await stopped.promise).toStartWith('after 2 operations')
 })
+
+test.each([
+  [[0, 1], false],
+  [[0, 2, 1], false],
+  [[0, 0, 1], true],
+])('with the checksums %j, the last node may replace its state: %p', async (checksums, expected) => {
+  const network = new MemoryLinkNetwork()
+  const heardAll = Promise.withResolvers<void>()
+  const exchanges = checksums.map((_, at) => {
+    const links = network.join(`${at}`)
+    const differs = (reason: string): void => {
+      if (at === checksums.length - 1 && reason.includes(`${at} peers`)) heardAll.resolve()
+    }
+    const exchange = new ChecksumExchange({ links, generation: 1, leader: () => '0', logger: silentLogger, differs })
+    links.setPeers(new Map(checksums.map((_, peer) => [`${peer}`, { udp: [], webSocket: [] }])))
+    return exchange
+  })
+  let isOutvoted = false
+  exchanges.at(-1)!.onOutvoted = () => {
+    isOutvoted = true
+  }
+  network.settle()
+  for (const [at, exchange] of exchanges.entries()) exchange.reached({ position: 0, checksum: checksums[at]! })
+  await heardAll.promise
+  expect<boolean>(isOutvoted).toBe(expected)
+})

@@ -1,6 +1,7 @@
 import { Database } from 'bun:sqlite'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
+import { writePrivateFile } from '../../mesh/identity/private-file.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import {
   askAcross,
@@ -133,6 +134,9 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
   for (const table of ['entries', 'refs'])
     view.run(`UPDATE ${table} SET created = created + 1 WHERE key LIKE '%/namespaces/kube-public'`)
   view.close()
+  // A recent repair keeps the node from replacing its view.
+  const { lastRepair, view: file } = dataDirectoryAt(server.dataDirectory)
+  await writePrivateFile(lastRepair, JSON.stringify({ format: 1, file, atMs: Date.now() }))
   await server.start()
   // Sites compare one checkpoint in eight, and every checkpoint once the idle cluster has paused its Lease renewals.
   await until(

@@ -1,14 +1,18 @@
 import type { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
+import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import { adminHandlers, voterReachability } from '../../cluster/admin.ts'
 import { syncKeyringFile } from '../../cluster/certificate/keyring-file.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { openCluster } from '../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
+import { DamageRepair } from '../../cluster/recovery/damage-repair.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
+import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { storeMetrics } from '../metrics/mesh.ts'
 import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
+import { damageWarnings } from '../status/stored-data.ts'
 
 interface Needs extends MeshSources {
   mesh: Mesh
@@ -21,11 +25,22 @@ interface Needs extends MeshSources {
 /** Opens the replicated log, the store and the membership. */
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
   const { mesh, assignment, log, ended } = node
+  const repair = await DamageRepair.open(node)
   const cluster = await openCluster({
     ...node,
     failed: ({ message }) => ended(new Error(`${message}; correct the problem, then start the node again`)),
     removed: () => ended(new NodeRemovedError()),
+  }).catch(async (error: unknown) => {
+    await repair.prepare(error)
+    throw new RestartRequested()
   })
+  mesh.checksums.onOutvoted = () => {
+    mesh.checksums.onOutvoted = undefined
+    repair.prepare(new DamagedView('its checksum differs from that of the other nodes')).then(
+      () => ended(new RestartRequested()),
+      ({ message }: Error) => log.error('the store stays stopped', { error: message }),
+    )
+  }
   log.info('in the cluster', {
     cluster: assignment.clusterName,
     node: assignment.nodeName,
@@ -40,8 +55,11 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
     status: async () => ({
       quorum: quorumStatus(consensus.status, cluster.membership, await voterReachability({ mesh, cluster })),
     }),
-    warnings: async () =>
-      clusterWarningsOf(consensus.status, cluster.membership, await voterReachability({ mesh, cluster })),
+    warnings: async () => [
+      ...clusterWarningsOf(consensus.status, cluster.membership, await voterReachability({ mesh, cluster })),
+      // The mesh reports any later finding.
+      ...(consensus.damage.status.found > 0 ? [] : damageWarnings({ found: 1, unrepaired: 0, newest: repair.newest })),
+    ],
     admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
     metrics: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }

@@ -27,6 +27,8 @@ const pauseMs = 4 * 60_000
 
 /** Tells peers this node's checkpoints and compares theirs, so that a state that went another way is noticed within minutes. */
 export class ChecksumExchange {
+  /** Called after `differs` if a majority of the compared nodes, and so at least two peers, agree with each other. */
+  onOutvoted: (() => void) | undefined
   readonly #options: ChecksumExchangeOptions
   readonly #channels = new Set<Channel>()
   /** By position, then by peer; the newest positions. */
@@ -90,6 +92,9 @@ export class ChecksumExchange {
     differs(
       `after ${position} operations this node's state differs from that of ${differing.length} peers, so the node stops; empty its view and operations directories and start it again to copy the state from a peer`,
     )
+    // A tie does not show which side is right, and a repair could then spread the damage.
+    const sides = [...Map.groupBy([checksum, ...others.values()], (value) => value).values()]
+    if (sides.some(({ length }) => 2 * length > others.size + 1)) this.onOutvoted?.()
   }
 }
 

@@ -10,7 +10,7 @@ import type { ReplicatedStore } from './replicated.ts'
 
 const damagedCodes = ['SQLITE_CORRUPT', 'SQLITE_NOTADB']
 /** A row of `#look`. */
-type Found = { version: number; quick_check: string; applied: number; revision: number }
+type Found = { version: number; integrity_check: string; applied: number; revision: number }
 
 /** History that comes along with an adopted state. */
 const maxWantedBytes = 64 * 1024 * 1024
@@ -22,6 +22,7 @@ const isInLog = 'block NOT IN (SELECT block FROM moved)'
  */
 export class LocalState {
   store: ReplicatedStore | undefined
+  onSetAside: (() => Promise<void>) | undefined
   readonly #viewFile: string
   readonly #logger: Logger
   /** All pages have been looked at: before the store is open nobody writes there but `adopt`. */
@@ -61,11 +62,11 @@ export class LocalState {
       // Stopped while it was made, or before it had anything.
       if (version === 0 || (version === viewVersion && revision === 0 && applied === 0)) return undefined
       if (version === viewVersion) return applied
-      await this.#setAside(`it has version ${version}, this build supports ${viewVersion}`)
+      await this.setAside(`it has version ${version}, this build supports ${viewVersion}`)
     } catch (error) {
       const { code = '', message } = error as { code?: string; message: string }
       if (!damagedCodes.includes(code)) throw new Error(`${this.#viewFile} cannot be read: ${message}`)
-      await this.#setAside(message)
+      await this.setAside(message)
     }
     return undefined
   }
@@ -102,7 +103,8 @@ export class LocalState {
       const { version } = database.query('SELECT user_version AS version FROM pragma_user_version').get() as Found
       if (version !== viewVersion) return { applied: 0, revision: 0, version }
       if (!this.#isSound) {
-        const { quick_check: found } = database.query('PRAGMA quick_check(1)').get() as Found
+        // `quick_check` misses an index that disagrees with its table, which makes later writes fail.
+        const { integrity_check: found } = database.query('PRAGMA integrity_check(1)').get() as Found
         if (found !== 'ok') throw Object.assign(new Error(found), { code: 'SQLITE_CORRUPT' })
         this.#isSound = true
       }
@@ -112,13 +114,16 @@ export class LocalState {
     }
   }
 
-  async #setAside(reason: string): Promise<void> {
+  /** Closes the store, if it is open. The Raft log is not touched, so the node keeps its votes. */
+  async setAside(reason: string): Promise<void> {
+    await this.store?.close()
     const kept = `${this.#viewFile}.damaged`
     for (const suffix of ['-wal', '-shm', '']) {
       await rm(kept + suffix, { force: true })
       if (existsSync(this.#viewFile + suffix)) await rename(this.#viewFile + suffix, kept + suffix)
     }
     this.#logger.error('the state on this disk is damaged: its file is set aside', { reason, file: kept })
+    await this.onSetAside?.()
   }
 
   #read<Row>(sql: string): Row[] {

@@ -30,7 +30,7 @@ import { type Address, addressOf } from '../view/address.ts'
 import { View } from '../view/view.ts'
 import { ExpiryTimer } from './expiry-timer.ts'
 import { History } from './history.ts'
-import { loadState, mismatchedLog } from './load-state.ts'
+import { failLoading, loadState, mismatchedLog } from './load-state.ts'
 import { recentEvents } from './recent-events.ts'
 import { type RetainedHistory, Retention, type RetentionOptions } from './retention.ts'
 import { isRetentionDue } from './retention-schedule.ts'
@@ -109,21 +109,22 @@ export class ReplicatedStore implements Store {
   }
 
   static async open(options: ReplicatedStoreOptions): Promise<ReplicatedStore> {
-    const view = await View.open(options.viewFile, options.logger, () => options.log.flush())
+    const { log } = options
+    const view = await View.open(options.viewFile, options.logger, () => log.flush())
     const store = new ReplicatedStore(options, view)
     const { applied, revision } = await view.position()
-    const { storedLength } = options.log
+    const { storedLength } = log
     if (applied > storedLength)
       throw mismatchedLog(`the view has applied ${applied} operations, but the log has ${storedLength}`)
     // Both wait for other threads much of their time.
     const [{ after, batches }] = await Promise.all([
-      recentEvents(view, new TransactionReader(view, options.log), revision, restoredBounds),
+      recentEvents(view, new TransactionReader(view, log), revision, restoredBounds),
       store.#restore(),
-    ])
+    ]).catch(failLoading(view))
     store.#ring = new EventRing(after, ringBounds)
     store.#ring.push(batches)
     options.opening?.(store)
-    await options.log.subscribe(store.#applied, (blocks) => store.#deliver(blocks))
+    await log.subscribe(store.#applied, (blocks) => store.#deliver(blocks))
     await store.#catchUp()
     store.#retentionTimer = setInterval(() => void store.#retainWhenDue(), retentionPauseMs)
     store.#retentionTimer.unref?.()
