@@ -31,7 +31,8 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   await server.disk?.remount()
   for (const name of podNamespaces) await run(['ip', 'netns', 'delete', name])
   rmSync(state, { recursive: true, force: true })
-  rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })
+  // A real disk keeps the folder, with its stale sockets and the reserve for a full disk.
+  if (!server.disk) rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })
   removeCgroups(cgroupRoot)
   await forgetNetwork(server)
 }
