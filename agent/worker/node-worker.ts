@@ -5,6 +5,7 @@ import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Warning } from '../framework/warning.ts'
 import { EvictionManager } from './eviction/eviction-manager.ts'
 import { StorageLimits } from './eviction/storage-limits.ts'
+import { nodePressure } from './eviction/warnings.ts'
 import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
 import { ImageMounts } from './image/image-mounts.ts'
 import type { PullStatus } from './image/images.ts'
@@ -187,9 +188,16 @@ export class NodeWorker implements Worker {
   get warnings(): Warning[] {
     const { devices } = this.#given.parts.volumes
     const runtime = { warnings: this.#given.runtime.warnings?.(this.pods.map(({ pod }) => pod)) }
-    return [runtime, this.#staticPods, this.#shutdown, this.#images.integrity, this.#localPath, devices].flatMap(
-      (part) => part?.warnings ?? [],
-    )
+    const pressure = { warnings: this.#given.parts.pressure.conditions.map((condition) => nodePressure(condition)) }
+    return [
+      runtime,
+      pressure,
+      this.#staticPods,
+      this.#shutdown,
+      this.#images.integrity,
+      this.#localPath,
+      devices,
+    ].flatMap((part) => part?.warnings ?? [])
   }
 
   stop(): Promise<void> {

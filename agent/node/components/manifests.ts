@@ -178,6 +178,7 @@ export const runtime = defineFeature({
   neededFor: 'pods',
   readiness: 'runtime',
   warnings: () => [
+    import('../../worker/eviction/warnings.ts'),
     import('../../worker/image/integrity/warnings.ts'),
     import('../../worker/manifest/warnings.ts'),
     import('../../worker/runtime/warnings.ts'),

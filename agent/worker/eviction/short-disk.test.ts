@@ -44,6 +44,7 @@ testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeI
       reason: 'TerminationByKubelet',
     })
     await until('the node says so', async () => (await conditionOf('DiskPressure'))?.status === 'True')
+    expect(node.worker.warnings.map(({ code }) => code)).toContain('node-pressure')
     await node.createPod('late', { containers: [shell(forever)] })
     const late = await node.podWhen('late', inPhase('Failed'))
     expect(late.status).toMatchObject({

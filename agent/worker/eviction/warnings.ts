@@ -1,0 +1,23 @@
+import { defineWarning } from '../../framework/warning.ts'
+import type { PressureCondition } from '../model/eviction-thresholds.ts'
+
+const resources: Record<PressureCondition, string> = {
+  DiskPressure: 'disk space or inodes',
+  MemoryPressure: 'memory',
+  PIDPressure: 'process IDs',
+}
+
+export const nodePressure = defineWarning(
+  {
+    code: 'node-pressure',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'The node has been low on disk space, memory or process IDs in the last five minutes, so it may evict and refuse pods.',
+    remedy: 'Free that resource. The node accepts pods again five minutes later.',
+  },
+  (condition: PressureCondition) => ({
+    subject: condition,
+    text: `this node has been low on ${resources[condition]}, and may refuse pods until five minutes after the shortage has ended`,
+  }),
+)
