@@ -115,3 +115,10 @@ test.each([
   await expectRepaired('3', nodes.viewFile('3'))
   expect(`${await failureOf((await repairOf('3')).prepare(error))}`).toContain('already replaced')
 })
+
+test('a repair record of format 1 is read', async () => {
+  writeFileSync(directoryOf('1').lastRepair, '{"format":1,"file":"view.sqlite","atMs":1798564556033}\n', {
+    mode: 0o600,
+  })
+  expect((await repairOf('1')).newest?.file).toBe('view.sqlite')
+})
