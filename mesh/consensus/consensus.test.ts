@@ -125,6 +125,9 @@ test('time that was stamped ahead is set back, while others write, and stays so 
   expect(wrong.blocks.at(-1)!.timeMs).toBeGreaterThan(Date.now() + 1e9)
   await cluster.stop('1')
   const first = await cluster.start('1')
+  await cluster.caughtUp('1')
+  // A single server has no other clock to compare with.
+  expect(first.consensus.status.skewMs).toBeLessThan(-1e9)
   cluster.setMembers('12')
   const second = await cluster.start('2')
   const leader = await cluster.settled('1/2')

@@ -69,7 +69,7 @@ export interface ConsensusStatus extends Leadership {
   heldBack: { id: string; reason: string }[]
   /** Peers whose log is another one, and why. */
   refused: { id: string; reason: string }[]
-  /** How far the machine's clock is ahead of cluster time; negative when behind; undefined: never compared. */
+  /** How far the machine's clock is ahead of cluster time; negative when behind; undefined: never compared, and not behind the log. */
   skewMs: number | undefined
   featureLevel: number
   /** Since this node's start. */
@@ -339,7 +339,7 @@ export class Consensus {
       configuration,
       heldBack: listed(this.#voterController?.heldBack),
       refused: listed(this.#channel.refusals),
-      skewMs: this.#reports.isCompared ? this.clock.skewMs : undefined,
+      skewMs: this.#reports.isCompared || this.clock.stampAheadMs > skewWarningMs ? this.clock.skewMs : undefined,
       featureLevel: this.#openLog.featureLevel,
       elections: { ...this.#elections },
       commit,

@@ -55,7 +55,7 @@ export const clockSkew = defineWarning(
   },
   (skewMs: number) => ({
     text: `this machine's clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} the cluster's`,
-    remedy: 'correct the clock',
+    remedy: `correct the clock${skewMs > 0 ? '' : ', or if it is right, run skein time correct on the leader'}`,
   }),
 )
 
