@@ -1,4 +1,5 @@
 /** The procedures of docs/tasks/disaster-recovery.md. */
+import type { Listing } from '../../../agent/feature/data/backup/shared/snapshots.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Action, World } from '../world/world.ts'
 import { flagsOf, hasQuorum, joining, tokenFor } from './membership.ts'
@@ -18,15 +19,22 @@ export function restoreCluster(world: World, machine: Machine): void {
   const { admin, bucket, outside } = world
   const restore = async () => {
     const confirmation = (await admin.offers('skein snapshot restore', '--take-over', machine)) ? ' --take-over' : ''
-    const access = `${world.recoveryKeyFlag} --snapshots-credentials ${outside.path('credentials')}`
-    await machine.setCable('up')
-    if (
-      !(await admin.succeeds(
-        `skein snapshot restore ${bucket.url} --name ${machine.name} ${access}${confirmation}`,
+    const credentials = `--snapshots-credentials ${outside.path('credentials')}`
+    const restoreFrom = (url: string) =>
+      admin.run(
+        `skein snapshot restore ${url} --name ${machine.name} ${world.recoveryKeyFlag} ${credentials}${confirmation}`,
         machine,
-      ))
-    )
-      return false
+      )
+    await machine.setCable('up')
+    let result = await restoreFrom(bucket.url)
+    // After a wrong clock, the administrator takes the newest snapshot with a possible date.
+    if (result.text.includes('name the file')) {
+      const listing = await admin.json<Listing>(`skein snapshot list ${bucket.url} ${credentials}`, machine)
+      result = await restoreFrom(
+        `${bucket.url}/${listing?.snapshots.find(({ taken }) => Date.parse(taken) < Date.now())?.name}`,
+      )
+    }
+    if (!result.ok) return false
     machine.isGone = false
     machine.flags = flagsOf(world, machine)
     await machine.boot()

@@ -7,7 +7,7 @@ import { follow } from './advice.ts'
 import { isLasting } from './lasting-warnings.ts'
 import { advance } from './tasks.ts'
 
-/** Longer than the five minutes of evictions, restart back-offs and `workload-unavailable`. It restarts when a task ends. */
+/** Longer than the five minutes of evictions, restart back-offs and `workload-unavailable`. It restarts when a task advances. */
 const patienceMs = 420_000
 const adviceIntervalMs = 20_000
 const cronPatienceMs = 150_000
@@ -16,9 +16,9 @@ export async function heal(world: World): Promise<void> {
   const { round, tasks, log } = world
   const followedMs = new Map<string, number>()
   for (let endMs = Date.now() + patienceMs, last = ''; Date.now() < endMs; await world.sleep(3000)) {
-    const before = [...tasks.keys()]
+    const before = [...tasks.values()].flat().length
     await advance(world)
-    if (before.some((name) => !tasks.has(name))) endMs = Date.now() + patienceMs
+    if ([...tasks.values()].flat().length !== before) endMs = Date.now() + patienceMs
     const [outages, warnings] = [await findOutages(world), await readWarnings(world)]
     if (outages.length + warnings.size + tasks.size === 0) outages.push(...(await unsettledVolumes(world)))
     round.unhealed = { outages, warnings: [...warnings.values()].map(({ text }) => text), tasks: [...tasks.keys()] }

@@ -1,4 +1,5 @@
 import { chmodSync, existsSync } from 'node:fs'
+import type { Overview } from '../../../agent/feature/operations/upgrade/model/rpc.ts'
 import { createSigningKey } from '../../fixtures/signed-release.ts'
 import { deriveRelease } from '../../lab/sites/upgrade-scene.ts'
 import type { Step } from '../contracts.ts'
@@ -18,15 +19,23 @@ export const step: Step = {
     const start = `skein upgrade start ${release} --detach --min-healthy 30s`
     // A restore pauses or forgets the rollout, and a lost server may have had the only copy of the release.
     const isDisturbed = () => world.round.isRestored || world.round.lostDisks.size > 0
-    const reaches = (phase: string) => async () =>
-      isDisturbed() ||
-      (await admin.json<{ upgrade?: { phase: string } }>('skein upgrade status'))?.upgrade?.phase === phase
+    const shows = (holds: (upgrade: Overview) => boolean) => async () => {
+      const { upgrade } = (await admin.json<{ upgrade?: Overview }>('skein upgrade status')) ?? {}
+      return isDisturbed() || (upgrade !== undefined && holds(upgrade))
+    }
+    // One action for each node, because a whole rollout takes longer than the drill waits without progress.
+    const reaches = (goal: string) => [
+      ...world.present.map((_, count) =>
+        shows(({ phase, nodes }) => phase === goal || nodes.filter(({ phase }) => phase === 'Done').length > count),
+      ),
+      shows(({ phase }) => phase === goal),
+    ]
     const steer = (line: string) => async () => isDisturbed() || (await command(line)).ok || admin.succeeds(line)
-    const rollout = [steer(start), reaches('Upgraded')]
+    const rollout = [steer(start), ...reaches('Upgraded')]
     world.tasks.set('upgrade', [
       steer(`skein upgrade trust ${key}.pub`),
       ...rollout,
-      ...(random.chance(0.3) ? [steer('skein upgrade rollback'), reaches('RolledBack'), ...rollout] : []),
+      ...(random.chance(0.3) ? [steer('skein upgrade rollback'), ...reaches('RolledBack'), ...rollout] : []),
       steer('skein upgrade confirm'),
       () => hasQuorum(world),
       async () => {
