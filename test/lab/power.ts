@@ -22,6 +22,9 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   for (const pid of new Set(pids)) kill(pid)
   await server.end('SIGKILL')
   await gone(pids)
+  // A sandbox that is starting or stopping has a namespace, but no process.
+  const recorded = read(join(worker, 'containerd/io.containerd.metadata.v1.bolt/meta.db'))
+  podNamespaces.push(...list(namespaces).filter((name) => name.startsWith('cni-') && recorded.includes(name)))
   const isUnlocked = isOpen(server.dataDirectory)
   // Before the containers' file systems are unmounted, because that flushes the disk.
   server.disk?.shutDown()
@@ -29,7 +32,7 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   await detachLoopsBelow(server.dataDirectory)
   if (isUnlocked) await output(['umount', '-l', server.dataDirectory])
   await server.disk?.remount()
-  for (const name of podNamespaces) await run(['ip', 'netns', 'delete', name])
+  for (const name of new Set(podNamespaces)) await run(['ip', 'netns', 'delete', name])
   rmSync(state, { recursive: true, force: true })
   // A real disk keeps the folder, with its stale sockets and the reserve for a full disk.
   if (!server.disk) rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })
