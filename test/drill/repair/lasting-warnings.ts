@@ -2,7 +2,7 @@ import type { Warning } from '../../../agent/framework/warning.ts'
 import type { World } from '../world/world.ts'
 
 /** The manual says that these stay for some time after their cause has ended. */
-const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop', 'link-unstable', 'control-traffic-high']
+const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop']
 
 /** The lab has one rendezvous server, and no name server. */
 const ofTheLab = ['discovery-single-point', 'outside-dns']
