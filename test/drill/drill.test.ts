@@ -5,11 +5,12 @@ import { resultsDirectory, runDrill } from './run.ts'
 
 /** The learner dies with its `local-path` volume and is replaced under its name, while the voter loses power. */
 const plan: Plan = {
+  seed: 2,
   topology: 'two',
   features: [],
   rounds: [
     [
-      { name: 'lost-server', seed: 2, delaySeconds: 2, manner: 'once' },
+      { name: 'lost-server', seed: 8, delaySeconds: 2, manner: 'once' },
       { name: 'power-cut', seed: 2, delaySeconds: 3, manner: 'once' },
       { name: 'revoke-user', seed: 1, delaySeconds: 0, manner: 'repeated' },
     ],

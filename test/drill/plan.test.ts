@@ -33,6 +33,6 @@ test('shortening keeps only what the failure needs', async () => {
     [...names].map((name) => ({ name, seed: 0, delaySeconds: 0, manner: 'once' as const })),
   )
   const fails = async (plan: Plan) => /b.*h/.test(namesOf(plan).join()) && plan.features.includes('cron')
-  const shortest = await shorten({ topology: 'two', features: ['helm', 'cron'], rounds }, fails)
+  const shortest = await shorten({ seed: 0, topology: 'two', features: ['helm', 'cron'], rounds }, fails)
   expect([namesOf(shortest), shortest.features]).toEqual([[['b'], ['h']], ['cron']])
 })

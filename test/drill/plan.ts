@@ -23,6 +23,8 @@ const features = {
 }
 
 export interface Setup {
+  /** Chooses the servers of the applications, and the order in which backups are set up. */
+  seed: number
   topology: keyof typeof topologies
   features: (keyof typeof features)[]
 }
@@ -88,7 +90,7 @@ export function planOf(seed: number, steps: readonly StepTraits[], covered: read
       manner: random.pick(['once', 'once', 'repeated', 'interrupted'] as const),
     }))
   })
-  return { topology, features: chosen, rounds }
+  return { seed: random.below(1_000_000), topology, features: chosen, rounds }
 }
 
 /** Removes rounds, steps and features for as long as the plan still fails. */

@@ -1,5 +1,6 @@
 import { helmChart } from '../../fixtures/helm-chart.ts'
 import { manifest } from '../../lab/script-pod.ts'
+import { Random } from '../../random/random.ts'
 import { storageClass } from '../../storage/copied-volumes.ts'
 import { backUp } from '../repair/backups.ts'
 import { ports, serveRecorder } from '../world/services.ts'
@@ -11,13 +12,13 @@ import { composeFile, cronJob, type Engine, ledgerObjects } from './manifests.ts
 /** Creates the applications of the setup, starts their clients, and orders their first backup. */
 export async function deploy(world: World): Promise<void> {
   const { admin, outside, ledgers, peers, present } = world
-  const [first, last] = [peers[0]!, peers.at(-1)!]
+  const random = new Random(world.setup.seed)
   const ledger = (
     name: string,
     engine: Engine,
     className: string,
-    machine = last,
     owner: Ledger['owner'] = 'kubectl',
+    machine = random.pick(peers),
   ) => {
     ledgers.push(new Ledger(name, `shop/${name}`, owner))
     return ledgerObjects(name, engine, className, machine)
@@ -35,19 +36,14 @@ export async function deploy(world: World): Promise<void> {
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'marker' }, stringData: { MARKER: marker } },
     { ...replicated, allowVolumeExpansion: true },
     ...ledger('local', 'file', 'local-path'),
-    ...ledger('copied', 'file', 'replicated', peers.at(-2)),
+    ...ledger('copied', 'file', 'replicated'),
   ]
   const edge = present.find(({ role }) => role === 'edge')
-  if (edge) objects.push(...ledger('till', 'file', 'local-path', edge))
+  if (edge) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
   if (world.has('postgres'))
-    objects.push(
-      ...ledger('pg-local', 'postgres', 'local-path', first),
-      ...ledger('pg-copied', 'postgres', 'replicated'),
-    )
+    objects.push(...ledger('pg-local', 'postgres', 'local-path'), ...ledger('pg-copied', 'postgres', 'replicated'))
   if (world.has('helm'))
-    objects.push(
-      helmChart('shop', 'chart', { values: { extra: ledger('chart', 'file', 'local-path', first, 'helm') } }),
-    )
+    objects.push(helmChart('shop', 'chart', { values: { extra: ledger('chart', 'file', 'local-path', 'helm') } }))
   if (world.has('cron')) {
     await serveRecorder(outside)
     objects.push(cronJob('local', `http://${outside.address}:${ports.recorder}`))
@@ -56,14 +52,13 @@ export async function deploy(world: World): Promise<void> {
     `kubectl -n shop apply --validate=false -o jsonpath={.kind} -f ${outside.write('shop.json', manifest(...objects))}`,
   )
   if (world.has('compose')) {
-    await admin.require(`skein up ${outside.write('compose.yaml', composeFile)}`, last)
+    await admin.require(`skein up ${outside.write('compose.yaml', composeFile)}`, random.pick(peers))
     ledgers.push(new Ledger('project', 'project/data', 'compose'))
   }
   world.clients.start()
   world.tasks.set('make the first backup', [
     async () => ledgers.every(({ writes }) => writes.length > 0),
-    () => admin.succeeds('skein snapshot schedule --volumes'),
-    () => admin.succeeds('skein snapshot take'),
+    ...random.sample(['schedule --volumes', 'take'], 2).map((words) => () => admin.succeeds(`skein snapshot ${words}`)),
     () => backUp(world),
   ])
 }

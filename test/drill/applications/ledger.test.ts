@@ -24,7 +24,8 @@ test.each([
 ])('with the disks %j lost and failover %p, writes are kept until %d', (lost, hasFailedOver, keptMs) => {
   const ledger = Object.assign(ledgerWith(), {
     backedUpMs: 1000,
-    held: { primary: 's1', copies: ['s2'], atMs: 100_000 },
+    copiedMs: 100_000,
+    held: { primary: 's1', copies: ['s2'], atMs: 50_000 },
   })
   expect(ledger.keptUntilMs({ lostDisks: new Set(lost), isRewound: false, hasFailedOver })).toBe(keptMs)
 })

@@ -26,7 +26,9 @@ export class Ledger {
   backedUpMs = 0
   /** The volume's nodes when the cluster was last healthy. */
   held: { primary?: string; copies: string[]; atMs: number } = { copies: [], atMs: 0 }
-  /** The nodes that have acknowledged writes since then. */
+  /** When those copies were last listed as current. */
+  copiedMs = 0
+  /** The nodes that have acknowledged writes in this round. */
   readonly servedBy = new Set<string>()
 
   constructor(
@@ -50,6 +52,7 @@ export class Ledger {
     const lost = new Set(this.missing)
     this.writes = this.writes.filter((write) => !lost.has(write))
     this.held = { primary, copies, atMs: this.read!.atMs }
+    this.copiedMs = this.held.atMs
     this.servedBy.clear()
   }
 
@@ -60,11 +63,11 @@ export class Ledger {
 
   /** The manual promises to keep every write that was acknowledged before the returned time. */
   keptUntilMs({ lostDisks, isRewound, hasFailedOver }: Losses): number {
-    const { primary = '', copies, atMs } = this.held
+    const { primary = '', copies } = this.held
     if (isRewound) return this.backedUpMs
     if (!hasFailedOver && ![primary, ...this.servedBy].some((node) => lostDisks.has(node)))
       return Number.POSITIVE_INFINITY
-    return [primary, ...copies].every((node) => lostDisks.has(node)) ? this.backedUpMs : atMs - copyLagMs
+    return [primary, ...copies].every((node) => lostDisks.has(node)) ? this.backedUpMs : this.copiedMs - copyLagMs
   }
 
   /** A write that its container accepted after a successor had acknowledged one. */

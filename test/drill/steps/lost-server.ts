@@ -7,6 +7,7 @@ export const step: Step = {
   minServers: 2,
   async run(world, { random }) {
     return world.withMachine(random, world.present, async (machine) => {
+      await world.noteCopies()
       world.round.lostDisks.add(machine.name)
       await world.destroy(machine)
       world.tasks.set(`replace ${machine.name}`, replacing(world, machine, random.chance(0.5)))

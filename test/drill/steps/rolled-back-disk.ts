@@ -14,6 +14,7 @@ export const step: Step = {
       await disk!.remount((image) => output(['cp', '--sparse=always', image, `${image}.old`]))
       await machine.boot()
       await world.sleep(60_000)
+      await world.noteCopies()
       await machine.powerOff()
       await disk!.remount((image) => output(['mv', `${image}.old`, image]))
       world.log(`${machine.name} is put back to the disk of its last boot`)

@@ -89,13 +89,23 @@ export class World {
     this.round = new Round()
   }
 
+  /** Before a disk is lost: copies that are listed as current must have the writes until now. */
+  async noteCopies(): Promise<void> {
+    const [atMs, volumes] = [Date.now(), await this.admin.volumes()]
+    for (const ledger of this.ledgers) {
+      const { primary, copies = [] } = volumes?.find((volume) => pvcText(volume) === ledger.pvc) ?? {}
+      const isCurrent = (name: string) => copies.some(({ node, state }) => node === name && state === 'current')
+      if (primary === ledger.held.primary && ledger.held.copies.every(isCurrent)) ledger.copiedMs = atMs
+    }
+  }
+
   /** The servers whose cluster state others can replace: all but an only voter. */
   async redundant(): Promise<Machine[]> {
     const voters = (await this.admin.machine?.status())?.quorum?.voters ?? []
     return this.present.filter(({ name }) => voters.some((voter) => voter !== name))
   }
 
-  /** Reserves one of the candidates, as soon as no other step is using it. */
+  /** Reserves one of the candidates, as soon as no other step is using it. Each volume makes its server likelier. */
   async withMachine(
     random: Random,
     candidates: Machine[],
@@ -103,7 +113,8 @@ export class World {
   ): Promise<unknown> {
     const free = () => candidates.filter(({ isBusy, isOn, isGone }) => isOn && !isBusy && !isGone)
     while (free().length === 0 && candidates.some(({ isBusy }) => isBusy)) await this.sleep(1000)
-    const machine = random.pick(free())
+    const holders = this.ledgers.flatMap(({ held }) => free().filter(({ name }) => name === held.primary))
+    const machine = random.pick([...free(), ...holders])
     if (!machine) return skipped
     machine.isBusy = true
     return act(machine).finally(() => {
