@@ -59,12 +59,13 @@ export async function start(node: Needs): Promise<Started> {
   const stopping = new AbortController()
   let replicated: Informer<ReplicatedVolume> | undefined
   let cached: LocalVolume[] | undefined
+  const events = new EventRecorder(client, node.mesh.consensus.clock, log)
   const context: BackupContext = {
     ...diskContext(node, node.mesh.consensus.clock, stopping.signal),
     ...partsOf(node),
     clock: node.mesh.consensus.clock,
     client,
-    events: new EventRecorder(client, node.mesh.consensus.clock, log),
+    events,
     settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
     volumes: () =>
       (cached ??= localVolumes(
@@ -114,7 +115,7 @@ export async function start(node: Needs): Promise<Started> {
     // The reconcilers are not runnables, because a running transfer must be aborted before the node waits for it.
     async stop() {
       stopping.abort(new Error('the agent was stopped'))
-      for (const part of [...reconcilers, ...informers, replicated]) void part?.stop()
+      for (const part of [...reconcilers, ...informers, replicated, events]) void part?.stop()
       await Promise.all([engine.loaded?.backups.jobs.stopped(), engine.loaded?.restores.jobs.stopped()])
     },
     warnings: () => [
