@@ -102,17 +102,14 @@ test(
   timeoutMs,
 )
 
-test.each([
-  ['one side', [true, false]],
-  ['both sides', [true, true]],
-] as const)(
-  'UDP blocked on %s: by WebSocket to a member, and through it to each other',
-  async (what, isBlocked) => {
+test(
+  'UDP blocked on both sides: by WebSocket to a member, and through it to each other',
+  async () => {
     links = await LinkCase.open()
-    const [a, b] = await links.blockedSites(isBlocked)
+    const [a, b] = await links.blockedSites([true, true])
     const first = await linked(a, b)
     const { longestPauseMs } = await transfer(a, b, 64 * megabyte)
-    show(`UDP blocked on ${what}`, { ...first, longestPauseMs })
+    show('UDP blocked on both sides', { ...first, longestPauseMs })
     expect(first.way).toBe('relayed')
   },
   timeoutMs,

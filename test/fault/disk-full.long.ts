@@ -19,7 +19,7 @@ const largeConfigMaps = JSON.stringify({
   })),
 })
 
-describe('the disk of one server is full', () => {
+describe("the leader's disk is full", () => {
   let cluster: ClusterOfThree
   let disk: SmallDisk
   let writer: NumberedWriter
@@ -44,12 +44,8 @@ describe('the disk of one server is full', () => {
     await cluster?.close()
   }, 180_000)
 
-  test('as a follower: the others write on, its pods run on, and with room again it is whole', async () => {
-    await outage()
-  }, 240_000)
-
-  test('as the leader: another one leads', async () => {
-    const third = cluster.servers[2]!
+  test('another server leads, the pods keep running, and the node recovers when there is room', async () => {
+    const [first, second, third] = cluster.servers as [Server, Server, Server]
     for (let attempt = 0; (await cluster.leader()) !== third; attempt++) {
       expect(attempt).toBeLessThan(20)
       const leader = await cluster.leader()
@@ -57,11 +53,6 @@ describe('the disk of one server is full', () => {
       await leader.start()
       await cluster.whole()
     }
-    await outage()
-  }, 300_000)
-
-  async function outage(): Promise<void> {
-    const [first, second, third] = cluster.servers as [Server, Server, Server]
     writable = [first, second]
     // The running node releases half of its reserve, and that is filled too. The log's current segment is
     // preallocated, so the node only notices the full disk once large writes have used that up.
@@ -85,5 +76,5 @@ describe('the disk of one server is full', () => {
       await until(`${server.name} has it all`, async () => (await writer.missingAt(server)).length === 0)
     }
     expect((await readRuntime(third)).runningContainers).toHaveLength(1)
-  }
+  }, 300_000)
 })

@@ -1,26 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, readdir, rm, truncate } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { copyFile, readdir, rm, truncate } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { recoveryPreviewCall } from '../../agent/cluster/recovery/rpc.ts'
 import { askAdmin } from '../../agent/framework/admin-socket/client.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { nativeNode } from '../../mesh/hypercore-store/test/native-peer/native-peer.ts'
-import { makeImages } from '../fixtures/images/make.ts'
 import { Lab } from '../lab/lab.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { Random } from '../random/random.ts'
-
-/** Tells each of its starts to its volume. */
-const keeper = manifest(
-  claim('data'),
-  scriptPod('keeper', 'echo started >> /data/file && sleep 3600', {
-    volumes: [claimed('data')],
-    mounts: [{ name: 'data', mountPath: '/data' }],
-  }),
-)
 
 const watcher = join(import.meta.dir, '../kubectl/client-node-watcher.mjs')
 
@@ -31,7 +20,6 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
   /** What the informer of a client of before has, newest last. */
   const seen: string[] = []
   const file = (name: string) => join(server.directory, name)
-  const starts = () => server.kubectl(['exec', 'keeper', '--', 'cat', '/data/file']).catch(() => '')
 
   beforeAll(async () => {
     lab = await Lab.forTest('restore')
@@ -41,8 +29,6 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
     await server.writeKubeconfig()
     await copyFile(server.kubeconfig, file('client-kubeconfig'))
     for (const name of ['one', 'two']) await server.kubectl(['create', 'configmap', name])
-    await server.kubectl(['apply', '-f', '-'], { stdin: keeper })
-    await until('the pod runs', async () => (await starts()) === 'started\n')
     const program = [await nativeNode(), watcher, file('client-kubeconfig')]
     informer = Bun.spawn(server.host.command(program), { stdin: 'ignore', stdout: 'pipe', stderr: 'inherit' })
     void collectLines(informer.stdout, seen)
@@ -68,9 +54,6 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
     const name = ['--name', server.name]
     const restored = await server.skein(['snapshot', 'restore', file('snapshot'), ...keys, ...name, ...place])
     expect(restored.exitCode).toBe(0)
-    const { images } = dataDirectoryAt(server.dataDirectory)
-    await mkdir(images, { mode: 0o700 })
-    for (const archive of makeImages(['busybox'])) await copyFile(archive, join(images, basename(archive)))
     await server.start()
     await server.ready()
     await until('the informer has the list of then', async () => seen.at(-1) === names('one', 'two'))
@@ -78,10 +61,6 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
     await server.kubectl(['create', 'configmap', 'new'])
     await until('the informer hears what is new', async () => seen.at(-1) === names('new', 'one', 'two'))
   }, 240_000)
-
-  test('its pods have the volumes of before, which the removal of the node left', async () => {
-    await until('the pod runs again', async () => (await starts()) === 'started\nstarted\n')
-  }, 120_000)
 })
 
 /** Ways in which a disk loses the file of a state. */

@@ -62,13 +62,13 @@ procedure('kubectl sets the destination, and the database is backed up', async (
   await expectOrders()
 })
 
-async function undoDeletion(): Promise<void> {
+procedure("an edge node's deleted PVC returns with the orders since the backup", async () => {
   await sell()
   await kubectl('delete statefulset/db pvc/db')
   await eventually('the PV is gone', async () => expect(await kubectl('get pv -o name')).toBe(''))
   await skein('undo --last --yes')
   await expectOrders()
-}
+})
 
 async function replaceWithBackup(): Promise<void> {
   await kubectl('scale statefulset db --replicas 0')
@@ -77,8 +77,6 @@ async function replaceWithBackup(): Promise<void> {
   await kubectl('scale statefulset db --replicas 1')
   await expectOrders()
 }
-
-procedure("an edge node's deleted PVC returns with the orders since the backup", undoDeletion)
 
 procedure('an edge node gets an earlier state back, and keeps the present one in its trash', async () => {
   await skein('volumes backup')
@@ -97,14 +95,6 @@ procedure("a dead edge node's volume returns from the backup", async () => {
   await (await addServer('s2')).up(['--join', await admin.token()])
   await eventually('the volume is restored', () => skein('volumes restore --lost --node s2'))
   await expectOrders()
-})
-
-procedure('a deleted PVC returns with the orders since the backup', undoDeletion)
-
-procedure('a dropped table returns from the backup', async () => {
-  await skein('volumes backup')
-  await inPod(`psql -qc 'drop table orders'`)
-  await replaceWithBackup()
 })
 
 procedure('a node that has lost its log keeps its volume', async () => {

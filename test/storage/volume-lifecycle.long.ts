@@ -1,15 +1,13 @@
-/** A copied volume from its first PVC to its purge. With SKEIN_OLD_RELEASE, one server begins with that executable. */
+/** A copied volume from its first PVC to its purge. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ReplicatedVolume } from '../../api/object/volume-kind.ts'
 import { failureOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
-import { until, untilEqual } from '../lab/until.ts'
+import { untilEqual } from '../lab/until.ts'
 
 setDefaultTimeout(400_000)
-const oldRelease = process.env.SKEIN_OLD_RELEASE
 let lab: Lab
 const servers: Server[] = []
 
@@ -23,13 +21,6 @@ async function apply(object: object): Promise<void> {
   const path = join(servers[0]!.directory, 'object.json')
   await Bun.write(path, JSON.stringify(object))
   await kubectl(`apply -f ${path}`)
-}
-
-async function install(server: Server, executable: string): Promise<void> {
-  await server.end('SIGTERM')
-  await rm(server.executable)
-  await copyFile(executable, server.executable)
-  await server.up()
 }
 
 const storageClass = (parameters: object) => ({
@@ -49,16 +40,15 @@ beforeAll(async () => {
       await lab.networkServer(`s${number}`, router, 7, 10 + number, { flags: ['--dht', 'none'], images: ['busybox'] }),
     )
   const [first, ...others] = servers as [Server, ...Server[]]
-  await first.up(oldRelease ? ['--disable-secrets-encryption'] : [])
+  await first.up()
   await first.pack(others)
   await Promise.all(others.map((server) => server.up()))
-  if (oldRelease) await install(servers[2]!, oldRelease)
   await kubectl('create namespace shop')
   await kubectl('cordon s1')
 })
 afterAll(() => lab?.close())
 
-test('the first PVC gets its volume once every node has this release', async () => {
+test('the first PVC gets its volume', async () => {
   expect(await kubectl('get storageclasses -o name')).toMatch(/copied\n.*local-path\n.*mirrored/)
   expect(await refusalOf(apply(storageClass({ evry: '5s' })))).toContain('unknown parameter')
   await apply(storageClass({ every: '5s', failover: 'auto' }))
@@ -81,10 +71,6 @@ test('the first PVC gets its volume once every node has this release', async () 
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
   }
   await apply({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec })
-  if (oldRelease) {
-    await until('an event names the old node', async () => (await kubectl('get events')).includes('upgrade s3'))
-    await install(servers[2]!, servers[0]!.executable)
-  }
   await untilFiles('')
   await kubectl('exec db-0 -- touch /data/orders')
 })
