@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
 import { TestNodes } from '../../../mesh/store/test/nodes.ts'
 import { put } from '../../../mesh/store/test/put.ts'
@@ -41,7 +42,7 @@ afterEach(async () => {
   rmSync(nodes.directory, { recursive: true })
 })
 
-function repairOf(id: string, known: Partial<KnownPeers> = {}): Promise<DamageRepair> {
+function repairOf(id: string, known: Partial<KnownPeers> = {}, isOnTrial = false): Promise<DamageRepair> {
   const peers = new Map([['2', { udp: [], webSocket: [] }]])
   const mesh = {
     links: { self: id },
@@ -49,7 +50,7 @@ function repairOf(id: string, known: Partial<KnownPeers> = {}): Promise<DamageRe
     consensus: nodes.opening.get(id)!,
     state: new LocalState(nodes.viewFile(id), silentLogger),
   }
-  return DamageRepair.open({ directory: directoryOf(id), log: silentLogger, mesh })
+  return DamageRepair.open({ directory: directoryOf(id), log: silentLogger, mesh, isOnTrial })
 }
 
 const segmentOf = (id: string): string => join(directoryOf(id).operationsLog, 'db', '00000001.segment')
@@ -92,7 +93,7 @@ test('an only voter, a node without peers and two damaged voters keep their file
     const error = await failureOf(nodes.start(id))
     const refusal = async (known = {}) => `${await failureOf((await repairOf(id, known)).prepare(error))}`
     expect(await refusal({ voters: [id] })).toMatch(/is damaged.*only voter.*skein recover/)
-    expect(await refusal({ peers: new Map() })).toMatch(/no other node.*skein snapshot restore/)
+    expect(await refusal({ peers: new Map() })).toMatch(/no other node.*recovery key.*skein snapshot restore/)
     const waiting = refusal()
     await Promise.race([waiting, until('the node waits', async () => nodes.opening.get(id)!.waitsForQuorum)])
     await endFailedStart(id)
@@ -100,6 +101,13 @@ test('an only voter, a node without peers and two damaged voters keep their file
     expect(readFileSync(segmentOf(id)).equals(bytes)).toBe(true)
   }
   await Promise.all([...'13'].map(keepsFiles))
+})
+
+test('a release on trial that cannot read the view leaves it to the installed release', async () => {
+  await nodes.stop('3')
+  const repair = await repairOf('3', {}, true)
+  expect(`${await failureOf(repair.prepare(new DamagedView('a fault of the release')))}`).toContain('on trial')
+  expect(existsSync(nodes.viewFile('3'))).toBe(true)
 })
 
 test.each([

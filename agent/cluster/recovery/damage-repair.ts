@@ -12,6 +12,8 @@ import { prepareEmptyState } from './next-state.ts'
 export interface DamageRepairSources {
   directory: DataDirectory
   log: Logger
+  /** This executable is being tried by an upgrade, and is not installed yet. */
+  isOnTrial: boolean
   mesh: {
     links: { self: PeerKey }
     remembered: KnownPeers
@@ -30,7 +32,9 @@ interface RepairRecord {
 /** A view that is wrong again this soon has a cause that another download would not remove. */
 const viewRepairPauseMs = 3600_000
 
-const restoreAdvice = 'run skein uninstall --state, which keeps volumes and images, then skein snapshot restore'
+// The command deletes the keyring, which is the only other key to the snapshots.
+const restoreAdvice =
+  'make sure that you have a snapshot and the recovery key, run skein uninstall --state, which keeps volumes and images, then skein snapshot restore'
 const recoverAdvice = `run skein recover on the node with the newest intact data. If there is none, ${restoreAdvice}`
 
 /** Sets a damaged log or view aside, so that the next start gets the cluster state as a node that has lost it does. */
@@ -61,9 +65,11 @@ export class DamageRepair {
   /** Resolves when a restart will repair the cause of the error. Otherwise it rejects, and has changed nothing. */
   async prepare(error: unknown): Promise<void> {
     if (!isDamagedFile(error) && !(error instanceof DamagedView)) throw error
-    const { directory, log, mesh } = this.#sources
+    const { directory, log, mesh, isOnTrial } = this.#sources
     const { peers, voters } = mesh.remembered
     const refusal = (advice: string) => new Error(`${error.message}. ${advice}`, { cause: error })
+    // The new release may misread intact files, and the installed one must be able to start from them without quorum.
+    if (isOnTrial) throw refusal('This release is on trial, so it leaves the files to the installed release')
     if (peers.size === 0) throw refusal(`This node knows no other node to copy the state from: ${restoreAdvice}`)
     if (voters?.every((voter) => voter === mesh.links.self))
       throw refusal(`This node is the only voter, so it keeps its files: ${recoverAdvice}`)

@@ -8,7 +8,7 @@ import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { DamageRepair } from '../../cluster/recovery/damage-repair.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
-import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
+import { isOnTrial, RestartRequested } from '../../feature/operations/upgrade/index.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { storeMetrics } from '../metrics/mesh.ts'
 import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
@@ -25,7 +25,7 @@ interface Needs extends MeshSources {
 /** Opens the replicated log, the store and the membership. */
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
   const { mesh, assignment, log, ended } = node
-  const repair = await DamageRepair.open(node)
+  const repair = await DamageRepair.open({ ...node, isOnTrial })
   const cluster = await openCluster({
     ...node,
     failed: ({ message }) => ended(new Error(`${message}; correct the problem, then start the node again`)),
