@@ -1,5 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { containsMarker, filesWithMarker } from '../../lab/marker-search.ts'
 import type { Invariant } from '../contracts.ts'
 import { marker } from '../world/site.ts'
@@ -20,9 +22,13 @@ export const invariant: Invariant = ({ machines, present, sites }) => {
       .map(({ name }) => join(dataDirectory, name)),
   )
   const files = folders.flatMap((folder) => filesWithMarker(folder, marker).map((file) => join(folder, file)))
+  // An edge node stores its objects in one compressed file.
+  const caches = present
+    .map(({ server }) => dataDirectoryAt(server.dataDirectory).apiCache)
+    .filter((file) => existsSync(file) && containsMarker(gunzipSync(readFileSync(file)), marker))
   const uplinks = sites.filter(({ uplink }) => uplink.hasMarker).map(({ name }) => `the uplink of ${name}`)
   return [
-    ...[...logs, ...files, ...uplinks].map((place) => `the marker is in ${place}`),
+    ...[...logs, ...files, ...caches, ...uplinks].map((place) => `the marker is in ${place}`),
     ...sites.filter(({ uplink }) => uplink.bytes === 0).map(({ name }) => `tcpdump has captured nothing in ${name}`),
   ]
 }

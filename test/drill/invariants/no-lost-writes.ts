@@ -1,14 +1,24 @@
 import type { Invariant } from '../contracts.ts'
+import type { Administrator } from '../world/administrator.ts'
+
+const seenEvents = new WeakMap<Administrator, Set<string>>()
+
+/** An event stays for an hour, but does not report the loss of a later round. */
+async function newEvents(admin: Administrator): Promise<string[]> {
+  const columns = '{{.reason}}:{{.involvedObject.namespace}}/{{.involvedObject.name}},{{.metadata.uid}},{{.count}};'
+  const { stdout } = await admin.read(`kubectl get events -A -o go-template={{range(.items)}}${columns}{{end}}`)
+  const [events, seen] = [stdout.split(';'), seenEvents.get(admin) ?? new Set<string>()]
+  seenEvents.set(admin, new Set([...seen, ...events]))
+  return events.filter((event) => !seen.has(event))
+}
 
 /** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
 export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
   const affected = ledgers.filter(({ missing }) => missing.length > 0)
-  if (affected.length === 0) return []
-  const columns = '{{.reason}}:{{.involvedObject.namespace}}/{{.involvedObject.name}};'
-  const events = await admin.read(`kubectl get events -A -o go-template={{range(.items)}}${columns}{{end}}`)
+  const events = await newEvents(admin)
   return affected.flatMap((ledger) => {
     const { pvc, missing } = ledger
-    const reports = [...round.reports, ...events.stdout.split(';')].filter((text) => text.includes(pvc))
+    const reports = [...round.reports, ...events].filter((text) => text.includes(pvc))
     const [first, last] = [missing[0]!, missing.at(-1)!].map(({ acknowledgedMs }) =>
       new Date(acknowledgedMs).toISOString(),
     )
@@ -20,8 +30,10 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
     })
     if (missing.some(({ acknowledgedMs }) => acknowledgedMs < keptMs))
       return `${loss}, which the manual promises to keep`
-    const isReported = reports.some((text) =>
-      /^skein volumes (promote|restore)|volume-diverged|^(FailedOver|Restored)|restored/.test(text),
+    const isReported = reports.some(
+      (text) =>
+        /^skein volumes (promote|restore)|volume-diverged|^(FailedOver|Restored)/.test(text) ||
+        text.includes(`${pvc} restored from`),
     )
     if (!isReported && !round.isRolledBack) return `${loss}, and no command, warning or event has said so`
     log(`${loss}, as the manual allows`)
