@@ -1,6 +1,7 @@
 /** Plays the rounds of a plan, and keeps the evidence. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { builtExecutable } from '../lab/lab.ts'
 import { Random } from '../random/random.ts'
 import { deploy } from './applications/deploy.ts'
 import { loadInvariants, loadSteps, type Step, skipped, type Turn } from './contracts.ts'
@@ -12,7 +13,7 @@ import { World } from './world/world.ts'
 interface Options {
   executable: string
   directory: string
-  /** No round begins after this time. */
+  /** Only the first round begins after this time. */
   minutes: number
   signal?: AbortSignal
 }
@@ -38,21 +39,25 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
   const outcome: Outcome = { violations: [], pairs: [], played: { ...plan, rounds: [] } }
   const { violations, played } = outcome
   const world = new World(plan, log, signal)
+  const savePlan = () => writeFileSync(join(directory, 'plan.json'), JSON.stringify(played, null, 2))
   const settle = async () => {
-    writeFileSync(join(directory, 'plan.json'), JSON.stringify(played, null, 2))
     await heal(world)
     for (const [invariant, check] of invariants)
       for (const text of await check(world)) violations.push({ invariant, text })
   }
   try {
     log(`topology ${plan.topology}, with ${plan.features.join(', ') || 'no optional feature'}`)
+    savePlan()
     await world.open(executable)
+    signal?.throwIfAborted()
     await createCluster(world)
     await deploy(world)
     await settle()
     for (const round of plan.rounds) {
-      if (violations.length > 0 || performance.now() - startMs > minutes * 60_000) break
+      const isLate = played.rounds.length > 0 && performance.now() - startMs > minutes * 60_000
+      if (violations.length > 0 || isLate) break
       log(`ROUND ${played.rounds.push(round)}: ${round.map(({ name, manner }) => `${name} (${manner})`).join(', ')}`)
+      savePlan()
       world.beginRound()
       const results = round.map((planned) =>
         play(
@@ -62,26 +67,25 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
         ),
       )
       await Promise.allSettled(results)
-      outcome.pairs.push(...pairsOf((await Promise.all(results)).flat()))
+      const pairs = pairsOf((await Promise.all(results)).flat())
       log('the faults have ended')
       await settle()
+      outcome.pairs.push(...pairs)
     }
   } catch (error) {
-    violations.push({ invariant: 'the drill could not continue', text: (error as Error).stack ?? String(error) })
+    if (!signal?.aborted)
+      violations.push({ invariant: 'the drill could not continue', text: (error as Error).stack ?? String(error) })
   }
   try {
     for (const { invariant, text } of violations) log(`FAILED ${invariant}: ${text}`)
-    writeFileSync(join(directory, 'plan.json'), JSON.stringify(played, null, 2))
     if (violations.length > 0 && !signal?.aborted) await keepEvidence(world, directory)
   } finally {
     await world.close()
   }
   const summary = `${played.rounds.length} rounds in ${Math.round((performance.now() - startMs) / 1000)} s`
-  log(
-    violations.length > 0
-      ? `Failed after ${summary}. Replay: scripts/drill --replay ${directory}/plan.json`
-      : `PASSED ${summary}`,
-  )
+  const replay = `scripts/drill --replay ${directory}/plan.json${executable === builtExecutable ? '' : ` --executable ${executable}`}`
+  if (violations.length > 0) log(`Failed after ${summary}. Replay: ${replay}`)
+  else log(`${signal?.aborted ? 'Interrupted after' : 'PASSED'} ${summary}`)
   return outcome
 }
 

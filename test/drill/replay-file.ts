@@ -1,0 +1,47 @@
+/** Reads a saved plan, which a person may have edited. Pure. */
+import { type Plan, type PlannedStep, type StepTraits, topologies } from './plan.ts'
+
+const features: Record<Plan['features'][number], true> = {
+  postgres: true,
+  helm: true,
+  compose: true,
+  cron: true,
+  autonomy: true,
+  'automatic-failover': true,
+  'last-release': true,
+}
+const manners: PlannedStep['manner'][] = ['once', 'repeated', 'interrupted']
+
+function check(isValid: boolean, field: string, value: unknown, expected: string): void {
+  if (!isValid) throw new Error(`${field} is ${JSON.stringify(value) ?? 'missing'}, but must be ${expected}`)
+}
+
+const checkList = (field: string, value: unknown): void => check(Array.isArray(value), field, value, 'a list')
+
+const checkNumber = (field: string, value: number): void =>
+  check(Number.isSafeInteger(value) && value >= 0, field, value, 'a whole number')
+
+const checkChoice = (field: string, value: string, choices: string[]): void =>
+  check(choices.includes(value), field, value, `one of ${choices.join(', ')}`)
+
+/** Throws an error that names the first wrong field. */
+export function parsePlan(text: string, steps: readonly StepTraits[]): Plan {
+  const plan: Plan = JSON.parse(text.replace(/^\uFEFF/, ''))
+  checkNumber('seed', plan?.seed)
+  checkChoice('topology', plan.topology, Object.keys(topologies))
+  checkList('features', plan.features)
+  for (const [at, feature] of plan.features.entries()) checkChoice(`features[${at}]`, feature, Object.keys(features))
+  checkList('rounds', plan.rounds)
+  const names = steps.map(({ name }) => name)
+  for (const [index, round] of plan.rounds.entries()) {
+    checkList(`rounds[${index}]`, round)
+    for (const [at, step] of round.entries()) {
+      const field = `rounds[${index}][${at}]`
+      checkChoice(`${field}.name`, step?.name, names)
+      checkNumber(`${field}.seed`, step.seed)
+      checkNumber(`${field}.delaySeconds`, step.delaySeconds)
+      checkChoice(`${field}.manner`, step.manner, manners)
+    }
+  }
+  return plan
+}
