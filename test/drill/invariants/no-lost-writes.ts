@@ -32,10 +32,11 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
       return `${loss}, which the manual promises to keep`
     const isReported = reports.some(
       (text) =>
-        /^skein volumes (promote|restore)|volume-diverged|^(FailedOver|Restored)/.test(text) ||
+        /^skein volumes (promote|restore)|volume-diverged|volume-restored|^FailedOver/.test(text) ||
         text.includes(`${pvc} restored from`),
     )
-    if (!isReported && !round.isRolledBack) return `${loss}, and no command, warning or event has said so`
+    const isUndetectable = round.isRolledBack && missing[0]!.acknowledgedMs > ledger.backedUpMs
+    if (!isReported && !isUndetectable) return `${loss}, and no command, warning or event has said so`
     log(`${loss}, as the manual allows`)
     return []
   })

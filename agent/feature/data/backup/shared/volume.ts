@@ -10,6 +10,8 @@ export const lastBackupAnnotation = 'skein.local/last-backup'
 export const lastBackupIdAnnotation = 'skein.local/last-backup-id'
 export const consistencyAnnotation = 'skein.local/last-backup-consistency'
 export const holderAnnotation = 'skein.local/backup-holder'
+/** The time of the backup that an automatic restore has used. An administrator removes it. */
+export const restoredAnnotation = 'skein.local/restored-as-of'
 
 export interface BackupRecord {
   generation: number
@@ -37,6 +39,7 @@ export interface LocalVolume {
   lastBackupMs?: number
   /** Release 0.3.0 does not update it. */
   lastBackup?: BackupRecord
+  restoredAsOf?: string
   isInconsistent: boolean
   /** The key of the node that last backed it up or restored it. */
   holder?: string
@@ -77,6 +80,7 @@ export function localVolumes(
       lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
       lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
       isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
+      restoredAsOf: annotations[restoredAnnotation],
       holder: annotations[holderAnnotation],
       isExcluded: owner.annotations?.[backupAnnotation] === 'false',
     }

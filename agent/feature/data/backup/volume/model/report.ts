@@ -1,7 +1,13 @@
 /** The warnings that follow from the cluster's objects, so that they also cover nodes that are down or older. Pure. */
 import type { Warning } from '../../../../../framework/warning.ts'
 import type { LocalVolume } from '../../shared/volume.ts'
-import { volumeBackupInconsistent, volumeBackupOverdue, volumeNodeLost, volumesWithoutBackup } from './warnings.ts'
+import {
+  volumeBackupInconsistent,
+  volumeBackupOverdue,
+  volumeNodeLost,
+  volumeRestored,
+  volumesWithoutBackup,
+} from './warnings.ts'
 
 export interface Coverage {
   volumes: readonly LocalVolume[]
@@ -53,6 +59,9 @@ export function coverageWarnings({
     ...warn(
       volumeNodeLost,
       ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node) && !isAwaited?.(node),
+    ),
+    ...volumes.flatMap(({ claim, name, restoredAsOf }) =>
+      restoredAsOf ? volumeRestored(claim, name, restoredAsOf) : [],
     ),
   ]
 }

@@ -1,4 +1,5 @@
 import { defineWarning } from '../../../../../framework/warning.ts'
+import { restoredAnnotation } from '../../shared/volume.ts'
 
 export const volumesWithoutBackup = defineWarning(
   {
@@ -93,4 +94,19 @@ export const volumeRestoreFailed = defineWarning(
     remedy: 'Correct the stated cause. The restore is retried automatically, or at once by skein volumes restore.',
   },
   (claim: string, reason: string) => ({ object: claim, text: `the PVC ${claim} cannot be restored: ${reason}` }),
+)
+
+export const volumeRestored = defineWarning(
+  {
+    code: 'volume-restored',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A lost volume was restored automatically, and lacks the writes since its last backup.',
+    remedy: `Check the application's data. Then remove the annotation ${restoredAnnotation} from the PV.`,
+  },
+  (claim: string, volume: string, time: string) => ({
+    object: claim,
+    text: `the PVC ${claim} was lost and restored from a backup, so its writes between ${time} and the loss are missing`,
+    remedy: `check the data, then run kubectl annotate pv ${volume} ${restoredAnnotation}-`,
+  }),
 )
