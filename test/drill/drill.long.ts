@@ -4,7 +4,7 @@ import { loadSteps } from './contracts.ts'
 import { planOf } from './plan.ts'
 import { resultsDirectory, runDrill } from './run.ts'
 
-const seed = process.env.SKEIN_SEED ?? '6'
+const seed = process.env.SKEIN_SEED ?? '41'
 
 test(`the drill of seed ${seed} keeps all invariants`, async () => {
   const options = { executable: builtExecutable, directory: resultsDirectory(seed), minutes: 25 }

@@ -54,7 +54,8 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/kubectl-scripts': 45,
   'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   [kubernetesBuild]: 45,
-  'test/drill/drill': ['6', '15', '22', '27'].map((seed) => ({
+  // One seed for each topology. Together, their first six rounds have every step and feature.
+  'test/drill/drill': ['41', '82', '11', '58'].map((seed) => ({
     minutes: 45,
     variant: seed,
     environment: { SKEIN_SEED: seed },

@@ -74,7 +74,7 @@ export class Clients {
     const [{ key, history }, value] = [this.register, `v${++this.#ids}`]
     const put: Operation = { key, kind: 'put', value, callMs: performance.now(), returnMs: Number.POSITIVE_INFINITY }
     history.push(put)
-    const { status } = await machine.request(`${configMapsUrl}/${key}?fieldManager=drill`, {
+    const { status } = await machine.request(`${configMapsUrl}/${key}?fieldManager=drill&force=true`, {
       method: 'PATCH',
       tls: this.#world.admin.credential,
       headers: { 'content-type': 'application/apply-patch+yaml' },

@@ -31,3 +31,12 @@ export function replaceWithBackup(
     () => admin.succeeds(`${scale} 1`),
   ])
 }
+
+/** The last step after a start from an old disk: a backup names the volumes whose last backup is newer. */
+export async function findNewerBackups(world: World): Promise<boolean> {
+  const { ledgers, admin, round } = world
+  if (!ledgers.every(({ writes }) => Date.now() - writes.at(-1)!.acknowledgedMs < 10_000)) return false
+  const { ok, text } = await admin.run('skein volumes backup')
+  for (const [, pvc] of text.matchAll(/skein volumes restore (\S+) --replace/g)) replaceWithBackup(world, pvc!)
+  return ok || round.rewound.size > 0
+}

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { output } from '../../lab/command.ts'
 import type { Step } from '../contracts.ts'
+import { findNewerBackups } from '../repair/backups.ts'
 
 /** "Start a node from a disk image or VM snapshot" in docs/tasks/disaster-recovery.md. */
 export const step: Step = {
@@ -26,6 +27,7 @@ export const step: Step = {
         for (const folder of ['operations', 'view'])
           rmSync(join(dataDirectory, folder), { recursive: true, force: true })
       await machine.boot()
+      world.tasks.set('look for newer backups', [() => findNewerBackups(world)])
     })
   },
 }

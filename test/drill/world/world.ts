@@ -85,7 +85,6 @@ export class World {
         copies.map(({ node }) => node),
       )
     }
-    if (this.round.isRestored) this.clients.register = { key: `register-${Date.now()}`, history: [] }
     this.round = new Round()
   }
 
