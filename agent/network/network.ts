@@ -18,6 +18,7 @@ import type { NetworkOptions } from './network-options.ts'
 import type { Nftables } from './nftables/nftables.ts'
 import type { AgentPorts } from './ownership/agent-ports.ts'
 import type { RefusedClaims } from './ownership/node-ownership.ts'
+import { skipFormerAddresses } from './pod-network/address-cursor.ts'
 import { AddressGarbageCollector } from './pod-network/address-gc.ts'
 import { raiseConntrackLimits } from './pod-network/connection-tracking.ts'
 import { enableLoopbackRouting } from './pod-network/loopback.ts'
@@ -181,6 +182,7 @@ class NodeNetwork implements Network {
     this.#transportsChanged()
     await this.#sync.flush()
     this.#healthChecks.start()
+    this.#skipFormerAddresses(this.#view)
     this.#cleaning = new AddressGarbageCollector(podAddressesDirectory(stateDirectory), log)
     // Not before the rules, which keep others from what listens at 127.0.0.1. Only the IPv4 table has them.
     const ofLoopback = this.#facts.family === 'IPv4' ? enableLoopbackRouting(stateDirectory) : []
@@ -189,6 +191,20 @@ class NodeNetwork implements Network {
     this.#ownServices.tell(this.#view.nodes())
     await this.#openFirewall(this.#rules.nftables)
     await this.secondary.start()
+  }
+
+  #skipFormerAddresses(view: ClusterView): void {
+    const { nodeName, stateDirectory, podCidr, ranges, log } = this.#options
+    const podCidrs = ranges?.families.map((family) => family.podCidr) ?? [podCidr]
+    const published = [...view.servicesOn(nodeName)]
+      .flatMap((key) => view.slices(key))
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .flatMap(({ addresses }) => addresses)
+    try {
+      skipFormerAddresses(podAddressesDirectory(stateDirectory), podCidrs, published)
+    } catch (error) {
+      log.warn('new pods may get the addresses of former pods', { error: (error as Error).message })
+    }
   }
 
   /** Before the worker starts a pod. */

@@ -10,7 +10,7 @@ import { RouteNetlink } from '../netlink/route.ts'
 /** Far longer than the time between a pod getting its address and getting its route. */
 const intervalMs = 60_000
 /** The network's name in the CNI configuration: the plugin `host-local` has a folder of that name. */
-const folderName = 'skein'
+export const folderName = 'skein'
 
 /**
  * Releases leaked pod addresses while the runtime is running. The host-local plugin keeps a file for each address until
