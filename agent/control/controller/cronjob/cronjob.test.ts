@@ -57,7 +57,7 @@ test.each<[string, CronJob, Job[], string, string | undefined, string[]]>([
 test('old jobs go beyond the limits of history; the last success is noted', () => {
   const ended = [1, 2, 3, 4, 5].map((n) => job(`ok-${n}`, 'Complete', `2026-01-01T0${n}:00:00Z`))
   const failed = [1, 2].map((n) => job(`bad-${n}`, 'Failed', `2026-01-01T0${n}:00:00Z`))
-  const plan = planCronJob(cron({}, { active: [referenceTo(job('ok-5'))] }), [...ended, ...failed], hour('10:40'))
+  const plan = planCronJob(cron({}, { active: [referenceTo(job('ok-5'))] }), [...ended, ...failed], hour('11:40'))
   expect(plan.remove.map(nameOf)).toEqual(['ok-1', 'ok-2', 'bad-1'])
   expect(plan.status).toMatchObject({ lastSuccessfulTime: '2026-01-01T11:30:00Z' })
   expect(plan.status.active).toBeUndefined()
@@ -114,4 +114,23 @@ test.each<[string, number, string[]]>([
     jobs.push(plan.create)
   }
   expect(starts).toEqual(expected)
+})
+
+test('Jobs from a clock in the future neither count as the last success nor outlast the next run', () => {
+  const future = '2026-10-01T00:00:00Z'
+  const misdated = ['Complete', 'Failed'].map((type) => ({
+    ...job(type, undefined, future),
+    status: { conditions: [{ type, status: 'True', lastTransitionTime: future }], completionTime: future },
+  }))
+  const jobs = [...misdated, job('ok', 'Complete'), job('bad', 'Failed')]
+  const after = (lastScheduleTime: string) =>
+    planCronJob(cron({}, { lastScheduleTime, lastSuccessfulTime: future }), jobs, hour('11:40'))
+  expect(after(future)).toMatchObject({ remove: [], status: { lastSuccessfulTime: '2026-01-01T11:30:00Z' } })
+  expect(after('2026-01-01T11:00:00Z').remove).toEqual(misdated)
+})
+
+test('a frequent CronJob continues after the time was set back by two hours', () => {
+  const frequent = cron({ schedule: '* * * * *' }, { lastScheduleTime: '2026-01-01T14:00:00Z' })
+  const { status } = planCronJob(frequent, [], hour('12:00'))
+  expect(planCronJob({ ...frequent, status }, [], hour('12:01')).create).toBeDefined()
 })

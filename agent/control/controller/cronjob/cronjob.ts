@@ -4,7 +4,8 @@ import { isTimeZone, localTimeOf } from '../../../../api/schema/cron/time-zone.t
 import { cronjobs } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob, CronJobStatus, Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { ObjectReference } from '../../../../api/schema/generated/types/core-v1.ts'
-import { byCreation, controllerReference, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
+import { controllerReference, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
+import { endOf, expiredJobs, isInFuture, lastSuccess } from './history.ts'
 
 const scheduledTimeAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 /** More missed times than this are told, and skipped. */
@@ -32,8 +33,7 @@ export interface CronJobPlan {
  * @param jobs those that the CronJob controls
  */
 export function planCronJob(cron: CronJob, jobs: readonly Job[], nowMs: number): CronJobPlan {
-  const plan: CronJobPlan = { remove: [], status: { ...cron.status }, events: [] }
-  removeOld(cron, jobs, plan)
+  const plan: CronJobPlan = { remove: expiredJobs(cron, jobs, nowMs), status: { ...cron.status }, events: [] }
   noteFinished(cron, jobs, nowMs, plan)
   if (isDeleting(cron) || cron.spec?.suspend) return plan
   const warn = (reason: string, message: string) => plan.events.push({ type: 'Warning', reason, message })
@@ -55,7 +55,9 @@ export function planCronJob(cron: CronJob, jobs: readonly Job[], nowMs: number):
   if (nextMs === undefined) warn('InvalidSchedule', `invalid schedule: ${cron.spec?.schedule} : that day never comes`)
   else plan.checkAfterMs = Math.min(maxSleepMs, nextMs - nowMs + 100)
   const startMs = lastStartMs(cron)
-  if (startMs - nowMs > maxAheadMs) {
+  // A frequent schedule does not wait even for less, because it would miss runs.
+  const wouldMissRuns = isInFuture(cron.status?.lastScheduleTime, nowMs) && startMs > (nextMs ?? startMs)
+  if (wouldMissRuns || startMs - nowMs > maxAheadMs) {
     // Counted from now on: what was due while the clock was wrong is not made up for.
     plan.status.lastScheduleTime = timestamp(nowMs)
     return plan
@@ -181,13 +183,6 @@ function lastBefore(nextAfter: NextTime, nowMs: number): number | undefined {
   return undefined
 }
 
-function endOf(job: Job): 'Complete' | 'Failed' | undefined {
-  const end = job.status?.conditions?.find(
-    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
-  )
-  return end?.type as 'Complete' | 'Failed' | undefined
-}
-
 function isActive({ status }: CronJobPlan, job: Job): boolean {
   return status.active?.some(({ uid }) => uid === uidOf(job)) ?? false
 }
@@ -209,19 +204,8 @@ function noteFinished(cron: CronJob, jobs: readonly Job[], nowMs: number, plan: 
       const message = `Saw a job that the controller did not create or forgot: ${nameOf(job)}`
       plan.events.push({ type: 'Warning', reason: 'UnexpectedJob', message })
     }
-    if (endOf(job) !== 'Complete' || !job.status?.completionTime) continue
-    const isNewer = !(millisOf(status.lastSuccessfulTime) >= millisOf(job.status.completionTime))
-    if (isNewer) status.lastSuccessfulTime = job.status.completionTime
   }
+  status.lastSuccessfulTime = lastSuccess(cron, jobs, nowMs)
   status.active = active.length > 0 ? active : undefined
   if (cron.status?.lastScheduleTime !== undefined) status.lastScheduleTime = cron.status.lastScheduleTime
-}
-
-function removeOld(cron: CronJob, jobs: readonly Job[], plan: CronJobPlan): void {
-  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cron.spec ?? {}
-  const limits = { Complete: successfulJobsHistoryLimit, Failed: failedJobsHistoryLimit }
-  for (const [end, limit] of Object.entries(limits)) {
-    const ended = jobs.filter((job) => endOf(job) === end && !isDeleting(job)).sort(byCreation)
-    plan.remove.push(...ended.slice(0, Math.max(0, ended.length - limit)))
-  }
 }

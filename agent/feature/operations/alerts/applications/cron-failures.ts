@@ -1,3 +1,4 @@
+import { timestamp } from '../../../../../api/object/time.ts'
 import type { CronJob, Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { failedAt, hasFailed, named } from './rules.ts'
@@ -21,7 +22,7 @@ export class CronFailures {
   }
 
   /** The CronJobs that have not succeeded since they failed. Forgets those not given. `listed` may be from the previous leader. */
-  failing(cronJobs: readonly CronJob[], listed: readonly Warning[]): CronJob[] {
+  failing(cronJobs: readonly CronJob[], listed: readonly Warning[], nowMs: number): CronJob[] {
     const subjects = new Set(listed.filter(({ code }) => code === jobFailed.kind.code).map(({ subject }) => subject))
     const known = this.#failedAt
     this.#failedAt = new Map()
@@ -29,7 +30,8 @@ export class CronFailures {
       const { metadata, spec, status: { lastScheduleTime = '', lastSuccessfulTime = '' } = {} } = cronJob
       const key = `${metadata?.namespace}/${metadata?.uid}`
       const failed = known.get(key) ?? (subjects.has(subjectOf(named(cronJob))) ? lastScheduleTime : '')
-      if (failed) this.#failedAt.set(key, failed)
+      // No success would be later than a failure under a clock in the future.
+      if (failed) this.#failedAt.set(key, Date.parse(failed) > nowMs ? timestamp(nowMs) : failed)
       return failed > lastSuccessfulTime && !spec?.suspend
     })
   }

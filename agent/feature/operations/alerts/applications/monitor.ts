@@ -73,7 +73,7 @@ export function monitorApplications({ client, term, nowMs, log, batchMs = 10_000
       pods: restarted(),
       unavailable,
       jobs: failed(),
-      cronJobs: cronFailures.failing(selfCleaning(), published.list()),
+      cronJobs: cronFailures.failing(selfCleaning(), published.list(), nowMs()),
       secrets: certificates(),
       get: (kind, key) => byKind.get(kind)?.get(key),
     }
