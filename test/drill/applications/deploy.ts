@@ -13,6 +13,8 @@ import { composeFile, cronJob, type Engine, ledgerObjects } from './manifests.ts
 export async function deploy(world: World): Promise<void> {
   const { admin, outside, ledgers, peers, present } = world
   const random = new Random(world.setup.seed)
+  // Release 0.3.0 cannot back up an edge node, which also serves only Ingresses that name their class.
+  const isOld = world.has('last-release')
   const ledger = (
     name: string,
     engine: Engine,
@@ -21,7 +23,7 @@ export async function deploy(world: World): Promise<void> {
     machine = random.pick(peers),
   ) => {
     ledgers.push(new Ledger(name, `shop/${name}`, owner))
-    return ledgerObjects(name, engine, className, machine)
+    return ledgerObjects(name, engine, className, machine, isOld ? 'skein' : undefined)
   }
   const replicated = storageClass('replicated', {
     mode: 'copied',
@@ -39,7 +41,7 @@ export async function deploy(world: World): Promise<void> {
     ...ledger('copied', 'file', 'replicated'),
   ]
   const edge = present.find(({ role }) => role === 'edge')
-  if (edge) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
+  if (edge && !isOld) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
   if (world.has('postgres'))
     objects.push(...ledger('pg-local', 'postgres', 'local-path'), ...ledger('pg-copied', 'postgres', 'replicated'))
   if (world.has('helm'))

@@ -44,7 +44,13 @@ ${wait}`
 }
 
 /** A PVC, StatefulSet, Service and Ingress of this name. The pod prefers the machine, but may move. */
-export function ledgerObjects(name: string, engine: Engine, storageClassName: string, machine: Machine): object[] {
+export function ledgerObjects(
+  name: string,
+  engine: Engine,
+  storageClassName: string,
+  machine: Machine,
+  ingressClassName?: string,
+): object[] {
   const [metadata, labels, isEdge] = [{ name }, { app: name }, machine.role === 'edge']
   const programs = engine === 'postgres' ? ['usr', 'lib', 'lib64'].filter((name) => existsSync(`/${name}`)) : []
   const container = {
@@ -77,7 +83,7 @@ export function ledgerObjects(name: string, engine: Engine, storageClassName: st
       apiVersion: 'networking.k8s.io/v1',
       kind: 'Ingress',
       metadata,
-      spec: { rules: [{ host: `${name}.test`, http: { paths } }] },
+      spec: { ingressClassName, rules: [{ host: `${name}.test`, http: { paths } }] },
     },
   ]
 }
