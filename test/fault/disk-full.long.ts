@@ -21,14 +21,14 @@ const largeConfigMaps = JSON.stringify({
 
 describe("the leader's disk is full", () => {
   let cluster: ClusterOfThree
-  let disk: SmallDisk
+  const disks = new Map<Server, SmallDisk>()
   let writer: NumberedWriter
   let writable: Server[]
 
   beforeAll(async () => {
     cluster = await ClusterOfThree.open('full', {
       async prepare(server) {
-        if (server.name === 's3') disk = await SmallDisk.mount(server.dataDirectory, 1500)
+        disks.set(server, await SmallDisk.mount(server.dataDirectory, 1500))
       },
     })
     await deployWebDaemon(cluster.servers[0]!)
@@ -38,43 +38,39 @@ describe("the leader's disk is full", () => {
 
   afterAll(async () => {
     await writer?.end()
-    await disk?.free()
-    await cluster?.servers[2]?.remove()
-    await disk?.unmount()
+    for (const [server, disk] of disks) {
+      await disk.free()
+      await server.remove()
+      await disk.unmount()
+    }
     await cluster?.close()
   }, 180_000)
 
   test('another server leads, the pods keep running, and the node recovers when there is room', async () => {
-    const [first, second, third] = cluster.servers as [Server, Server, Server]
-    for (let attempt = 0; (await cluster.leader()) !== third; attempt++) {
-      expect(attempt).toBeLessThan(20)
-      const leader = await cluster.leader()
-      await leader.end('SIGTERM')
-      await leader.start()
-      await cluster.whole()
-    }
-    writable = [first, second]
+    const leader = await cluster.leader()
+    const disk = disks.get(leader)!
+    writable = cluster.servers.filter((server) => server !== leader)
     // The running node releases half of its reserve, and that is filled too. The log's current segment is
     // preallocated, so the node only notices the full disk once large writes have used that up.
     await until('the node ends', async () => {
       await disk.fill()
       // A write that is under way when the leader ends may fail.
-      await first.kubectl(['create', '-f', '-'], { stdin: largeConfigMaps }).catch(() => undefined)
-      return (await third.status().catch(() => undefined)) === undefined
+      await writable[0]!.kubectl(['create', '-f', '-'], { stdin: largeConfigMaps }).catch(() => undefined)
+      return (await leader.status().catch(() => undefined)) === undefined
     })
-    expect(await third.ended()).not.toBe(0)
-    expect(await third.logTail()).toMatch(/no space left|disk is full/)
+    expect(await leader.ended()).not.toBe(0)
+    expect(await leader.logTail()).toMatch(/no space left|disk is full/)
     const before = writer.acknowledged.length
     await until('the others write', async () => writer.acknowledged.length > before + 5)
-    expect((await readRuntime(third)).runningContainers).toHaveLength(1)
-    await third.start()
-    await third.ready()
+    expect((await readRuntime(leader)).runningContainers).toHaveLength(1)
+    await leader.start()
+    await leader.ready()
     await disk.free()
     await cluster.whole()
     writable = [...cluster.servers]
     for (const server of cluster.servers) {
       await until(`${server.name} has it all`, async () => (await writer.missingAt(server)).length === 0)
     }
-    expect((await readRuntime(third)).runningContainers).toHaveLength(1)
+    expect((await readRuntime(leader)).runningContainers).toHaveLength(1)
   }, 300_000)
 })
