@@ -12,7 +12,7 @@ export const topologies = {
 } satisfies Record<string, Role[][]>
 
 /** The probability of each. */
-const features = {
+export const features = {
   postgres: 0.5,
   helm: 0.5,
   compose: 0.5,

@@ -1,15 +1,6 @@
 /** Reads a saved plan, which a person may have edited. Pure. */
-import { type Plan, type PlannedStep, type StepTraits, topologies } from './plan.ts'
+import { features, type Plan, type PlannedStep, type StepTraits, topologies } from './plan.ts'
 
-const features: Record<Plan['features'][number], true> = {
-  postgres: true,
-  helm: true,
-  compose: true,
-  cron: true,
-  autonomy: true,
-  'automatic-failover': true,
-  'last-release': true,
-}
 const manners: PlannedStep['manner'][] = ['once', 'repeated', 'interrupted']
 
 function check(isValid: boolean, field: string, value: unknown, expected: string): void {
