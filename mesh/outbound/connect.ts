@@ -55,7 +55,8 @@ export function connectTo(host: string, port: number, deadline: AbortSignal): Pr
   return directOrProxied(authority, open, deadline)
 }
 
-async function tunnel(proxy: URL, authority: string, signal: AbortSignal): Promise<Socket> {
+/** Opens a TCP connection through an HTTP proxy. */
+export async function tunnel(proxy: URL, authority: string, signal: AbortSignal): Promise<Socket> {
   let socket = await dial(hostOf(proxy), portOf(proxy), signal)
   try {
     if (proxy.protocol === 'https:') socket = await secure(socket, hostOf(proxy), signal)

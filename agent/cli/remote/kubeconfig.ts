@@ -1,0 +1,137 @@
+/** Reads kubeconfig files. Errors never quote a value, because it may be a key. */
+import { readFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { parseDocument } from 'yaml'
+import { CommandError } from '../../framework/command.ts'
+
+type Mapping = Record<string, unknown>
+
+const isMapping = (value: unknown): value is Mapping =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** A mapping in a kubeconfig, whose fields are validated when they are read. Null and empty strings count as absent. */
+export class Section {
+  constructor(
+    readonly file: string,
+    readonly title: string,
+    readonly fields: Mapping,
+  ) {}
+
+  invalid(problem: string): CommandError {
+    return new CommandError([this.file, this.title, problem].filter(Boolean).join(': '))
+  }
+
+  allowOnly(...known: string[]): void {
+    const other = Object.keys(this.fields).find((key) => !known.includes(key) && this.fields[key] !== null)
+    if (other !== undefined)
+      throw this.invalid(`the field ${other.slice(0, 40)} is not supported: correct or remove it`)
+  }
+
+  text(key: string): string | undefined {
+    return this.#read(key, 'a string', (value) => typeof value === 'string')
+  }
+
+  texts(key: string): string[] {
+    const isValid = (value: unknown) => Array.isArray(value) && value.every((one) => typeof one === 'string')
+    return this.#read(key, 'a list of strings', isValid) ?? []
+  }
+
+  flag(key: string): boolean {
+    return this.#read(key, 'true or false', (value) => typeof value === 'boolean') ?? false
+  }
+
+  section(key: string, title = `${this.title}: ${key}`): Section | undefined {
+    const fields = this.#read<Mapping>(key, 'a mapping', isMapping)
+    return fields && new Section(this.file, title, fields)
+  }
+
+  sections(key: string): Section[] {
+    const isValid = (value: unknown) => Array.isArray(value) && value.every(isMapping)
+    return (this.#read<Mapping[]>(key, 'a list of mappings', isValid) ?? []).map(
+      (one) => new Section(this.file, key, one),
+    )
+  }
+
+  extension(name: string): unknown {
+    return this.sections('extensions').find((one) => one.text('name') === name)?.fields.extension
+  }
+
+  /** The value of KEY-data, or the contents of the file KEY, whose path is relative to the kubeconfig. */
+  contents(key: string): string | undefined {
+    const [data, path] = [this.text(`${key}-data`), this.text(key)]
+    if (data && path) throw this.invalid(`both ${key} and ${key}-data are set: remove one`)
+    if (!path) return data && Buffer.from(data, 'base64').toString()
+    try {
+      return readFileSync(resolve(dirname(this.file), path), 'utf8')
+    } catch (error) {
+      throw this.invalid(`the file of ${key} cannot be read (${(error as NodeJS.ErrnoException).code}): check its path`)
+    }
+  }
+
+  #read<T>(key: string, expected: string, isValid: (value: unknown) => boolean): T | undefined {
+    const value = this.fields[key] ?? ''
+    if (value === '') return undefined
+    if (!isValid(value)) throw this.invalid(`${key} must be ${expected}`)
+    return value as T
+  }
+}
+
+export interface SelectedContext {
+  name: string
+  namespace?: string
+  cluster: Section
+  user: Section
+  /** The whole file that defines the user. */
+  userFile: Section
+}
+
+function readKubeconfig(path: string): Section {
+  let bytes: Buffer
+  try {
+    bytes = readFileSync(path)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw new CommandError(`the kubeconfig ${path} cannot be read (${code}): check its path and permissions`)
+  }
+  // Windows PowerShell redirects output as UTF-16.
+  const document = parseDocument(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'), {
+    merge: true,
+    logLevel: 'error',
+  })
+  if (document.errors[0]) throw new CommandError(`${path}:${document.errors[0].linePos?.[0].line}: invalid YAML`)
+  let fields: unknown
+  try {
+    fields = document.toJS() ?? {}
+  } catch {
+    throw new CommandError(`${path}: invalid YAML: check its aliases`)
+  }
+  if (!isMapping(fields)) throw new CommandError(`${path} is not a kubeconfig: expected clusters, contexts and users`)
+  return new Section(path, '', fields)
+}
+
+/** As in kubectl, the first file that defines a name, or the current context, wins. */
+export function selectContext(paths: string[], wanted: string | undefined): SelectedContext {
+  const files = paths.map(readKubeconfig)
+  const missing = (kind: string, what: string): CommandError => {
+    const names = files.flatMap((file) => file.sections(`${kind}s`).map((one) => one.text('name')))
+    const advice = kind === 'context' ? 'choose one with --context' : 'correct the context'
+    return new CommandError(`${paths.join(', ')} has no ${what}: ${advice} (${kind}s: ${names.join(', ') || 'none'})`)
+  }
+  const find = (kind: string, name = ''): Section => {
+    const title = `${kind} "${name}"`
+    for (const file of files) {
+      const [entry, second] = file.sections(`${kind}s`).filter((one) => one.text('name') === name)
+      if (second) throw file.invalid(`${title} is defined twice: remove one`)
+      if (entry) return entry.section(kind, title) ?? new Section(file.file, title, {})
+    }
+    throw missing(kind, title)
+  }
+  const name = wanted ?? files.map((file) => file.text('current-context')).find(Boolean)
+  if (name === undefined) throw missing('context', 'current context')
+  const context = find('context', name)
+  context.allowOnly('cluster', 'user', 'namespace', 'extensions')
+  const cluster = find('cluster', context.text('cluster'))
+  const user = context.text('user') ? find('user', context.text('user')) : new Section(context.file, '', {})
+  const userFile = files.find(({ file }) => file === user.file)!
+  return { name, namespace: context.text('namespace'), cluster, user, userFile }
+}
