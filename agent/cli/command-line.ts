@@ -21,6 +21,7 @@ import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
 import { declaredProgram } from './program.ts'
 import { type SelectedSubcommand, selectSubcommand, usedInput } from './subcommands.ts'
 import { commandTable } from './table.ts'
+import { applyTarget } from './target.ts'
 
 /** The process's output streams and environment. Tests pass their own. */
 export interface Terminal {
@@ -170,10 +171,11 @@ async function runCommand(program: Command, selected: Selected, terminal: Termin
   refuseEmptyPaths(command)
   await applyConfiguration(program, command, module)
   const { flags, args, notes } =
-    'foreignFlags' in selected ? usedInput(selected) : { flags: command.opts(), args: command.args, notes: [] }
+    'foreignFlags' in selected ? usedInput(selected) : { flags: { ...command.opts() }, args: command.args, notes: [] }
   for (const note of notes) terminal.err(`skein: warning: ${note}\n`)
   const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
   beginCommand(command.path)
+  await using _connection = applyTarget(command, module, flags, terminal.env)
   return (await module.run(flags, args, context)) ?? 0
 }
 

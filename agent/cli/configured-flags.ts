@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { configDirectory } from '../config/location.ts'
-import type { DeclaredCommand } from '../framework/command/command-tree.ts'
+import { type DeclaredCommand, isTargetFlag } from '../framework/command/command-tree.ts'
 import { CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { ownUnit, packagedUnit } from '../host/systemd/unit.ts'
 import type { GlobalFlags } from './flags/bare-program.ts'
@@ -23,6 +23,11 @@ export async function applyConfiguration(
     throw new CommandError(`skein ${command.path} reads no configuration file: leave out --config`, usageStatus)
   }
   const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli'
+  if (
+    config === undefined &&
+    command.options.some((flag) => isTargetFlag(flag) && flag.name() !== 'node' && isGiven(flag.name()))
+  )
+    return
   // A broken configuration file must not lock an administrator out of a running node.
   if (config === undefined && isGiven('dataDir') && configured.length === 0 && !module.checksConfiguration) return
   if (config === undefined && ![configDirectory(), ownUnit, packagedUnit].some(existsSync)) return

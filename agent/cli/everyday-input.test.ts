@@ -17,7 +17,7 @@ mkdirSync(run)
 afterAll(() => rmSync(root, { recursive: true }))
 
 async function skein(argv: string[], ...handlers: AdminHandler[]): Promise<string> {
-  const server = await serveAdmin(adminSocket, new AdminRegistry(handlers), () => [])
+  const server = await serveAdmin(adminSocket, new AdminRegistry(handlers))
   const lines: string[] = []
   const out = (text: string) => void lines.push(text)
   const terminal = { out, err: out, isOutTerminal: false, isErrTerminal: false, env: {} }

@@ -1,6 +1,7 @@
 /** The admin calls about members, join tokens and cluster time. */
 
 import type { Role } from '../../mesh/link/links.ts'
+import { isEmpty } from '../framework/admin-call/policy.ts'
 import { adminCall } from '../framework/admin-rpc.ts'
 import { field } from '../framework/request-schema.ts'
 
@@ -45,50 +46,70 @@ export interface ClusterTimes {
 }
 
 /** The response is a secret. */
-export const createTokenCall = adminCall('token-create', { ttlMs: field.number, uses: field.number }).returns<{
-  token: string
-  /** Why servers on other networks may be unable to use it. */
-  warning?: string
-}>()
+export const createTokenCall = adminCall('token-create', { ttlMs: field.number, uses: field.number })
+  .delegableInDashboard()
+  .returns<{
+    token: string
+    /** Why servers on other networks may be unable to use it. */
+    warning?: string
+  }>()
 
 /** A call of its own, because an older release would ignore a new field and create a token for full peers. */
 export const createEdgeTokenCall: typeof createTokenCall = { ...createTokenCall, name: 'token-create-edge' }
 
-export const listTokensCall = adminCall('token-list').returns<ListedToken[]>()
+export const listTokensCall = adminCall('token-list').reads().delegable().returns<ListedToken[]>()
 
-export const revokeTokenCall = adminCall('token-revoke', { id: field.string }).returns<ListedToken>()
+export const revokeTokenCall = adminCall('token-revoke', { id: field.string })
+  .delegable()
+  .logs('id')
+  .returns<ListedToken>()
 
-export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
+export const listNodesCall = adminCall('node-list').reads().delegable().returns<ListedNode[]>()
 
 /** The former members that a restored or recovered cluster awaits. */
-export const listAwaitedCall = adminCall('node-list-awaited').returns<AwaitedNode[]>()
+export const listAwaitedCall = adminCall('node-list-awaited').reads().delegable().returns<AwaitedNode[]>()
 
 /** The data that would be lost with the node, one phrase for each volume. `onlyMovable` leaves out what no drain moves. */
 export const nodeDataCall = adminCall('node-data', {
   name: field.string,
   onlyMovable: field.optional(field.boolean),
-}).returns<string[]>()
+})
+  .reads()
+  .delegable()
+  .logs('name')
+  .returns<string[]>()
 /** What other nodes lose when this node is removed. */
-export const removalWarningsCall = adminCall('node-removal-warnings', { name: field.string }).returns<string[]>()
+export const removalWarningsCall = adminCall('node-removal-warnings', { name: field.string })
+  .reads()
+  .delegable()
+  .logs('name')
+  .returns<string[]>()
 /** The parts of that response, from the features that know them. */
 export const lockRemovalWarningsCall = { ...removalWarningsCall, name: 'lock-removal-warnings' }
 export const backupRemovalWarningsCall = { ...removalWarningsCall, name: 'backup-removal-warnings' }
 export const removeNodeCall = adminCall('node-remove', {
   name: field.string,
   force: field.optional(field.boolean),
-}).returns<{ name: string; warnings?: string[] }>()
+})
+  .logs('name')
+  .returns<{ name: string; warnings?: string[] }>()
 
 /** Also drains the node first, and deletes its Node object afterwards. Streams progress messages. */
 export const drainAndRemoveCall = adminCall('node-drain-remove', {
   name: field.string,
   force: field.optional(field.boolean),
   timeoutMs: field.number,
-}).streams<string>()
+})
+  .delegable()
+  .logs('name')
+  .streams<string>()
 
 /** With `wanted`, it first sets the desired number of voters. */
-export const votersCall = adminCall('node-voters', { wanted: field.optional(field.number) }).returns<VotersView>()
+export const votersCall = adminCall('node-voters', { wanted: field.optional(field.number) })
+  .reads(isEmpty)
+  .returns<VotersView>()
 
-export const showTimeCall = adminCall('time-show').returns<ClusterTimes>()
+export const showTimeCall = adminCall('time-show').reads().delegable().returns<ClusterTimes>()
 
 /** Only the leader accepts it. In the response, `cluster` is the time before the correction. */
 export const correctTimeCall = adminCall('time-correct').returns<ClusterTimes>()

@@ -1,64 +1,38 @@
+import {
+  type ByteStreamCall,
+  type Call,
+  CallBuilder,
+  type ItemStreamCall,
+  type JsonCall,
+} from './admin-call/builder.ts'
+import type { CallPolicy } from './admin-call/policy.ts'
 import { type CommandAuthor, runAs, streamAs } from './author/command-author.ts'
-import { type Field, FieldError, type Fields, field, type ObjectOf } from './request-schema.ts'
+import { FieldError, type Fields, field, type ObjectOf } from './request-schema.ts'
 
-/**
- * Admin calls are the requests that `skein` commands send to the node on the same machine, over a Unix socket that only root
- * can open. Each call is declared once, in the `rpc.ts` of the code that serves it:
- *
- *     export const removeReceiverCall = adminCall('notify-remove', { name: field.string }).returns<void>()
- *
- * The node lists `handle(removeReceiverCall, async ({ name }) => ...)` under `admin` in the result of its `start`. A command
- * calls `askNode(flags, removeReceiverCall, { name })`. Both get their types from the declaration.
- *
- * The command and the node can be of different releases. Add only optional fields to a call. If an older release would
- * misunderstand a request or a response, declare a call with a new name.
- */
-interface Call<Request> {
-  /** On the wire: `POST /v1/NAME`. */
-  readonly name: string
-  readonly request: Field<Request>
-}
-
-/** The response is one JSON value. */
-export interface JsonCall<Request, Response> extends Call<Request> {
-  readonly kind: 'json'
-  /** Never set. It carries the type. */
-  readonly response?: [Response]
-}
-
-/** The response is a stream of bytes. */
-export interface ByteStreamCall<Request> extends Call<Request> {
-  readonly kind: 'bytes'
-}
-
-/** The response is a stream of JSON values, one on each line. */
-export interface ItemStreamCall<Request, Item> extends Call<Request> {
-  readonly kind: 'items'
-  /** Never set. It carries the type. */
-  readonly item?: [Item]
-}
+export type { ByteStreamCall, ItemStreamCall, JsonCall }
 
 export type RequestOf<Declared extends Call<unknown>> = ReturnType<Declared['request']>
 
 /** A caller can leave out a request that has no required field. */
 export type RequestArgument<Request> = Record<never, never> extends Request ? [request?: Request] : [request: Request]
 
-interface CallBuilder<Request> {
-  returns<Response>(): JsonCall<Request, Response>
-  streamsBytes(): ByteStreamCall<Request>
-  streams<Item>(): ItemStreamCall<Request, Item>
-}
-
-/** Declares a call by its name and the fields of its request. One of the result's methods declares the response. */
+/**
+ * Declares an admin call: a request that a `skein` command or the dashboard sends to a node. Each call is declared once, in the
+ * `rpc.ts` of the code that serves it:
+ *
+ *     export const removeReceiverCall = adminCall('notify-remove', { name: field.string }).delegable().logs('name').returns<void>()
+ *
+ * The node lists `handle(removeReceiverCall, async ({ name }) => ...)` under `admin` in the result of its `start`. A command
+ * calls `askNode(flags, removeReceiverCall, { name })`. Both get their types from the declaration. Unless the methods of
+ * `CallBuilder` say otherwise, a call is a change that needs a cluster administrator, and its text arguments are secret.
+ *
+ * The command and the node can be of different releases and on different machines. Add only optional fields to a call. If an
+ * older release would misunderstand a request or a response, declare a call with a new name.
+ */
 export function adminCall(name: string): CallBuilder<Record<string, never>>
 export function adminCall<Shape extends Fields>(name: string, fields: Shape): CallBuilder<ObjectOf<Shape>>
-export function adminCall(name: string, fields: Fields = {}): CallBuilder<unknown> {
-  const request = field.object(fields)
-  return {
-    returns: () => ({ kind: 'json', name, request }),
-    streamsBytes: () => ({ kind: 'bytes', name, request }),
-    streams: () => ({ kind: 'items', name, request }),
-  }
+export function adminCall(name: string, fields: Fields = {}): unknown {
+  return new CallBuilder(name, field.object(fields), Object.keys(fields))
 }
 
 /** An error that the user caused or can fix. The command prints only its message. */
@@ -72,8 +46,12 @@ export const needsFullPeer =
 /** The server's side of one call. `handle` creates it. */
 export interface AdminHandler {
   readonly name: string
+  readonly kind: 'json' | 'bytes' | 'items'
+  readonly policy: CallPolicy
+  /** Returns the fields that the call knows. Throws AdminRefusal. */
+  check(body: unknown): object
   /** @param author is recorded for what the call writes */
-  respond(body: unknown, signal: AbortSignal, author?: CommandAuthor): Promise<unknown> | AsyncIterable<Uint8Array>
+  respond(body: unknown, signal: AbortSignal, author?: CommandAuthor): Promise<unknown> | AsyncIterable<unknown>
 }
 
 /**
@@ -99,14 +77,16 @@ export function handle<Request>(
 ): AdminHandler {
   return {
     name: call.name,
+    kind: call.kind,
+    policy: call.policy,
+    check: (body) => checkedRequest(call, body) as object,
     respond(body, signal, author) {
       const request = checkedRequest(call, body)
       if (call.kind === 'json' && author) return runAs(author, async () => serve(request, signal))
       const result = serve(request, signal)
       if (call.kind === 'json') return Promise.resolve(result)
-      if (call.kind === 'bytes') return result as AsyncIterable<Uint8Array>
-      const lines = jsonLines(result as AsyncIterable<unknown>)
-      return author ? streamAs(author, lines) : lines
+      const stream = result as AsyncIterable<unknown>
+      return author && call.kind === 'items' ? streamAs(author, stream) : stream
     },
   }
 }
@@ -117,10 +97,6 @@ function checkedRequest<Request>({ name, request }: Call<Request>, body: unknown
   } catch (error) {
     throw error instanceof FieldError ? new AdminRefusal(`invalid ${name} request: ${error.message}`) : error
   }
-}
-
-async function* jsonLines(items: AsyncIterable<unknown>): AsyncGenerator<Uint8Array> {
-  for await (const item of items) yield Buffer.from(`${JSON.stringify(item)}\n`)
 }
 
 /** The calls that a node serves. Each component adds its handlers when it has started. */

@@ -33,6 +33,10 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   examples: Examples
   /** It runs until it is stopped, so a slow reader of its log must not block it. */
   isServer?: boolean
+  /** It is about this machine, so it has no `--kubeconfig`, `--context` and `--node`. */
+  isLocal?: boolean
+  /** It acts on one node, so it needs `--node` with a kubeconfig. */
+  needsNode?: boolean
   /**
    * A command with `--data-dir` gets its value from the configuration file. These are more keys that it gets from there;
    * `itself`: the command reads the file on its own.
@@ -78,6 +82,8 @@ export interface CommandGroup {
   description?: string
   /** Declares the flags that every subcommand has, such as `--data-dir`. */
   declare?(command: Command): void
+  /** All subcommands are about this machine. */
+  isLocal?: boolean
   /** In the order of the help. */
   // biome-ignore lint/suspicious/noExplicitAny: each subcommand has flags of its own
   subcommands: readonly Subcommand<any>[]

@@ -68,7 +68,7 @@ export type Started<Gives = unknown> = WarningSource & {
   stop?(): Promise<void>
   /** Its fields of `skein status`. */
   status?(): StatusFields | Promise<StatusFields>
-  /** Its handlers for calls from `skein` commands on this machine. */
+  /** Its handlers for calls from `skein` commands and the dashboard. */
   admin?: readonly AdminHandler[]
   /** Its samples for /metrics. */
   metrics?(): readonly MetricSample[]

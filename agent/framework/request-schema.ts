@@ -59,6 +59,12 @@ export const field = {
     return value
   },
 
+  /** Only for a top-level field with the name `data`. */
+  bytes(value: unknown, path: string): Uint8Array {
+    if (!(value instanceof Uint8Array)) throw mismatch(value, path, 'bytes')
+    return value
+  },
+
   optional<Value>(inner: Field<Value>): Field<Value | undefined> {
     return (value, path) => (value === undefined || value === null ? undefined : inner(value, path))
   },

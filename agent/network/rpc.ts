@@ -20,6 +20,7 @@ export interface NodeTransport {
 }
 
 /** Probes the paths to all nodes first, unless `isPassive` is set. */
-export const networkTransportsCall = adminCall('network-ways', { isPassive: field.optional(field.boolean) }).returns<
-  NodeTransport[]
->()
+export const networkTransportsCall = adminCall('network-ways', { isPassive: field.optional(field.boolean) })
+  .reads()
+  .delegable()
+  .returns<NodeTransport[]>()

@@ -1,14 +1,13 @@
 import { unauthorized } from '../auth/authenticator.ts'
 import { notAllowed } from '../auth/authorizer.ts'
 import { type ClientCertificate, outdated } from '../auth/certificate-user.ts'
-import type { ApiError } from '../object/api-error.ts'
-import { badRequest, statusOf } from '../object/status.ts'
+import { badRequest } from '../object/status.ts'
 import type { UserInfo } from '../object/user.ts'
-import { toApiError } from '../resource/store-error.ts'
+import { auditedRefusal } from './delegated.ts'
 import type { Handler } from './handler.ts'
 import type { ByteStream, ExecSession } from './pod/pod-streams.ts'
 import type { Call } from './request/call.ts'
-import { isPodStream, parseRequest, type RequestInfo, readRequest } from './request/request-info.ts'
+import { isPodStream, parseRequest, readRequest } from './request/request-info.ts'
 import { forwardedPorts } from './stream/channel-forward.ts'
 import { execOptions, streamTarget } from './stream/target.ts'
 
@@ -77,33 +76,6 @@ export class Gateway {
     })
   }
 
-  /**
-   * Authorizes and audits a request that the caller serves itself. The request counts as one of the user's streams
-   * until the returned function is called with its outcome.
-   */
-  async begin(
-    visitor: GatewayCaller,
-    { method, path, annotations }: { method: string; path: string; annotations: Record<string, string> },
-  ): Promise<(failure?: ApiError) => void> {
-    const request = requestOf(visitor, path, { method })
-    const info = readRequest(request)
-    try {
-      const call = await this.#handler.identify(request, info, this.#certified(visitor), undefined, visitor.address)
-      const audit = info.auditContext
-      for (const [key, value] of Object.entries(annotations)) audit?.annotate(key, value)
-      this.#handler.authorize(call)
-      const left = this.#handler.serving.inFlight.enter('stream', call.user)
-      const leave = audit?.until(left) ?? left
-      await audit?.respond(200, true)
-      return (failure) => {
-        if (failure) audit?.logResponseObject(statusOf(failure))
-        leave()
-      }
-    } catch (error) {
-      throw await auditedRefusal(info, error)
-    }
-  }
-
   /** Authorizes and audits `create` on a Service's proxy, and then calls `connect` for one TCP connection. */
   proxy(visitor: GatewayCaller, path: string, connect: () => Promise<ByteStream>): Promise<Admitted<ByteStream>> {
     return this.#admit(visitor, path, 'services/proxy', connect)
@@ -149,13 +121,6 @@ export class Gateway {
   #certified({ certificate }: GatewayCaller): UserInfo | undefined {
     return this.#handler.serving.authenticator.userOf(certificate, this.#handler.serving.clock.nowMs())
   }
-}
-
-async function auditedRefusal({ auditContext }: RequestInfo, error: unknown): Promise<ApiError> {
-  const refusal = toApiError(error)
-  auditContext?.logResponseObject(statusOf(refusal))
-  await auditContext?.respond(refusal.code)
-  return refusal
 }
 
 function headersOf({ token }: GatewayCaller, others?: RequestInit['headers']): Headers {

@@ -13,6 +13,7 @@ import { parseDuration } from '../schema/form.ts'
 import type { Aggregation } from './aggregation/aggregation.ts'
 import { remoteVerb } from './aggregation/verb.ts'
 import type { Audit } from './audit/audit.ts'
+import { delegatedResponse } from './delegated.ts'
 import type { DocumentHandler } from './documents.ts'
 import type { Fairness } from './fairness/fairness.ts'
 import { failingChecks, type HealthCheck, healthEndpoints, healthResponse } from './health.ts'
@@ -20,6 +21,7 @@ import type { InFlight } from './in-flight.ts'
 import type { Metrics } from './metrics.ts'
 import { healthMetricsResponse } from './monitoring/health-metrics.ts'
 import { Call } from './request/call.ts'
+import type { Delegate } from './request/delegate.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
@@ -55,6 +57,7 @@ export interface HandlerOptions extends ServerContext {
   /** Absent: no audit log is written. */
   audit?: Audit
   site?: SiteHints
+  delegate?: Delegate
   allowsAnonymous(path: string): boolean
 }
 
@@ -83,6 +86,10 @@ export class Handler {
     const { metrics, clock, uploads, downloads } = this.serving
     const startMs = clock.monotonicMs()
     const info = readRequest(request)
+    if (info.group === this.serving.delegate?.group) {
+      const delegated = await delegatedResponse(this, { request, info, certificate, via, address })
+      if (delegated) return delegated
+    }
     let call: Call | undefined
     let response: Response
     try {

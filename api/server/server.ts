@@ -85,6 +85,7 @@ export interface ApiServerOptions {
   maxConnections?: number
   deadlines?: Partial<Deadlines>
   site?: SiteHints
+  delegate?: HandlerOptions['delegate']
 }
 
 export interface ApiServer {
@@ -252,6 +253,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     metrics,
     audit,
     site: options.site,
+    delegate: options.delegate,
     allowsAnonymous: (path) => external?.allowsAnonymous(path) ?? true,
     authenticator: new Authenticator(
       [

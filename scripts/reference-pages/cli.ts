@@ -1,6 +1,11 @@
 import type { Option } from 'commander'
 import { declaredProgram } from '../../agent/cli/program.ts'
-import { commandsBelow, type DeclaredCommand, subcommandsOf } from '../../agent/framework/command/command-tree.ts'
+import {
+  commandsBelow,
+  type DeclaredCommand,
+  isTargetFlag,
+  subcommandsOf,
+} from '../../agent/framework/command/command-tree.ts'
 import { startFlags } from '../../agent/node/node-options.ts'
 import { code, plain, sentence, table } from './markdown.ts'
 
@@ -13,6 +18,12 @@ export async function cliPage(): Promise<string[]> {
     commandList(subcommandsOf(program)),
     '## Global flags',
     flagTable(program.options),
+    'Commands that are not about the local machine also have these flags. A command that lists its own `--node` explains it.',
+    flagTable(
+      commandsBelow(program)
+        .find(({ path }) => path === 'node list')!
+        .options.filter(isTargetFlag),
+    ),
     ...commandsBelow(program).flatMap(commandSection),
   ]
 }
@@ -33,7 +44,7 @@ function commandSection(command: DeclaredCommand): string[] {
     aliases.length === 0 ? '' : `Alias: ${aliases.join(', ')}`,
   ]
   if (command.commands.length > 0) return [...head, commandList(subcommandsOf(command))]
-  const flags = command.options.filter(({ hidden }) => !hidden)
+  const flags = command.options.filter((flag) => !flag.hidden && !isTargetFlag(flag))
   const isStartFlag = (flag: Option) => startFlags.declarations.some(({ usage }) => usage === flag.flags)
   const takesStartFlags = flags.filter(isStartFlag).length === startFlags.declarations.length
   const examples = Object.entries(command.examples).map(([line, effect]) => `# ${effect}\n${line}`)
@@ -44,6 +55,7 @@ function commandSection(command: DeclaredCommand): string[] {
       ['Argument', 'Description'],
       command.registeredArguments.map((each) => [code(each.name()), described(each.description, each.argChoices)]),
     ),
+    command.options.some(isTargetFlag) ? '' : 'This command runs on the local machine.',
     takesStartFlags ? 'This command accepts all [node flags](flags.md#node-flags).' : '',
     flagTable(takesStartFlags ? flags.filter((flag) => !isStartFlag(flag)) : flags),
     `\`\`\`sh\n${examples.join('\n\n')}\n\`\`\``,

@@ -10,6 +10,7 @@ interface RecoverFlags extends RunningNodeFlags {
 }
 
 export const command: CommandModule<RecoverFlags> = {
+  needsNode: true,
   description:
     'Use this only if most voters will never return. Writes that this node has not received are lost, and all other nodes must rejoin. The command shows what would happen and asks for confirmation. The recovery takes place when you restart the node.',
   examples: { 'skein recover --from-this-node': "Continue the cluster from this node's data." },

@@ -92,6 +92,7 @@ const inspectPod: Subcommand<RuntimeFlags> = {
 }
 
 export const command: CommandGroup = {
+  isLocal: true,
   description: "These are crictl's common read-only commands. They query the container runtime directly.",
   declare(group) {
     declareDataDirectory(group)

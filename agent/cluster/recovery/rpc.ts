@@ -18,7 +18,10 @@ export interface RecoveryPreview {
   revision: number
 }
 
-export const recoveryPreviewCall = adminCall('recovery-outlook').returns<RecoveryPreview>()
+export const recoveryPreviewCall = adminCall('recovery-outlook').reads().delegable().returns<RecoveryPreview>()
 
 /** Schedules the recovery for the node's next start. `clusterName` is the user's confirmation. */
-export const recoverCall = adminCall('recover', { clusterName: field.string }).returns<void>()
+export const recoverCall = adminCall('recover', { clusterName: field.string })
+  .withoutHistory()
+  .logs('clusterName')
+  .returns<void>()

@@ -1,3 +1,4 @@
+import { commandHeader, encodeRequest, sessionHeader } from '../admin-api/wire.ts'
 import {
   AdminRefusal,
   type ByteStreamCall,
@@ -5,7 +6,7 @@ import {
   type JsonCall,
   type RequestArgument,
 } from '../admin-rpc.ts'
-import { commandHeader, maxRequestBytes, pathPrefix, sessionHeader, unframed } from './wire.ts'
+import { pathPrefix, unframed } from './wire.ts'
 
 /** What to do if no node is running. A service that is restarting, or that exits at each start, looks the same. */
 export const startAdvice =
@@ -17,6 +18,8 @@ let headers: Record<string, string> = {}
 export function beginCommand(path: string): void {
   headers = { [commandHeader]: path, [sessionHeader]: crypto.randomUUID() }
 }
+
+export const commandHeaders = (): Record<string, string> => headers
 
 /** No node listens on the socket. */
 export class NoNodeRuns extends Error {
@@ -76,19 +79,21 @@ async function* readStream(socket: string, name: string, request: unknown): Asyn
 }
 
 async function post(socket: string, name: string, request: unknown, signal?: AbortSignal): Promise<Response> {
-  const response = await send(socket, name, JSON.stringify(request ?? {}), signal)
+  const response = await postToSocket(socket, pathPrefix + name, encodeRequest(request), signal)
   if (response.ok) return response
   const { error } = (await response.json()) as { error: string }
   if (response.status === 500) throw new Error(error)
   throw new AdminRefusal(error)
 }
 
-async function send(unix: string, name: string, body: string, signal?: AbortSignal): Promise<Response> {
-  if (Buffer.byteLength(body) > maxRequestBytes) {
-    throw new AdminRefusal(`the request is larger than the limit of ${maxRequestBytes} bytes`)
-  }
+export async function postToSocket(
+  unix: string,
+  path: string,
+  body?: Uint8Array | string,
+  signal?: AbortSignal,
+): Promise<Response> {
   try {
-    return await fetch(`http://node${pathPrefix}${name}`, {
+    return await fetch(`http://node${path}`, {
       unix,
       method: 'POST',
       headers,

@@ -97,7 +97,7 @@ test('a call is served as soon as its component has started', async () => {
   const registry = new AdminRegistry()
   const starting = ['network']
   const path = join(root, 'starting.sock')
-  const served = serveAdmin(path, registry, () => starting)
+  const served = serveAdmin(path, registry, { starting: () => starting })
   try {
     const early = await failureOf(askAdmin(path, plainCall))
     expect(early).toEqual(new AdminRefusal('this node is still starting (network): try again'))

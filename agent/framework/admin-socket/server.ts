@@ -1,19 +1,18 @@
 import { chmodSync, rmSync } from 'node:fs'
+import { ApiError } from '../../../api/object/api-error.ts'
+import { type AdminNode, authorOf, prepareCall } from '../admin-api/dispatch.ts'
+import { bodyOf, callsPath, decodeRequest, maxRequestBytes, type Part, responseOf } from '../admin-api/wire.ts'
 import { AdminRefusal, type AdminRegistry } from '../admin-rpc.ts'
 import { rootUserName } from '../author/command-author.ts'
-import { commandHeader, frames, maxRequestBytes, pathPrefix, sessionHeader } from './wire.ts'
+import { frames, pathPrefix } from './wire.ts'
 
 const maxConcurrentRequests = 64
 
-/**
- * Serves admin calls on a Unix socket that only its owner can open. The registry can grow in the meantime: `starting` returns
- * the names of the components that can still add handlers. `unknownReason` replaces the error for a call without a handler.
- */
+/** Serves admin calls on a Unix socket that only its owner can open. It needs no quorum. The registry can grow in the meantime. */
 export function serveAdmin(
   path: string,
   registry: AdminRegistry,
-  starting: () => readonly string[] = () => [],
-  unknownReason?: () => string | undefined,
+  node: Omit<AdminNode, 'registry'> = {},
 ): { stop(): Promise<void> } {
   rmSync(path, { force: true })
   let running = 0
@@ -29,7 +28,7 @@ export function serveAdmin(
       }
       running++
       try {
-        return await respond(request, registry, starting(), unknownReason?.())
+        return await respond(request, { ...node, registry })
       } catch (error) {
         return errorResponse(error instanceof AdminRefusal ? 400 : 500, (error as Error).message)
       } finally {
@@ -46,49 +45,31 @@ export function serveAdmin(
   }
 }
 
-async function respond(
-  request: Request,
-  registry: AdminRegistry,
-  starting: readonly string[],
-  unknownReason?: string,
-): Promise<Response> {
-  const { pathname } = new URL(request.url)
-  const handler = pathname.startsWith(pathPrefix) ? registry.get(pathname.slice(pathPrefix.length)) : undefined
-  if (handler === undefined && starting.length > 0) {
-    return errorResponse(503, `this node is still starting (${starting.join(', ')}): try again`)
-  }
-  if (handler === undefined && unknownReason !== undefined) return errorResponse(400, unknownReason)
-  if (handler === undefined) {
-    return errorResponse(404, `the running node does not know ${pathname}: it runs another release than this command`)
-  }
+async function respond(request: Request, self: AdminNode): Promise<Response> {
+  const { pathname, searchParams } = new URL(request.url)
+  const prefix = [pathPrefix, callsPath].find((each) => pathname.startsWith(each)) ?? ''
+  const name = pathname.slice(prefix.length)
+  const fields = decodeRequest(await request.bytes())
+  const call = prepareCall(self, { name, fields, node: searchParams.get('node') ?? undefined })
+  if (call.refusal instanceof ApiError) return errorResponse(call.refusal.code, call.refusal.message)
   if (request.method !== 'POST') return errorResponse(405, `${pathname} takes POST`)
-  let body: unknown
-  try {
-    body = await request.json()
-  } catch {
-    return errorResponse(400, 'the request is not JSON')
-  }
-  const result = handler.respond(body, request.signal, {
-    user: rootUserName,
-    command: request.headers.get(commandHeader) ?? handler.name,
-    session: request.headers.get(sessionHeader) ?? crypto.randomUUID(),
-  })
-  if (Symbol.asyncIterator in result) return new Response(streamOf(frames(result)))
-  return Response.json((await result) ?? null)
+  if (call.refusal) throw call.refusal
+  const { headers, signal } = request
+  const parts = call.run(
+    authorOf(rootUserName, name, headers),
+    signal,
+    call.isRead ? undefined : self.auditRoot?.(call),
+  )
+  if (prefix === callsPath) return responseOf(parts, signal)
+  if (call.kind !== 'json') return new Response(bodyOf(frames(bytesOf(parts)), signal))
+  return Response.json((await Array.fromAsync(parts)).find((part) => 'result' in part)?.result)
 }
 
-function streamOf(chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
-  const iterator = chunks[Symbol.asyncIterator]()
-  return new ReadableStream({
-    async pull(controller) {
-      const { done, value } = await iterator.next()
-      if (done) controller.close()
-      else controller.enqueue(value)
-    },
-    async cancel() {
-      await iterator.return?.()
-    },
-  })
+async function* bytesOf(parts: AsyncIterable<Part>): AsyncGenerator<Uint8Array> {
+  for await (const part of parts) {
+    if ('bytes' in part) yield part.bytes
+    else if ('item' in part) yield Buffer.from(`${JSON.stringify(part.item)}\n`)
+  }
 }
 
 function errorResponse(status: number, message: string): Response {

@@ -1,12 +1,9 @@
 /**
- * The wire format of admin calls: `POST /v1/NAME` with a JSON body. The response is JSON, or a stream of frames. An error
+ * The format of calls to the node on this machine, which all releases speak:
+ * `POST /v1/NAME` with a JSON body. The response is JSON, or a stream of frames. An error
  * response is `{ "error": MESSAGE }`.
  */
 export const pathPrefix = '/v1/'
-/** Optional headers, for the history: the command that makes the call, and an ID that all its calls share. */
-export const commandHeader = 'skein-command'
-export const sessionHeader = 'skein-session'
-export const maxRequestBytes = 1024 * 1024
 
 /** A frame is a length (u32, little endian) and that many bytes. This length marks the end of the stream. */
 const endMark = 0

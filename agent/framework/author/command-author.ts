@@ -15,6 +15,10 @@ export interface CommandAuthor {
   command: string
   /** The same for all calls of one command. */
   session: string
+  /** The call and its arguments: the message of a write that has none. */
+  action?: string
+  /** Set when the call has written to the store, which gives it an entry in the history. */
+  hasWritten?: boolean
 }
 
 /** Timers and loops that a command has started keep its scope, so the author is removed when the command ends. */
@@ -68,11 +72,12 @@ const isComponent = (user: string): boolean =>
 export function withCommandAuthor(transaction: Transaction): Transaction {
   const acting = scopes.getStore()?.author
   const { author, term, cause, message = '' } = transaction
-  if (!acting || transaction.class !== 'durable' || !isComponent(author.user) || (term ?? cause) !== undefined)
-    return transaction
+  if (!acting || transaction.class !== 'durable' || (term ?? cause) !== undefined) return transaction
+  acting.hasWritten = true
+  if (!isComponent(author.user)) return transaction
   const { message: text, reason } = parseMessage(message)
   const trailers = trailersText({ tool: `skein ${acting.command}`, session: acting.session, reason })
-  return { ...transaction, author: { ...author, user: acting.user }, message: text + trailers }
+  return { ...transaction, author: { ...author, user: acting.user }, message: (text || acting.action || '') + trailers }
 }
 
 /** The command that made an operation, such as `skein node remove`, if `withCommandAuthor` has recorded one. */

@@ -1,11 +1,13 @@
 /** Turns the commands' declarations into commander's tree, which parsing, help, completions and the manual page all read. */
 
-import { Command } from 'commander'
-import type { CommandGroup, CommandModule, CommandName, Examples } from '../command.ts'
+import { Command, Option } from 'commander'
+import type { CommandGroup, CommandModule, CommandName, Examples, Subcommand } from '../command.ts'
 
 /** A command or subcommand in the tree. */
 export class DeclaredCommand extends Command {
   examples: Examples = {}
+  /** It makes admin calls. */
+  callsNode = false
 
   /** Such as `token add`. */
   get path(): string {
@@ -44,24 +46,47 @@ export function addCommand(parent: Command, { name, aliases = [], summary }: Com
 }
 
 /** Gives the command its arguments, flags, subcommands and help. */
-export function declareCommand(command: DeclaredCommand, module: CommandModule | CommandGroup): void {
+export function declareCommand(
+  command: DeclaredCommand,
+  module: CommandModule | CommandGroup,
+  group?: CommandGroup,
+): void {
   const summary = command.summary()
   const sentence = `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`
   command.description(module.description === undefined ? sentence : `${sentence}\n\n${module.description}`)
   if ('subcommands' in module) declareGroup(command, module)
   else {
     module.declare?.(command)
+    group?.declare?.(command)
+    if (command.callsNode && !module.isLocal && !group?.isLocal) declareTarget(command, module)
     command.examples = module.examples
   }
   command.addHelpText('after', () => helpAfterFlags(command))
+}
+
+const targetHeading = 'Cluster and node:'
+
+/** A command that has these flags works from any machine. */
+export const isTargetFlag = (option: Option): boolean => option.helpGroupHeading === targetHeading
+
+function declareTarget(
+  command: Command,
+  { ignoredFlags = [] }: CommandModule & Pick<Subcommand, 'ignoredFlags'>,
+): void {
+  const taken = [...command.options.map(({ long }) => long), ...ignoredFlags]
+  const options = [
+    new Option('--kubeconfig <file>', 'use this kubeconfig or profile instead of the node on this machine'),
+    new Option('--context <name>', 'use this context of the kubeconfig'),
+    new Option('--node <name>', 'run the command on this node'),
+  ]
+  for (const option of options) if (!taken.includes(option.long)) command.addOption(option.helpGroup(targetHeading))
 }
 
 function declareGroup(command: DeclaredCommand, group: CommandGroup): void {
   command.usage(group.defaultSubcommand === undefined ? '<subcommand> [options]' : '[subcommand] [options]')
   for (const subcommand of group.subcommands) {
     const child = addCommand(command, subcommand)
-    declareCommand(child, subcommand)
-    group.declare?.(child)
+    declareCommand(child, subcommand, group)
     if (subcommand.name === group.defaultSubcommand) child.summary(`${subcommand.summary} (default)`)
     const [firstExample] = Object.entries(subcommand.examples)
     if (firstExample) command.examples = { ...command.examples, [firstExample[0]]: firstExample[1] }

@@ -7,33 +7,52 @@ import {
   type JsonCall,
   type RequestArgument,
 } from '../admin-rpc.ts'
-import { askAdmin, linesOf, NoNodeRuns, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
+import { askAdmin, linesOf, NoNodeRuns, postToSocket, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
 import { CommandError } from '../command.ts'
 import { dataDirectoryAt, defaultDataDirectory, isLocked } from '../data-directory.ts'
 import { readStatus } from '../status.ts'
+import type { ClusterConnection } from './cluster-connection.ts'
+import { DeclaredCommand } from './command-tree.ts'
 import { noNodeText } from './no-node.ts'
+import { type RemoteTarget, remoteCall } from './remote-call.ts'
 
 export interface RunningNodeFlags {
+  /** Reading it throws if `remote` is set. */
   dataDir: string
+  remote?: RemoteTarget
 }
 
-/** The flag by which a command finds the node that runs on this machine. */
+/** Declares the flags by which a command finds its node: `--data-dir` and, unless it `isLocal`, `--kubeconfig`, `--context` and `--node`. */
 export function declareDataDirectory(command: Command): void {
   command.option('--data-dir <directory>', "the node's data directory", defaultDataDirectory)
+  if (command instanceof DeclaredCommand) command.callsNode = true
 }
 
-/** Makes an admin call to the node that runs on this machine. A refusal or a missing node becomes a CommandError. */
+/** The same flags, with calls going to the named node. */
+export function atNode(flags: RunningNodeFlags, node: string): RunningNodeFlags {
+  const via = flags.remote ?? { isSocket: true, connection: async () => socketConnection(flags.dataDir) }
+  return Object.create(flags, { remote: { value: { ...via, node }, enumerable: true } })
+}
+
+/** Makes an admin call to the command's node. A refusal or a missing node becomes a CommandError. */
 export async function askNode<Request, Response>(
-  { dataDir }: RunningNodeFlags,
+  flags: RunningNodeFlags,
   call: JsonCall<Request, Response>,
   ...request: RequestArgument<NoInfer<Request>>
 ): Promise<Response> {
-  const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
-  try {
-    return await askAdmin(adminSocket, call, ...request)
-  } catch (error) {
-    throw await commandErrorOf(error, root)
-  }
+  if (!flags.remote) return onSocket(flags.dataDir, (socket) => askAdmin(socket, call, ...request))
+  const parts = await Array.fromAsync(remoteCall(flags.remote, call.name, request[0]))
+  return parts.find((part) => 'result' in part)?.result as Response
+}
+
+/** A streamed response. Throws as `askNode` does. */
+export async function* nodeBytes<Request>(
+  flags: RunningNodeFlags,
+  call: ByteStreamCall<Request>,
+  ...request: RequestArgument<NoInfer<Request>>
+): AsyncGenerator<Uint8Array> {
+  if (!flags.remote) return yield* streamOfNode(flags, (socket) => streamAdmin(socket, call, ...request))
+  for await (const part of remoteCall(flags.remote, call.name, request[0])) if ('bytes' in part) yield part.bytes
 }
 
 /** The lines of a streamed text response. Throws as `askNode` does. */
@@ -42,16 +61,35 @@ export function nodeLines<Request>(
   call: ByteStreamCall<Request>,
   ...request: RequestArgument<NoInfer<Request>>
 ): AsyncGenerator<string> {
-  return streamOfNode(flags, (socket) => linesOf(streamAdmin(socket, call, ...request)))
+  return linesOf(nodeBytes(flags, call, ...request))
 }
 
 /** The values of a streamed response. Throws as `askNode` does. */
-export function nodeItems<Request, Item>(
+export async function* nodeItems<Request, Item>(
   flags: RunningNodeFlags,
   call: ItemStreamCall<Request, Item>,
   ...request: RequestArgument<NoInfer<Request>>
 ): AsyncGenerator<Item> {
-  return streamOfNode(flags, (socket) => streamAdminItems(socket, call, ...request))
+  if (!flags.remote) return yield* streamOfNode(flags, (socket) => streamAdminItems(socket, call, ...request))
+  for await (const part of remoteCall(flags.remote, call.name, request[0])) if ('item' in part) yield part.item as Item
+}
+
+/** The node on this machine, for calls that it passes on to another node. */
+export function socketConnection(dataDir: string): ClusterConnection {
+  return {
+    name: 'the node on this machine',
+    fetch: (path, init) => onSocket(dataDir, (socket) => postToSocket(socket, path, init?.body, init?.signal)),
+    close: async () => {},
+  }
+}
+
+async function onSocket<Result>(dataDir: string, use: (socket: string) => Promise<Result>): Promise<Result> {
+  const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
+  try {
+    return await use(adminSocket)
+  } catch (error) {
+    throw await commandErrorOf(error, root)
+  }
 }
 
 async function* streamOfNode<Item>(

@@ -24,6 +24,8 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { AuditFiles } from '../../feature/access/audit/index.ts'
 import type { ApiServers } from '../../feature/sites/autonomy/index.ts'
+import { adminRoute } from '../../framework/admin-api/api-route.ts'
+import type { AdminNode } from '../../framework/admin-api/dispatch.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
@@ -40,6 +42,7 @@ interface Needs {
   mesh: Mesh
   podStreams: NodePodStreams
   auditFiles: AuditFiles
+  adminNode: AdminNode
   /** The address to which traffic for the API's ClusterIP is forwarded. */
   edgeApiEndpoint: { host: string; port: number }
   apiEndpoint: { host: string; port: number }
@@ -88,6 +91,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     podStreams: node.podStreams,
     omitsResourceMetrics: options.disabled?.includes('metrics-server'),
     audit: node.auditFiles,
+    delegate: adminRoute(node.adminNode),
     revocations: node.revocations,
     externalAuthentication: node.externalAuthentication,
     socketDirectory: join(directory.run, 'api'),

@@ -74,7 +74,8 @@ export const recovery = defineFeature({
 
 export const adminSocket = defineFeature({
   name: 'admin-socket',
-  load: () => import('./admin-socket.ts'),
+  state: () => import('../admin/state.ts'),
+  load: () => import('../admin/start.ts'),
   edge: 'same',
 })
 

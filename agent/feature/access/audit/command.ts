@@ -1,4 +1,5 @@
 import { printable, printableName } from '../../../../mesh/logger/printable.ts'
+import { nodeAnnotation, requestAnnotation } from '../../../framework/admin-api/wire.ts'
 import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { isBareDate, parseTime } from '../../../framework/command/time.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
@@ -28,11 +29,12 @@ export const command: CommandModule<AuditFlags> = {
       .option('--namespace <name>', 'only requests in this namespace')
     declareDataDirectory(command)
   },
-  async run({ dataDir, since, follow, user, namespace }, _args, context) {
+  async run(flags, _args, context) {
+    const { since, follow, user, namespace } = flags
     const query = { follow, user, namespace, since: since === undefined ? undefined : timeOf(since) }
     let isComplete = true
     let isEmpty = true
-    for await (const line of nodeLines({ dataDir }, auditEventsCall, query)) {
+    for await (const line of nodeLines(flags, auditEventsCall, query)) {
       const entry = JSON.parse(line) as ShownEvent | { node: string; problem: string }
       if ('problem' in entry) {
         isComplete = false
@@ -60,6 +62,7 @@ interface ShownEvent extends SeenEvent {
   stage: string
   verb: string
   requestURI: string
+  annotations?: Record<string, string>
   responseStatus?: { code?: number; message?: string }
 }
 
@@ -72,7 +75,9 @@ export function eventText(event: ShownEvent): string {
   const how = code >= 400 && message ? `${code} ${message}` : `${code}`
   const isBegun = stage === 'ResponseStarted' && code < 400
   const what = objectRef ? objectText(objectRef) : event.requestURI
-  const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${printableName(who + as)}: ${verb} ${what}: ${how}${isBegun ? ', begun' : ''}`
+  const { [requestAnnotation]: call, [nodeAnnotation]: target } = event.annotations ?? {}
+  const action = call === undefined ? `${verb} ${what}` : `${call}${target ? ` on ${target}` : ''}`
+  const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${printableName(who + as)}: ${action}: ${how}${isBegun ? ', begun' : ''}`
   // Users choose names and messages, so control characters must not reach the terminal.
   return printable(line)
 }

@@ -11,4 +11,6 @@ export const auditEventsCall = adminCall('audit-events', {
   follow: field.optional(field.boolean),
   user: field.optional(field.string),
   namespace: field.optional(field.string),
-} satisfies FieldsFor<EventQuery>).streamsBytes()
+} satisfies FieldsFor<EventQuery>)
+  .reads()
+  .streamsBytes()

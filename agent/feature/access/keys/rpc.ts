@@ -23,10 +23,13 @@ export const rotateKeysCall = adminCall('keys-rotate', {
   recoveryPublicKey: field.optional(field.string),
   isForced: field.optional(field.boolean),
   isDryRun: field.optional(field.boolean),
-}).returns<{ warnings: string[] }>()
+})
+  .reads(({ isDryRun }) => isDryRun === true)
+  .logs('stolen')
+  .returns<{ warnings: string[] }>()
 
 /** Yields the current phase and each later one. */
-export const watchRotationCall = adminCall('keys-watch').streams<RotationPhase>()
-export const keyStatusCall = adminCall('keys-status').returns<KeyStatus>()
+export const watchRotationCall = adminCall('keys-watch').reads().delegable().streams<RotationPhase>()
+export const keyStatusCall = adminCall('keys-status').reads().delegable().returns<KeyStatus>()
 export const retireKeysCall = adminCall('keys-retire').returns<void>()
-export const admitCall = adminCall('keys-admit', { name: field.string }).returns<{ admitted: string[] }>()
+export const admitCall = adminCall('keys-admit', { name: field.string }).logs('name').returns<{ admitted: string[] }>()

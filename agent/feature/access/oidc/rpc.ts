@@ -10,5 +10,5 @@ export interface OidcStatus {
 }
 
 /** Fetches each provider's keys first. */
-export const statusCall = adminCall('oidc-status').returns<OidcStatus>()
-export const checkCall = adminCall('oidc-check', { token: field.string }).returns<UserInfo>()
+export const statusCall = adminCall('oidc-status').reads().delegable().returns<OidcStatus>()
+export const checkCall = adminCall('oidc-check', { token: field.string }).reads().returns<UserInfo>()

@@ -19,7 +19,7 @@ export interface SecretCounts {
   unencrypted: number
 }
 
-export const statusCall = adminCall('secrets-status').returns<EncryptionStatus>()
+export const statusCall = adminCall('secrets-status').reads().delegable().returns<EncryptionStatus>()
 
 /** Responds when the request is stored. The nodes then work in the background. */
 export const encryptCall = adminCall('secrets-encrypt', { forgetsHistory: field.boolean }).returns<{

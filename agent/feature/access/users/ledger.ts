@@ -5,7 +5,7 @@ import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { followKeys, type KeyWriter, keyWriter } from '../../../framework/state/store-keys.ts'
 import { readPending, removePending, writePending } from './pending-files.ts'
-import { emptyTables, type Kind, keyOf, type MarkKind, type Tables, type UserChange } from './records.ts'
+import { emptyTables, type Kind, keyOf, type MarkKind, messageFor, type Tables, type UserChange } from './records.ts'
 import { userKeys } from './state.ts'
 
 export interface LedgerOptions {
@@ -131,7 +131,7 @@ export class Ledger {
     }
     if (changes.length === 0) return
     for (const key of this.#expiredKeys().take(batchSize)) if (!latest.has(key)) changes.push({ key, value: null })
-    await this.#write(changes, { preconditions })
+    await this.#write(changes, { preconditions, message: messageFor(batch) })
   }
 
   /** Marks never expire, so a wrong clock cannot undo a revocation. */

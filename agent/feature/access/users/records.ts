@@ -72,3 +72,13 @@ export function certificateChange(pem: string, stamp: Stamp): UserChange<'certif
   if (!certificate || fields.ext_key_usage?.includes(clientAuthentication) === false) return undefined
   return { kind: 'certificate', subject: certificate.id, value: recordOf(certificate, stamp) }
 }
+
+/** The title of these changes in the history. */
+export function messageFor([first, ...others]: readonly UserChange[]): string {
+  const { kind, subject, value } = first!
+  const more = others.length > 0 ? `, and ${others.length} more records` : ''
+  if ('name' in value) return `record a certificate of the user ${value.name}${more}`
+  if (kind === 'policy') return `turn ${value.isSet ? 'on' : 'off'} the user policy ${subject}${more}`
+  const verb = !value.isSet ? 'admit' : kind === 'suspended' ? 'suspend' : 'revoke'
+  return `${verb} the ${kind === 'revokedName' ? 'user' : 'certificate'} ${subject}${more}`
+}

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto'
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { CertificateSummary, UserOverview } from './shared/summary.ts'
@@ -33,10 +34,15 @@ export interface Target {
 
 const target = { name: field.optional(field.string), id: field.optional(field.string) }
 
-export const listCall = adminCall('user-list').returns<UserOverview>()
-export const recordCall = adminCall('user-record', { certificatePem: field.string }).returns<{
-  isNameRevoked: boolean
-}>()
-export const revokeCall = adminCall('user-revoke', target).returns<Revoked>()
+export const listCall = adminCall('user-list').reads().delegable().returns<UserOverview>()
+export const recordCall = adminCall('user-record', { certificatePem: field.string })
+  .withoutHistory()
+  .logsAs(({ certificatePem }) => ({ subject: new X509Certificate(certificatePem).subject.split('\n') }))
+  .returns<{
+    isNameRevoked: boolean
+  }>()
+export const revokeCall = adminCall('user-revoke', target).logs('name', 'id').returns<Revoked>()
 /** Returns the target's certificates in their new state. */
-export const admitCall = adminCall('user-admit', target).returns<{ certificates: CertificateSummary[] }>()
+export const admitCall = adminCall('user-admit', target)
+  .logs('name', 'id')
+  .returns<{ certificates: CertificateSummary[] }>()

@@ -1,3 +1,4 @@
+import { isEmpty } from '../../../framework/admin-call/policy.ts'
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { ListedImage } from '../../../worker/image/listing.ts'
@@ -30,4 +31,7 @@ export const imageTaskCall = adminCall('images-task', {
   node: optional(string),
   site: optional(string),
   allNodes: optional(boolean),
-}).returns<{ nodes: NodeResult[] }>()
+})
+  .reads(({ task }) => isEmpty(task))
+  .logs('task', 'node', 'site')
+  .returns<{ nodes: NodeResult[] }>()

@@ -19,7 +19,12 @@ export interface ListedFile extends FileStatus {
   orphans?: string[]
 }
 
-export const listManifestsCall = adminCall('manifests-list', {}).returns<{ directory: string; files: ListedFile[] }>()
+export const listManifestsCall = adminCall('manifests-list', {})
+  .reads()
+  .returns<{ directory: string; files: ListedFile[] }>()
 
 /** Applies this node's version of a file, even if it is unchanged or held. */
-export const applyManifestCall = adminCall('manifests-apply', { file: field.string }).returns<FileStatus>()
+export const applyManifestCall = adminCall('manifests-apply', { file: field.string })
+  .withoutHistory()
+  .logs('file')
+  .returns<FileStatus>()

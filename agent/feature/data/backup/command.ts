@@ -166,6 +166,7 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
 }
 
 const restore: Subcommand<RestoreFlags> = {
+  isLocal: true,
   name: 'restore',
   summary: 'restore a cluster from a snapshot on a fresh server',
   description:

@@ -16,7 +16,7 @@ export interface SwitchResult {
   snapshot?: string
 }
 
-export const overviewCall = adminCall('storage-format-status').returns<StorageOverview>()
+export const overviewCall = adminCall('storage-format-status').reads().delegable().returns<StorageOverview>()
 
 export const switchCall = adminCall('storage-format-switch', {
   ignoresUnreachable: field.optional(field.boolean),

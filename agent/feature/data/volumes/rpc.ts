@@ -7,16 +7,20 @@ import type { VolumeOverview, VolumeSummary } from './shared/summary.ts'
 const node = field.optional(field.string)
 
 /** `self` is the name of the node that responds. */
-export const listClusterVolumesCall = adminCall('volumes-list-cluster', { node }).returns<
-  VolumeListing & { self: string }
->()
+export const listClusterVolumesCall = adminCall('volumes-list-cluster', { node })
+  .reads()
+  .delegable()
+  .returns<VolumeListing & { self: string }>()
 
 /** `volume` is an ID in the trash, or `NAMESPACE/PVC`. */
 export const undeleteVolumeCall = adminCall('volumes-undelete', {
   volume: field.string,
   node,
   pvc: field.optional(field.string),
-}).returns<{ id: string; node: string; pvc: string }>()
+})
+  .delegableInDashboard()
+  .logs('volume', 'node', 'pvc')
+  .returns<{ id: string; node: string; pvc: string }>()
 
 export interface Purged {
   id: string
@@ -25,23 +29,33 @@ export interface Purged {
   nodes?: string[]
 }
 
-export const purgeVolumeCall = adminCall('volumes-purge', { volume: field.string, node }).returns<Purged>()
+export const purgeVolumeCall = adminCall('volumes-purge', { volume: field.string, node })
+  .delegable()
+  .logs('volume', 'node')
+  .returns<Purged>()
 
 export const purgeOrphanCall = adminCall('volumes-purge-orphan', {
   volume: field.string,
   node: field.string,
-}).returns<Purged>()
+})
+  .logs('volume', 'node')
+  .returns<Purged>()
 
 export const purgeDivergedCall = adminCall('volumes-purge-diverged', {
   volume: field.string,
   snapshot: field.string,
   node,
-}).returns<Purged>()
+})
+  .logs('volume', 'snapshot', 'node')
+  .returns<Purged>()
 
-export const overviewCall = adminCall('volumes-overview', { node }).returns<VolumeOverview>()
+export const overviewCall = adminCall('volumes-overview', { node }).reads().delegable().returns<VolumeOverview>()
 
 /** `volume` is the name of a PV, or `NAMESPACE/PVC`. */
-export const describeVolumeCall = adminCall('volumes-describe', { volume: field.string }).returns<VolumeSummary>()
+export const describeVolumeCall = adminCall('volumes-describe', { volume: field.string })
+  .reads()
+  .delegable()
+  .returns<VolumeSummary>()
 
 /** Without the `digest` of a plan, it changes nothing and only returns the plan. */
 export const promoteVolumeCall = adminCall('volumes-promote', {
@@ -49,4 +63,8 @@ export const promoteVolumeCall = adminCall('volumes-promote', {
   to: node,
   force: field.optional(field.boolean),
   digest: field.optional(field.string),
-}).returns<PromotionPlan>()
+})
+  .delegable('volume', 'to', 'digest')
+  .withoutHistory()
+  .logs('volume', 'to', 'digest')
+  .returns<PromotionPlan>()

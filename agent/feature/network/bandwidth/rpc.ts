@@ -4,7 +4,7 @@ import type { SiteRules } from './shared/rules.ts'
 
 const values = field.optional(field.array(field.string))
 
-export const listCall = adminCall('bandwidth-list').returns<SiteRules[]>()
+export const listCall = adminCall('bandwidth-list').reads().delegable().returns<SiteRules[]>()
 
 /** A missing field stays as it is, and an empty one is removed. */
 export const setCall = adminCall('bandwidth-set', {
@@ -12,4 +12,6 @@ export const setCall = adminCall('bandwidth-set', {
   download: values,
   upload: values,
   hours: values,
-}).returns<SiteRules[]>()
+})
+  .logs('site', 'download', 'upload', 'hours')
+  .returns<SiteRules[]>()

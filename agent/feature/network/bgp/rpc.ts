@@ -27,15 +27,17 @@ export const addPeerCall = adminCall('bgp-add', {
   communities: texts,
   podClients: texts,
   importRoutes: texts,
-}).returns<{ name: string; warning?: string }>()
+})
+  .logs('name', 'address', 'nodeLabels', 'pools', 'communities', 'podClients', 'importRoutes')
+  .returns<{ name: string; warning?: string }>()
 
 export type NewPeer = RequestOf<typeof addPeerCall>
 
 /** Answers from this node's copy of the cluster state, without contacting other nodes. */
-export const listSessionsCall = adminCall('bgp-list', { isLocal: toggle }).returns<SessionList>()
+export const listSessionsCall = adminCall('bgp-list', { isLocal: toggle }).reads().delegable().returns<SessionList>()
 
 /** Deletes a BGPPeer and the objects that were created with it. */
-export const removePeerCall = adminCall('bgp-remove', { name: field.string }).returns<{ name: string }>()
+export const removePeerCall = adminCall('bgp-remove', { name: field.string }).logs('name').returns<{ name: string }>()
 
 /** Installs the CRDs. */
 export const enableBgpCall = adminCall('bgp-enable').returns<Record<string, never>>()

@@ -28,7 +28,7 @@ export interface Enabled {
   snapshot?: string
 }
 
-export const statusCall = adminCall('ipv6-status').returns<Ipv6Status>()
+export const statusCall = adminCall('ipv6-status').reads().delegable().returns<Ipv6Status>()
 
 /** Responds when the ranges are stored. Each node then sets itself up. */
 export const enableCall = adminCall('ipv6-enable', {
@@ -36,4 +36,7 @@ export const enableCall = adminCall('ipv6-enable', {
   serviceCidr: field.optional(field.string),
   nodeCidr: field.optional(field.string),
   isDryRun: field.optional(field.boolean),
-}).returns<Enabled>()
+})
+  .reads(({ isDryRun }) => isDryRun === true)
+  .logs('clusterCidr', 'serviceCidr', 'nodeCidr')
+  .returns<Enabled>()

@@ -12,11 +12,14 @@ export interface PoolList {
 export const addPoolCall = adminCall('pool-add', {
   name: field.string,
   addresses: field.array(field.string),
-}).returns<{ name: string; addresses: string[] }>()
+})
+  .delegable()
+  .logs('name', 'addresses')
+  .returns<{ name: string; addresses: string[] }>()
 
 export type NewPool = RequestOf<typeof addPoolCall>
 
-export const listPoolsCall = adminCall('pool-list').returns<PoolList>()
+export const listPoolsCall = adminCall('pool-list').reads().delegable().returns<PoolList>()
 
 /** Installs the CRDs for pools and advertisements. */
 export const enablePoolsCall = adminCall('pool-enable').returns<Record<string, never>>()
@@ -25,4 +28,7 @@ export const enablePoolsCall = adminCall('pool-enable').returns<Record<string, n
 export const removePoolCall = adminCall('pool-remove', {
   name: field.string,
   force: field.optional(field.boolean),
-}).returns<{ name: string }>()
+})
+  .delegable()
+  .logs('name')
+  .returns<{ name: string }>()

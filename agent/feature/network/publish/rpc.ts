@@ -15,13 +15,15 @@ export interface PublishedList {
   published: PublishedState[]
 }
 
-export const listPublishedCall = adminCall('publish-list').returns<PublishedList>()
+export const listPublishedCall = adminCall('publish-list').reads().delegable().returns<PublishedList>()
 
 /** Sets the publish annotation of `object` to `as` and waits for the result. Without `as`, it removes the annotation. */
 export const setPublishedCall = adminCall('publish-set', {
   object: field.string,
   namespace: field.optional(field.string),
   as: field.optional(field.string),
-}).returns<PublishedState>()
+})
+  .logs('object', 'namespace', 'as')
+  .returns<PublishedState>()
 
 export type PublishRequest = RequestOf<typeof setPublishedCall>

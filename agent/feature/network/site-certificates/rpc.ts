@@ -6,15 +6,28 @@ import type { CertificateListing, Trust } from './shared/listing.ts'
 
 export type NewIssuer = Omit<Issuer, 'accountKey'> & Registration
 
-export const trustCall = adminCall('certificate-trust').returns<Trust>()
+export const trustCall = adminCall('certificate-trust').reads().delegable().returns<Trust>()
 
-export const listCertificatesCall = adminCall('certificate-list').returns<CertificateListing>()
+export const listCertificatesCall = adminCall('certificate-list')
+  .reads()
+  .delegable()
+  .perNamespace({
+    groupPath: '/apis/networking.k8s.io/v1',
+    resource: 'ingresses',
+    select: ({ certificates }: CertificateListing, namespace) => ({
+      issuers: [],
+      certificates: certificates.filter(({ secret }) => secret.startsWith(`${namespace}/`)),
+    }),
+  })
+  .returns<CertificateListing>()
 
 /** Adds the domain `name` to the cluster's CA, or removes it. Returns the added domains. */
 export const allowDomainCall = adminCall('certificate-allow', {
   name: field.string,
   isAllowed: field.boolean,
-}).returns<{ domains: string[] }>()
+})
+  .logs('name')
+  .returns<{ domains: string[] }>()
 
 const issuerFields = {
   name: field.string,
@@ -36,9 +49,17 @@ const issuerFields = {
 } satisfies FieldsFor<NewIssuer>
 
 /** Registers an ACME account and stores it as an issuer. */
-export const addIssuerCall = adminCall('certificate-add-issuer', issuerFields).returns<void>()
+export const addIssuerCall = adminCall('certificate-add-issuer', issuerFields)
+  .delegable('name', 'domains', 'email', 'agreesToTerms', 'server', 'caPem')
+  .logs('name', 'domains', 'email')
+  .returns<void>()
 
 /** For `namespaces` and `dns`. An older agent refuses this call, where it would ignore those fields. */
-export const addRestrictedIssuerCall = adminCall('certificate-add-restricted-issuer', issuerFields).returns<void>()
+export const addRestrictedIssuerCall = adminCall('certificate-add-restricted-issuer', issuerFields)
+  .logs('name', 'domains', 'email', 'namespaces')
+  .returns<void>()
 
-export const removeIssuerCall = adminCall('certificate-remove-issuer', { name: field.string }).returns<void>()
+export const removeIssuerCall = adminCall('certificate-remove-issuer', { name: field.string })
+  .delegable()
+  .logs('name')
+  .returns<void>()

@@ -9,7 +9,7 @@ export interface ZonePlace {
   site: string
 }
 
-export const listCall = adminCall('dns-list').returns<ZoneReport[]>()
+export const listCall = adminCall('dns-list').reads().delegable().returns<ZoneReport[]>()
 
 /** The settings have the names of the Secret's keys. For an existing zone, a missing setting stays as it is. */
 export const addCall = adminCall('dns-add', {
@@ -23,10 +23,14 @@ export const addCall = adminCall('dns-add', {
   'allow-names': text,
   addresses: text,
   skipsCheck: field.boolean,
-}).returns<ZonePlace>()
+})
+  .logs('zone', 'site', 'namespaces', 'allow-names', 'addresses')
+  .returns<ZonePlace>()
 
 export const removeCall = adminCall('dns-remove', {
   zone: field.string,
   site: text,
   keepsRecords: field.boolean,
-}).returns<ZonePlace & { isRemoving: boolean }>()
+})
+  .logs('zone', 'site')
+  .returns<ZonePlace & { isRemoving: boolean }>()

@@ -6,10 +6,16 @@ import type { NodeTraffic } from './usage.ts'
 export const trafficCall = adminCall('traffic', {
   days: field.number,
   allowsStale: field.optional(field.boolean),
-}).returns<NodeTraffic>()
+})
+  .reads()
+  .delegable()
+  .returns<NodeTraffic>()
 
 /** Asks the named nodes, or all members. This opens a link to each of them. */
 export const clusterTrafficCall = adminCall('traffic-of-nodes', {
   days: field.number,
   nodes: field.optional(field.array(field.string)),
-}).returns<NodeTraffic[]>()
+})
+  .reads()
+  .delegable()
+  .returns<NodeTraffic[]>()

@@ -8,14 +8,24 @@ import type { ReceiverListing } from './shared/listing.ts'
 export const addReceiverCall = adminCall('notify-add', {
   name: field.string,
   settings: field.record(field.string),
-}).returns<void>()
+})
+  .delegable()
+  .logs('name')
+  .returns<void>()
 
-export const removeReceiverCall = adminCall('notify-remove', { name: field.string }).returns<void>()
+export const removeReceiverCall = adminCall('notify-remove', { name: field.string })
+  .delegable()
+  .logs('name')
+  .returns<void>()
 
 /** Sends a test message. `node` is the node that sent it. */
-export const testReceiverCall = adminCall('notify-test', { name: field.string }).returns<Outcome & { node: string }>()
+export const testReceiverCall = adminCall('notify-test', { name: field.string })
+  .delegable()
+  .withoutHistory()
+  .logs('name')
+  .returns<Outcome & { node: string }>()
 
-export const listReceiversCall = adminCall('notify-list').returns<ReceiverListing>()
+export const listReceiversCall = adminCall('notify-list').reads().delegable().returns<ReceiverListing>()
 
 const warningSelector = {
   code: field.string,
@@ -24,7 +34,13 @@ const warningSelector = {
 }
 
 /** Returns the acknowledgements of the selected warnings, including those that existed before. */
-export const acknowledgeCall = adminCall('warning-acknowledge', warningSelector).returns<Acknowledgement[]>()
+export const acknowledgeCall = adminCall('warning-acknowledge', warningSelector)
+  .delegable()
+  .logs('code', 'subject', 'node')
+  .returns<Acknowledgement[]>()
 
 /** Returns the acknowledgements that were removed. */
-export const unacknowledgeCall = adminCall('warning-unacknowledge', warningSelector).returns<Acknowledgement[]>()
+export const unacknowledgeCall = adminCall('warning-unacknowledge', warningSelector)
+  .delegable()
+  .logs('code', 'subject', 'node')
+  .returns<Acknowledgement[]>()

@@ -11,7 +11,7 @@ import { CertificateRenewal } from '../../../cluster/certificate/renewal.ts'
 import { openServingCertificate } from '../../../cluster/certificate/serving.ts'
 import { clientCas, servingCa } from '../../../cluster/certificate/trust.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
-import { AdminRefusal, type AdminRegistry } from '../../../framework/admin-rpc.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { SingleSignOn } from '../../access/oidc/index.ts'
 import { pageFiles } from './assets/embedded.ts'
@@ -25,7 +25,6 @@ export interface DashboardOptions extends MeshSources {
   directory: Pick<DataDirectory, 'page' | 'pageCertificate'>
   clusterName: string
   gateway: Gateway
-  admin?: Pick<AdminRegistry, 'get'>
   singleSignOn?: SingleSignOn
   namespaceOf?(user: NamedUser): string | undefined
   liveKeyring: LiveKeyring
@@ -126,7 +125,6 @@ export class Dashboard {
       log,
       files: await pageFiles(),
       names: { node: nodeName, cluster: clusterName },
-      admin: this.sources.admin,
       singleSignOn: this.sources.singleSignOn,
       namespaceOf: this.sources.namespaceOf,
       meshLines: (signal: AbortSignal) => this.#mesh.lines(signal),

@@ -13,8 +13,11 @@ export const openDashboardCall = adminCall('page-open', {
   listen: field.optional(field.string),
   user: field.string,
   groups: field.array(field.string),
-}).returns<OpenedDashboard>()
+})
+  .withoutHistory()
+  .logs('listen', 'user', 'groups')
+  .returns<OpenedDashboard>()
 
 export type OpenRequest = RequestOf<typeof openDashboardCall>
 
-export const closeDashboardCall = adminCall('page-close').returns<void>()
+export const closeDashboardCall = adminCall('page-close').withoutHistory().returns<void>()

@@ -7,7 +7,7 @@ import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
-import { type AdminRegistry, handle } from '../../../framework/admin-rpc.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -27,7 +27,7 @@ interface Needs {
   apiGateway: Gateway
   singleSignOn: SingleSignOn
   localApi: LocalApi
-  running: RunningNode & { admin: Pick<AdminRegistry, 'get'> }
+  running: RunningNode
   log: Logger
 }
 
@@ -49,7 +49,6 @@ export async function start({
     clusterName: assignment.clusterName,
     liveKeyring,
     gateway: apiGateway,
-    admin: running.admin,
     singleSignOn,
     namespaceOf: (user: NamedUser) =>
       ownNamespace(localApi.registry.view().list(rolebindings) as unknown as RoleBinding[], user),

@@ -3,7 +3,10 @@ import { field } from '../../../framework/request-schema.ts'
 import type { OperatedPrometheus } from './installed.ts'
 
 /** The cluster's name, and the Prometheus that the Prometheus operator runs in this namespace, if there is one. */
-export const monitoringSetupCall = adminCall('monitoring', { namespace: field.string }).returns<{
-  cluster: string
-  operated?: OperatedPrometheus
-}>()
+export const monitoringSetupCall = adminCall('monitoring', { namespace: field.string })
+  .withoutHistory()
+  .logs('namespace')
+  .returns<{
+    cluster: string
+    operated?: OperatedPrometheus
+  }>()

@@ -10,10 +10,16 @@ export interface InvitationTargets {
 
 export const invitationTargetsCall = adminCall('node-invitation-targets', {
   names: field.array(field.string),
-}).returns<InvitationTargets>()
+})
+  .reads()
+  .returns<InvitationTargets>()
 
 /** `proofs` has an invitation for each node key. */
-export const inviteCall = adminCall('node-invite', { proofs: field.record(field.string) }).returns<void>()
+export const inviteCall = adminCall('node-invite', { proofs: field.record(field.string) })
+  .logsAs(({ proofs }) => ({ nodes: Object.keys(proofs) }))
+  .returns<void>()
 
 /** The token is a secret. The node restarts after its response. */
-export const rejoinCall = adminCall('node-rejoin', { token: field.string }).returns<{ needsReboot: boolean }>()
+export const rejoinCall = adminCall('node-rejoin', { token: field.string })
+  .withoutHistory()
+  .returns<{ needsReboot: boolean }>()

@@ -5,7 +5,10 @@ import { limitFields } from './report.ts'
 export type ReportResponse = { state: 'collected'; base64: string } | { state: 'offline' | 'older-release' }
 
 /** Fetches the encoded report of one node, which may be this node. */
-export const reportCall = adminCall('support-report', { node: field.string, ...limitFields }).returns<ReportResponse>()
+export const reportCall = adminCall('support-report', { node: field.string, ...limitFields })
+  .withoutHistory()
+  .logs('node')
+  .returns<ReportResponse>()
 
 /** The parts of the state that a bundle summarizes, or needs for redaction. */
 export const statePrefixes = [
@@ -31,7 +34,9 @@ export interface EntryPage {
 export const entriesCall = adminCall('support-entries', {
   prefix: field.string,
   from: field.optional(field.string),
-}).returns<EntryPage>()
+})
+  .reads()
+  .returns<EntryPage>()
 
 /** Brings the store's files up to date, because the command may read them. */
-export const flushStoreCall = adminCall('support-flush').returns<void>()
+export const flushStoreCall = adminCall('support-flush').reads().returns<void>()

@@ -6,4 +6,7 @@ import type { Usage } from './shared/series.ts'
 export const usageCall = adminCall('usage', {
   node: field.optional(field.string),
   namespace: field.optional(field.string),
-}).returns<Usage>()
+})
+  .reads()
+  .delegable()
+  .returns<Usage>()

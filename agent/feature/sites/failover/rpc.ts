@@ -21,12 +21,14 @@ export interface FailoverStatus extends FailoverConfiguration {
   nodes: { name: string; verdict: Verdict; since?: string; reportedBy: string[] }[]
 }
 
-export const failoverStatusCall = adminCall('failover-status').returns<FailoverStatus>()
+export const failoverStatusCall = adminCall('failover-status').reads().delegable().returns<FailoverStatus>()
 
 /** Changes the given keys of the settings ConfigMap. */
 export const setFailoverCall = adminCall('failover-set', {
   enabled: field.optional(field.string),
   loneNodeToleration: field.optional(field.string),
-}).returns<FailoverConfiguration>()
+})
+  .logs('enabled', 'loneNodeToleration')
+  .returns<FailoverConfiguration>()
 
 export type FailoverChange = RequestOf<typeof setFailoverCall>

@@ -6,4 +6,4 @@ export interface Rollout extends Partial<SiteDeploymentStatus> {
   name: string
 }
 
-export const rolloutsCall = adminCall('site-rollouts', {}).returns<Rollout[]>()
+export const rolloutsCall = adminCall('site-rollouts', {}).reads().delegable().returns<Rollout[]>()

@@ -26,19 +26,23 @@ export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'witne
 
 const optionalText = field.optional(field.string)
 
-export const listSitesCall = adminCall('site-list').returns<SiteList>()
+export const listSitesCall = adminCall('site-list').reads().delegable().returns<SiteList>()
 
-export const showSiteCall = adminCall('site-show', { name: field.string }).returns<
-  SiteDetails & Pick<SiteList, 'current'>
->()
+export const showSiteCall = adminCall('site-show', { name: field.string })
+  .reads()
+  .delegable()
+  .returns<SiteDetails & Pick<SiteList, 'current'>>()
 
-export const renameSiteCall = adminCall('site-rename', { from: field.string, to: field.string }).returns<void>()
+export const renameSiteCall = adminCall('site-rename', { from: field.string, to: field.string })
+  .logs('from', 'to')
+  .returns<void>()
 
 /** Without a name, no site is the home site afterwards. */
-export const setHomeCall = adminCall('site-home', { name: optionalText }).returns<void>()
+export const setHomeCall = adminCall('site-home', { name: optionalText }).logs('name').returns<void>()
 
-export const markLostCall = adminCall('site-lost', { name: field.string }).returns<void>()
+export const markLostCall = adminCall('site-lost', { name: field.string }).logs('name').returns<void>()
 
-export const checkSitesCall = adminCall('site-check', { name: optionalText, namespace: optionalText }).returns<
-  SiteReport[]
->()
+export const checkSitesCall = adminCall('site-check', { name: optionalText, namespace: optionalText })
+  .reads()
+  .delegable()
+  .returns<SiteReport[]>()

@@ -4,27 +4,33 @@ import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { TrashedVolume, VolumeOrigin } from './trash-policy.ts'
 
-export const listTrashCall = adminCall('trash-list').returns<{ trash: TrashedVolume[] }>()
+export const listTrashCall = adminCall('trash-list').reads().delegable().returns<{ trash: TrashedVolume[] }>()
 
 export const undeleteTrashedCall = adminCall('trash-undelete', {
   id: field.string,
   pvc: field.optional(field.string),
   claimUid: field.optional(field.string),
-}).returns<{ pvc: string }>()
+})
+  .logs('id', 'pvc')
+  .returns<{ pvc: string }>()
 
 /** Moves only the folder back. The caller creates the PV and the PVC. */
 export const takeOutTrashedCall = adminCall('trash-take-out', {
   id: field.string,
   isDryRun: field.boolean,
-}).returns<{ origin: VolumeOrigin; directory: string }>()
+})
+  .logs('id')
+  .returns<{ origin: VolumeOrigin; directory: string }>()
 
-export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).returns<{ id: string }>()
+export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).logs('id').returns<{ id: string }>()
 
 /** `volume` is a PV that `skein volumes convert` has moved out of its folder. */
-export const trashConvertedCall = adminCall('trash-converted', { volume: field.string }).returns<void>()
+export const trashConvertedCall = adminCall('trash-converted', { volume: field.string }).logs('volume').returns<void>()
 
 /** `folder` has the data that a restore has replaced in the PV `volume`. */
 export const trashReplacedCall = adminCall('trash-replaced', {
   volume: field.string,
   folder: field.string,
-}).returns<void>()
+})
+  .logs('volume')
+  .returns<void>()

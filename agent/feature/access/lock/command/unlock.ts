@@ -17,6 +17,7 @@ import { bootFile, hasHeader, readHeader } from '../state/header.ts'
 import { readVolumeSlot } from '../state/volume-slot.ts'
 
 export const command: CommandModule<RunningNodeFlags & RecoveryFlags> = {
+  isLocal: true,
   description:
     'A node that waits for its key then starts. The data stays unlocked until the next boot. On an unlocked node, the command only checks the recovery key.',
   examples: {

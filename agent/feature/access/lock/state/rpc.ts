@@ -27,8 +27,12 @@ export const enableLockCall = adminCall('lock-enable', {
   ...choice,
   recoveryKey: field.string,
   wipes: field.optional(field.boolean),
-}).returns<LockStatus>()
-export const addMethodsCall = adminCall('lock-add', choice).returns<LockStatus>()
-export const removeMethodCall = adminCall('lock-remove', { method: field.string }).returns<LockStatus>()
-export const testLockCall = adminCall('lock-test').returns<LockStatus>()
-export const approveCall = adminCall('lock-approve', { node: field.string, address: field.string }).returns<void>()
+})
+  .logs('methods')
+  .returns<LockStatus>()
+export const addMethodsCall = adminCall('lock-add', choice).logs('methods').returns<LockStatus>()
+export const removeMethodCall = adminCall('lock-remove', { method: field.string }).logs('method').returns<LockStatus>()
+export const testLockCall = adminCall('lock-test').withoutHistory().returns<LockStatus>()
+export const approveCall = adminCall('lock-approve', { node: field.string, address: field.string })
+  .logs('node', 'address')
+  .returns<void>()

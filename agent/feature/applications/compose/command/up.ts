@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { stringify } from 'yaml'
-import { maxRequestBytes } from '../../../../framework/admin-socket/wire.ts'
+import { maxRequestBytes } from '../../../../framework/admin-api/wire.ts'
 import { parseDuration } from '../../../../framework/command/duration.ts'
 import { askNode, nodeItems } from '../../../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../../../framework/command.ts'

@@ -20,7 +20,7 @@ const plan: Field<Plan> = field.object({
   inactive: field.array(field.string),
 })
 
-export const targetNodeCall = adminCall('compose-node').returns<TargetNode>()
+export const targetNodeCall = adminCall('compose-node').reads().returns<TargetNode>()
 
 export const upCall = adminCall('compose-up', {
   plan,
@@ -30,7 +30,10 @@ export const upCall = adminCall('compose-up', {
   recreates: field.boolean,
   waitsForHealth: field.boolean,
   timeoutMs: field.number,
-}).streams<Progress>()
+})
+  .withoutHistory()
+  .logsAs(({ plan }) => ({ namespace: plan.namespace }))
+  .streams<Progress>()
 
 export const downCall = adminCall('compose-down', {
   namespace: field.string,
@@ -38,4 +41,7 @@ export const downCall = adminCall('compose-down', {
   directory: field.optional(field.string),
   removesVolumes: field.boolean,
   timeoutMs: field.number,
-}).streams<Progress>()
+})
+  .withoutHistory()
+  .logs('namespace', 'directory')
+  .streams<Progress>()

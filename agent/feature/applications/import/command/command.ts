@@ -33,6 +33,7 @@ const withChoices = (command: Command) =>
     .option('--keep-copies', 'use earlier copies of volumes even if they differ from the source')
 
 export const command: CommandGroup = {
+  isLocal: true,
   description:
     'Run "save" while the source cluster runs. Then stop its pods, start Skein and run "apply". The source is never changed.',
   declare: declareDataDirectory,

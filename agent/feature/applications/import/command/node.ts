@@ -2,7 +2,7 @@
 import { realpathSync, statSync } from 'node:fs'
 import { open, unlink, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { maxRequestBytes } from '../../../../framework/admin-socket/wire.ts'
+import { maxRequestBytes } from '../../../../framework/admin-api/wire.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../../framework/data-directory.ts'

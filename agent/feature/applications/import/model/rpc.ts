@@ -10,6 +10,10 @@ export const importRequestCall = adminCall('import-request', {
   path: string,
   body: optional(string),
   bodyFile: optional(string),
-}).returns<Reply>()
+})
+  .reads(({ method }) => method === 'GET')
+  .withoutHistory()
+  .logs('method', 'path')
+  .returns<Reply>()
 
-export const importNodeCall = adminCall('import-node').returns<{ nodeName: string; volumeDirectory: string }>()
+export const importNodeCall = adminCall('import-node').reads().returns<{ nodeName: string; volumeDirectory: string }>()

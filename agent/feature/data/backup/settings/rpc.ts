@@ -9,14 +9,21 @@ export interface ShownSettings {
   isPractice: boolean
 }
 
-export const showSettingsCall = adminCall('backup-settings').returns<ShownSettings>()
+/** An address is logged before it is checked, so it may still contain a password or a signed query. */
+const withoutCredentials = (address: string): string => address.replace(/^(\w+:\/\/)?.*@/s, '$1').split('?')[0]!
+
+export const showSettingsCall = adminCall('backup-settings').reads().returns<ShownSettings>()
 
 export const addDestinationCall = adminCall('backup-destination-add', {
   address: field.string,
   credentials: field.record(field.string),
   nodes: field.optional(field.array(field.string)),
-}).returns<void>()
+})
+  .logsAs(({ address, nodes }) => ({ destination: withoutCredentials(address), nodes }))
+  .returns<void>()
 
-export const removeDestinationCall = adminCall('backup-destination-remove', { address: field.string }).returns<{
-  isLast: boolean
-}>()
+export const removeDestinationCall = adminCall('backup-destination-remove', { address: field.string })
+  .logsAs(({ address }) => ({ destination: withoutCredentials(address) }))
+  .returns<{
+    isLast: boolean
+  }>()

@@ -49,37 +49,52 @@ const reversalFields = {
   digest: field.optional(field.string),
 } satisfies FieldsFor<ReversalSpec>
 
-export const logCall = adminCall('history-log', logFields).returns<LogAnswer>()
+export const logCall = adminCall('history-log', logFields).reads().returns<LogAnswer>()
 
 /** Streams the log, oldest first, and then each new operation. */
-export const followCall = adminCall('history-follow', logFields).streams<LoggedOperation>()
+export const followCall = adminCall('history-follow', logFields).reads().streams<LoggedOperation>()
 
 /** Streams an operation, and then each object that it changed. */
 export const showCall = adminCall('history-show', {
   revision: field.number,
   secrets: field.boolean,
-} satisfies FieldsFor<ShowRequest>).streams<ShownOperation | ObjectDiff>()
+} satisfies FieldsFor<ShowRequest>)
+  .reads(({ secrets }) => !secrets)
+  .withoutHistory()
+  .streams<ShownOperation | ObjectDiff>()
 
 export const diffCall = adminCall('history-diff', {
   ...scope,
   from: moment,
   to: field.optional(moment),
   secrets: field.optional(field.boolean),
-} satisfies FieldsFor<ComparisonSpec>).streams<ObjectDiff>()
+} satisfies FieldsFor<ComparisonSpec>)
+  .reads(({ secrets }) => !secrets)
+  .withoutHistory()
+  .streams<ObjectDiff>()
 
 export const whyCall = adminCall('history-why', {
   object: field.string,
   namespace: field.optional(field.string),
-} satisfies FieldsFor<ExplanationSpec>).returns<ExplanationStatus>()
+} satisfies FieldsFor<ExplanationSpec>)
+  .reads()
+  .returns<ExplanationStatus>()
 
 export const exportCall = adminCall('history-export', {
   ...scope,
   sinceMs: field.optional(field.number),
   secrets: field.boolean,
-} satisfies FieldsFor<ExportRequest>).streams<Exported>()
+} satisfies FieldsFor<ExportRequest>)
+  .reads(({ secrets }) => !secrets)
+  .withoutHistory()
+  .streams<Exported>()
 
 /** Serves `skein undo` and `skein restore`. */
 export const reverseCall = adminCall('history-reverse', {
   spec: field.object(reversalFields),
   dryRun: field.boolean,
-}).returns<ReversalStatus>()
+})
+  .reads(({ dryRun }) => dryRun)
+  .withoutHistory()
+  .logs('spec')
+  .returns<ReversalStatus>()

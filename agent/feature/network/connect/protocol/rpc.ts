@@ -20,7 +20,9 @@ export const addCall = adminCall('connect-add', {
   user: field.string,
   groups: field.array(field.string),
   days: field.number,
-}).returns<AddedProfile>()
-export const listCall = adminCall('connect-list').returns<ConnectReport>()
+})
+  .logs('user', 'groups')
+  .returns<AddedProfile>()
+export const listCall = adminCall('connect-list').reads().delegable().returns<ConnectReport>()
 /** Deletes the record of the profile with this complete ID. The caller has revoked its certificate. */
-export const removeCall = adminCall('connect-remove', { id: field.string }).returns<void>()
+export const removeCall = adminCall('connect-remove', { id: field.string }).logs('id').returns<void>()

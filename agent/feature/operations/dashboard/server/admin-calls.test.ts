@@ -6,6 +6,7 @@ import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { startTestServer, type TestServer } from '../../../../../test/kubectl/test-server.ts'
 import { until } from '../../../../../test/lab/until.ts'
 import * as cluster from '../../../../cluster/rpc.ts'
+import { adminRoute } from '../../../../framework/admin-api/api-route.ts'
 import { AdminRefusal, AdminRegistry, handle } from '../../../../framework/admin-rpc.ts'
 import * as backup from '../../../data/backup/rpc.ts'
 import type { TransferUpdate, VolumeBackups } from '../../../data/backup/shared/responses.ts'
@@ -16,7 +17,7 @@ import type { PoolsInUse } from '../../../network/load-balancer/shared/responses
 import { listCertificatesCall } from '../../../network/site-certificates/rpc.ts'
 import * as alerts from '../../alerts/rpc.ts'
 import type { JoinToken, Member } from '../../node-removal/shared/responses.ts'
-import { adminCalls, adminGroup, type CallLine } from '../model/admin-calls.ts'
+import { adminGroup, type CallLine } from '../model/admin-calls.ts'
 import { sessionHeader } from '../model/protocol.ts'
 import { type DashboardServer, startDashboardServer } from './dashboard-server.ts'
 import { Sessions } from './sessions.ts'
@@ -57,7 +58,10 @@ let sessions: Sessions
 let dashboard: DashboardServer
 
 beforeAll(async () => {
-  api = await startTestServer({ audit: { write: async (line: string) => events.push(JSON.parse(line)) > 0 } })
+  api = await startTestServer({
+    delegate: adminRoute({ registry: admin }),
+    audit: { write: async (line: string) => events.push(JSON.parse(line)) > 0 },
+  })
   const { gateway } = api.server
   const clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() }
   sessions = new Sessions(gateway, clock, () => [])
@@ -65,7 +69,6 @@ beforeAll(async () => {
     gateway,
     sessions,
     clock,
-    admin,
     files: {},
     host: '127.0.0.1',
     port: 0,
@@ -116,21 +119,18 @@ async function call(secret: string, name: string, body: unknown = {}): Promise<u
   return error?.code ?? result
 }
 
-test('every listed call is declared', async () => {
-  const declared = new Set<string>()
-  for (const file of new Bun.Glob('**/rpc.ts').scanSync({ cwd: `${import.meta.dir}/../../../..`, absolute: true })) {
-    for (const { name } of Object.values<{ name: string }>(await import(file))) declared.add(name)
-  }
-  expect(Object.keys(adminCalls).filter((name) => !declared.has(name))).toEqual([])
-}, 60_000)
+test('a role that grants tokens keeps working in the dashboard, and gains no other call or field', async () => {
+  const secret = await userWith('operator', { apiGroups: [adminGroup], resources: ['calls'], verbs: ['*'] })
+  expect(await call(secret, 'token-create', { ttlMs: 1, uses: 1 })).toEqual({ token: 'hidden' })
+  expect(await call(secret, 'snapshot-prune')).toBe(403)
+  for (const body of [{ keep: '1', other: true }, { keep: '1'.repeat(3000) }])
+    expect(await call(secret, 'snapshot-schedule', body)).toBe(403)
+})
 
-test('even an administrator can use only the listed calls and fields', async () => {
+test('invalid calls are refused', async () => {
   const secret = await signIn('root')
-  for (const name of ['snapshot-prune', 'constructor']) expect(await call(secret, name)).toBe(404)
-  expect(await call(secret, 'volumes-promote', { volume: 'a', force: true })).toBe(400)
-  for (const body of [[], null, { keep: 3 }, { keep: '1'.repeat(3000) }])
-    expect(await call(secret, 'snapshot-schedule', body)).toBe(400)
-  expect(await call(secret, 'pool-list')).toBe(503)
+  expect(await call(secret, 'constructor')).toBe(404)
+  for (const body of [[], null, { keep: 3 }]) expect(await call(secret, 'snapshot-schedule', body)).toBe(400)
   expect(await call('', 'pool-list')).toBe(401)
 })
 
@@ -154,7 +154,7 @@ test('all permissions in a namespace give only its Ingresses and certificates', 
     issuers: [],
     certificates: [certificate('default/a')],
   })
-  for (const name of [...Object.keys(adminCalls), 'ingress-list?namespace=default2'])
+  for (const name of ['token-create', 'ingress-list', 'ingress-list?namespace=default2'])
     expect(await call(secret, name)).toBe(403)
   for (const name of ['token-create?namespace=default', 'ingress-list?namespace=default/pods'])
     expect(await call(secret, name)).toBe(400)

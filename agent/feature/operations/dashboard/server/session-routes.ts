@@ -2,13 +2,14 @@ import { Elysia, t } from 'elysia'
 import { badRequest } from '../../../../../api/object/status.ts'
 import type { Gateway, GatewayCaller } from '../../../../../api/server/gateway.ts'
 import { parseRequest } from '../../../../../api/server/request/request-info.ts'
+import { adminGroup } from '../model/admin-calls.ts'
 import { maxStreams, type SessionInfo, sessionHeader } from '../model/protocol.ts'
-import { type AdminSources, serveAdminCall } from './admin-calls.ts'
+import { serveAdminCall } from './admin-calls.ts'
 import type { Forwards } from './forwards.ts'
 import type { NamedUser } from './own-namespace.ts'
 import { type BrowserSocket, type StreamSources, Streams } from './streams.ts'
 
-export interface SessionSources extends StreamSources, AdminSources {
+export interface SessionSources extends StreamSources {
   forwards: Forwards
   names: Omit<SessionInfo, 'user'>
   namespaceOf?(user: NamedUser): string | undefined
@@ -74,12 +75,9 @@ export function sessionRoutes(sources: SessionSources) {
       body: t.Object({ namespace: text, pod: text, port: upTo65535 }),
     })
     .delete('/forwards/:port', ({ signedIn, params }) => forwards.close(signedIn.session, Number(params.port)))
-    .post(
-      '/admin/:name',
-      ({ signedIn, params: { name }, query: { namespace }, body, request: { signal } }) =>
-        serveAdminCall(sources, signedIn, { name, fields: body, namespace, signal }),
-      { body: t.Record(t.String(), t.Unknown()) },
-    )
+    .post('/admin/:name', ({ signedIn, request, body }) => serveAdminCall(sources, signedIn, request, body), {
+      body: t.Record(t.String(), t.Unknown()),
+    })
     .all(`${apiPrefix}/*`, ({ signedIn, request }) => proxyRequest(gateway, signedIn.visitor, request, apiPrefix), {
       parse: 'none',
     })
@@ -122,6 +120,7 @@ export async function proxyRequest(
   const path = `${pathname.slice(prefix.length)}${search}`
   const info = parseRequest(method, path)
   if (info.proxy) throw badRequest("pod content is not proxied at the dashboard's address: forward the pod's port")
+  if (info.group === adminGroup) throw badRequest('admin calls must use /admin, where they end with their session')
   // Watches and logs must use /streams, where they end with their session.
   if (info.verb === 'watch' || info.query.has('follow')) throw badRequest('watches and followed logs must use /streams')
   const headers = { ...only(request.headers, ['accept', 'content-type', 'content-length']), 'user-agent': 'skein-page' }

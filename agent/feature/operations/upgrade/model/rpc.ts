@@ -1,3 +1,4 @@
+import { isEmpty } from '../../../../framework/admin-call/policy.ts'
 import { adminCall } from '../../../../framework/admin-rpc.ts'
 import { field } from '../../../../framework/request-schema.ts'
 import type { NodeFacts } from '../plan/order.ts'
@@ -29,11 +30,16 @@ export const startUpgradeCall = adminCall('upgrade-start', {
   /** The release's directory on this server. */
   directory: text,
   isDryRun: flag,
-}).returns<Overview>()
+})
+  .reads(({ isDryRun }) => isDryRun === true)
+  .returns<Overview>()
 
-export const upgradeStatusCall = adminCall('upgrade-status').returns<{ upgrade?: Overview }>()
+export const upgradeStatusCall = adminCall('upgrade-status').reads().delegable().returns<{ upgrade?: Overview }>()
 
-export const steerUpgradeCall = adminCall('upgrade-steer', { action: field.string }).returns<void>()
+export const steerUpgradeCall = adminCall('upgrade-steer', { action: field.string }).logs('action').returns<void>()
 
 /** `add` is a public key, and `remove` a fingerprint. */
-export const trustCall = adminCall('upgrade-trust', { add: text, remove: text }).returns<{ fingerprints: string[] }>()
+export const trustCall = adminCall('upgrade-trust', { add: text, remove: text })
+  .reads(isEmpty)
+  .logs('remove')
+  .returns<{ fingerprints: string[] }>()

@@ -12,12 +12,12 @@ export interface ExposedCredential {
   pods: string[]
 }
 
-export const exposedCredentialsCall = adminCall('edge-credentials').returns<ExposedCredential[]>()
+export const exposedCredentialsCall = adminCall('edge-credentials').reads().returns<ExposedCredential[]>()
 
 export type LinkServices = Record<'protocols' | 'purposes', Record<string, readonly Role[]>>
 
 /** Everything that this node serves over links, with the roles that may use it. */
-export const linkServicesCall = adminCall('link-services').returns<LinkServices>()
+export const linkServicesCall = adminCall('link-services').reads().returns<LinkServices>()
 
 export function linkServicesHandler({ links, tunnels }: NodeMesh): AdminHandler {
   return handle(linkServicesCall, () => ({

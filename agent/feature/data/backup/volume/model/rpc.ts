@@ -1,3 +1,4 @@
+import { isEmpty } from '../../../../../framework/admin-call/policy.ts'
 import { adminCall, type RequestOf } from '../../../../../framework/admin-rpc.ts'
 import { field } from '../../../../../framework/request-schema.ts'
 import type { Consistency, LocatedBackup, Progress } from './backup.ts'
@@ -52,12 +53,24 @@ const optionalSwitch = field.optional(field.boolean)
 export const volumeScheduleCall = adminCall('volume-backup-schedule', {
   enabled: optionalText,
   rate: optionalText,
-}).returns<VolumeSchedule>()
+})
+  .reads(isEmpty)
+  .delegable('enabled')
+  .logs('enabled', 'rate')
+  .returns<VolumeSchedule>()
 
 /** Backs up one PVC (NAMESPACE/NAME), or all that are not excluded. */
-export const backUpCall = adminCall('volume-backup', { claim: optionalText }).streams<Update>()
+export const backUpCall = adminCall('volume-backup', { claim: optionalText })
+  .delegable()
+  .withoutHistory()
+  .logs('claim')
+  .streams<Update>()
 
-export const listBackupsCall = adminCall('volume-backup-list', { claim: optionalText }).returns<BackupListing>()
+export const listBackupsCall = adminCall('volume-backup-list', { claim: optionalText })
+  .reads()
+  .delegable()
+  .logs('claim')
+  .returns<BackupListing>()
 
 /** Restores into the new PVC `to`, or else under the existing PVC. Without `claim`, all lost volumes. */
 export const restoreCall = adminCall('volume-restore', {
@@ -77,25 +90,39 @@ export const restoreCall = adminCall('volume-restore', {
   /** Restores the intact files of a damaged backup. */
   isPartial: optionalSwitch,
   allowsRecreatedNamespace: optionalSwitch,
-}).streams<Update>()
+})
+  .delegableInDashboard('claim', 'to', 'id')
+  .logs('claim', 'to', 'id', 'storageClass', 'size', 'rate', 'node')
+  .streams<Update>()
 
 /** The same call under a name that a running agent of release 0.3.0 refuses, because it would ignore the newer fields. */
-export const restoreWithOptionsCall: typeof restoreCall = { ...restoreCall, name: 'volume-restore-with-options' }
+export const restoreWithOptionsCall: typeof restoreCall = {
+  ...restoreCall,
+  name: 'volume-restore-with-options',
+  policy: { logged: restoreCall.policy.logged },
+}
 
 export type RestoreRequest = RequestOf<typeof restoreCall>
 
 /** Removes backups from this node's own destinations. */
-export const forgetCall = adminCall('volume-backup-forget', { claim: field.string, keep: field.number }).returns<{
-  removed: number
-}>()
+export const forgetCall = adminCall('volume-backup-forget', { claim: field.string, keep: field.number })
+  .logs('claim')
+  .returns<{
+    removed: number
+  }>()
 
 /** Reads all backups of one PVC, or of all. An item without a verdict is a heartbeat. */
-export const verifyCall = adminCall('volume-backup-verify', { claim: optionalText }).streams<{ verdict?: Verdict }>()
+export const verifyCall = adminCall('volume-backup-verify', { claim: optionalText })
+  .withoutHistory()
+  .logs('claim')
+  .streams<{ verdict?: Verdict }>()
 
 /** See `BackupStore.passwordFiles`. The command decrypts them, so that the recovery key never reaches a node. */
-export const passwordFilesCall = adminCall('volume-backup-password-files', { fingerprint: field.string }).returns<
-  Record<string, string>
->()
+export const passwordFilesCall = adminCall('volume-backup-password-files', { fingerprint: field.string })
+  .withoutHistory()
+  .returns<Record<string, string>>()
 
 /** Gives the node restic passwords by the ID of their key set, until it stops. */
-export const unlockCall = adminCall('volume-backup-unlock', { passwords: field.record(field.string) }).returns<void>()
+export const unlockCall = adminCall('volume-backup-unlock', { passwords: field.record(field.string) })
+  .withoutHistory()
+  .returns<void>()

@@ -17,7 +17,6 @@ import { MemoryStore } from '../../../../../../mesh/store/test/memory.ts'
 import { claim } from '../../../../../../test/lab/script-pod.ts'
 import { until } from '../../../../../../test/lab/until.ts'
 import { AdminRegistry, type ItemStreamCall } from '../../../../../framework/admin-rpc.ts'
-import { linesOf } from '../../../../../framework/admin-socket/client.ts'
 import { dataDirectoryAt } from '../../../../../framework/data-directory.ts'
 import type { Started } from '../../../../../framework/feature.ts'
 import type { Peer } from '../../../../../framework/peer-rpc.ts'
@@ -93,8 +92,8 @@ export async function backupLab(keys: Partial<Keyring> = {}) {
     running.push(started)
     const admin = new AdminRegistry(started.admin)
     const items = async <Request, Item>(call: ItemStreamCall<Request, Item>, request: Request): Promise<Item[]> => {
-      const stream = admin.get(call.name)!.respond(request, new AbortController().signal) as AsyncIterable<Uint8Array>
-      return (await Array.fromAsync(linesOf(stream))).map((line) => JSON.parse(line))
+      const stream = admin.get(call.name)!.respond(request, new AbortController().signal) as AsyncIterable<Item>
+      return JSON.parse(JSON.stringify(await Array.fromAsync(stream)))
     }
     const run = async <Request>(call: ItemStreamCall<Request, Update>, request: Request): Promise<Outcome[]> =>
       (await items(call, request)).flatMap(({ outcome }) => outcome ?? [])

@@ -16,10 +16,14 @@ export const convertCall = adminCall('volumes-convert', {
   pvc: field.string,
   storageClass: field.string,
   size: optionalText,
-}).streams<FillUpdate>()
+})
+  .logs('pvc', 'storageClass', 'size')
+  .streams<FillUpdate>()
 export type ConvertRequest = RequestOf<typeof convertCall>
 
-export const cancelConversionCall = adminCall('volumes-convert-cancel', { pvc: field.string }).returns<void>()
+export const cancelConversionCall = adminCall('volumes-convert-cancel', { pvc: field.string })
+  .logs('pvc')
+  .returns<void>()
 
 export const cloneCall = adminCall('volumes-clone', {
   pvc: field.string,
@@ -27,5 +31,7 @@ export const cloneCall = adminCall('volumes-clone', {
   diverged: optionalText,
   orphan: optionalText,
   storageClass: optionalText,
-}).streams<FillUpdate>()
+})
+  .logs('pvc', 'to', 'diverged', 'orphan', 'storageClass')
+  .streams<FillUpdate>()
 export type CloneRequest = RequestOf<typeof cloneCall>

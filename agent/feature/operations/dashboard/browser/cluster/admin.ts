@@ -13,7 +13,7 @@ interface CallOptions<Item> {
   namespace?: string
 }
 
-/** Makes one of the calls in model/admin-calls.ts as the signed-in user. Rejects with RequestError. */
+/** Makes an admin call as the signed-in user. Rejects with RequestError. */
 export async function callAdmin<Result = void, Item = never>(
   name: CallName,
   body: object = {},

@@ -1,0 +1,73 @@
+/** Serves admin calls to the users of the Kubernetes API and of the dashboard. */
+import { badRequest, tooManyRequests } from '../../../api/object/status.ts'
+import { tenantOf } from '../../../api/object/user.ts'
+import { dnsLabel, dnsSubdomain } from '../../../api/schema/validation/rule/format.ts'
+import type { Action, Delegate } from '../../../api/server/request/delegate.ts'
+import { noMethod, noRoute } from '../../../api/server/request/route.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
+import { type AdminNode, authorOf, type PreparedCall, prepareCall } from './dispatch.ts'
+import { adminGroup, apiErrorOf, callsPath, decodeRequest, type Part, responseOf } from './wire.ts'
+
+export const maxCallsOfUser = 32
+
+export function adminRoute(self: AdminNode): Delegate {
+  const running = new OwnerCounts()
+  return {
+    group: adminGroup,
+    async respond({ info: { name, path, method, query }, headers, body, isInProcess, begin }) {
+      if (path !== callsPath + name || dnsLabel(name).length > 0) throw noRoute()
+      if (method !== 'POST') throw noMethod()
+      const { node, namespace } = parametersOf(query)
+      const call = prepareCall(self, { name, fields: fieldsOf(body), node })
+      const { user, signal, finish } = await begin(actionFor(call, namespace, isInProcess))
+      const tenant = tenantOf(user)
+      const isBusy = running.of(tenant) >= maxCallsOfUser
+      const refusal = isBusy ? tooManyRequests(`${tenant} has ${maxCallsOfUser} calls in progress`, 1) : call.refusal
+      if (refusal) {
+        finish(apiErrorOf(refusal))
+        throw apiErrorOf(refusal)
+      }
+      running.add(tenant, 1)
+      const parts = call.run(authorOf(user.name, name, headers), signal, (failure) => {
+        running.add(tenant, -1)
+        finish(failure)
+      })
+      return responseOf(namespace === undefined ? parts : ofNamespace(parts, call, namespace), signal)
+    },
+  }
+}
+
+function parametersOf(query: URLSearchParams): { node?: string; namespace?: string } {
+  const { node, namespace, ...others } = Object.fromEntries(query)
+  // Above all, `dryRun` must not be ignored.
+  if (Object.keys(others).length > 0) throw badRequest('an admin call takes only the parameters node and namespace')
+  if (node !== undefined && dnsSubdomain(node).length > 0) throw badRequest('the name of the node is not valid')
+  if (namespace === undefined) return { node }
+  if (dnsLabel(namespace).length > 0) throw badRequest('the name of the namespace is not valid')
+  if (node !== undefined) throw badRequest('give a node or a namespace, not both')
+  return { namespace }
+}
+
+function fieldsOf(body: Uint8Array): unknown {
+  try {
+    return decodeRequest(body)
+  } catch (error) {
+    throw apiErrorOf(error)
+  }
+}
+
+/** The API request that stands for the call in RBAC and in the audit log. */
+function actionFor(call: PreparedCall, namespace: string | undefined, isFromDashboard: boolean): Action {
+  const { name, isRead, delegation, annotations, namespacePart: part } = call
+  if (namespace === undefined) {
+    const isDelegable = delegation === 'anywhere' || (delegation === 'dashboard' && isFromDashboard)
+    return { method: isRead ? 'GET' : 'POST', path: callsPath + name, annotations, needsAdministrator: !isDelegable }
+  }
+  if (part) return { method: 'GET', path: `${part.groupPath}/namespaces/${namespace}/${part.resource}`, annotations }
+  throw call.kind ? badRequest(`${name} applies to the whole cluster, and takes no namespace`) : call.refusal
+}
+
+async function* ofNamespace(parts: AsyncIterable<Part>, call: PreparedCall, namespace: string): AsyncGenerator<Part> {
+  for await (const part of parts)
+    if ('result' in part) yield { result: call.namespacePart!.select(part.result as never, namespace) }
+}

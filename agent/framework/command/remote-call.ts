@@ -1,0 +1,55 @@
+import { ApiError } from '../../../api/object/api-error.ts'
+import { printable } from '../../../mesh/logger/printable.ts'
+import { callsPath, decodeResponse, encodeRequest, type Part } from '../admin-api/wire.ts'
+import { commandHeaders } from '../admin-socket/client.ts'
+import { CommandError } from '../command.ts'
+import type { ClusterConnection } from './cluster-connection.ts'
+
+/** Where a command's calls go, if not to the node on this machine. */
+export interface RemoteTarget {
+  /** By default, the node at the other end of the connection. */
+  node?: string
+  /** The connection is root's socket, which serves only admin calls, and not the API of a kubeconfig. */
+  isSocket: boolean
+  /** Connects on first use. */
+  connection(): Promise<ClusterConnection>
+}
+
+/** A call has failed. `code` is an HTTP status: after 502 the outcome is unknown, and 503 may pass. */
+export class RemoteCallError extends CommandError {
+  constructor(
+    readonly code: number,
+    message: string,
+  ) {
+    super(message.split('\n').map(printable).join('\n'))
+  }
+}
+
+export async function* remoteCall(target: RemoteTarget, name: string, request: unknown): AsyncGenerator<Part> {
+  const connection = await target.connection()
+  const ending = new AbortController()
+  try {
+    const query = target.node === undefined ? '' : `?node=${encodeURIComponent(target.node)}`
+    const init = { method: 'POST', headers: commandHeaders(), body: encodeRequest(request), signal: ending.signal }
+    const response = await connection.fetch(`${callsPath}${name}${query}`, init)
+    if (!response.headers.get('content-type')?.startsWith('application/jsonl'))
+      throw await refusalOf(response, connection)
+    const reader = response.body!.getReader()
+    yield* decodeResponse(async () => (await reader.read()).value, connection.name)
+    // Reading to the end keeps the connection for the next call.
+    await reader.read().catch(() => undefined)
+  } catch (error) {
+    throw error instanceof ApiError ? new RemoteCallError(error.code, error.message) : error
+  } finally {
+    ending.abort()
+  }
+}
+
+export async function refusalOf(response: Response, { name }: ClusterConnection): Promise<RemoteCallError> {
+  const { status } = response
+  if (status === 401)
+    return new RemoteCallError(401, `${name} does not accept these credentials: they have expired or were revoked`)
+  const { message, error } = Object(await response.json().catch(() => undefined))
+  const unserved = `${name} does not serve this request (HTTP ${status}): it is not Skein, or runs an older release`
+  return new RemoteCallError(status, String(message ?? error ?? unserved))
+}
