@@ -61,7 +61,7 @@ export class Absence {
     const attempt = () => marks(membership, linked, unseen, clock.nowMs())
     if (this.#writing !== undefined || !('changes' in attempt())) return
     this.#writing = membership
-      .change('who is gone', attempt)
+      .change('record absent nodes', attempt)
       // Tried again at the next look.
       .catch((error: Error) => log.debug('absent nodes could not be recorded', { error: error.message }))
       .finally(() => {

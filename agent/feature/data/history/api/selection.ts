@@ -37,6 +37,10 @@ const fields: Record<string, (value: string, request: LogRequest) => Partial<Log
       `spec.since: expected a duration such as 2h or a time such as 2026-01-31T08:00:00Z, not "${value}"`,
     )
   },
+  'spec.authors'(value) {
+    if (value === 'users' || value === 'all') return { isByUsers: value === 'users' }
+    throw badRequest(`spec.authors: expected users or all, not "${value}"`)
+  },
   'spec.loops'(value) {
     if (value === 'folded' || value === 'each') return { isAll: value === 'each' }
     throw badRequest(`spec.loops: expected folded or each, not "${value}"`)

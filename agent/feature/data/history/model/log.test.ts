@@ -131,3 +131,14 @@ test('a status that was reported for months is followed back bit by bit', async 
   }
   expect(last.operations.map(({ revision, user }) => [revision, user])).toEqual([[1, 'ann']])
 })
+
+test("Skein's own changes can be left out, and then do not count towards the limit", async () => {
+  const history: Written[] = [
+    ...rollout,
+    { by: 'system:skein:manifests' },
+    { by: 'system:serviceaccount:flux-system:kustomize-controller' },
+    { by: 'system:skein:merge', what: 'merge configmaps shop/a' },
+    ...['system:mesh', 'system:skein', 'system:skein:notify', 'system:skein-addresses'].map((by) => ({ by })),
+  ]
+  expect(shown(await ask(history, { isByUsers: true, limit: 5 })).join(' ')).toBe('9,0 8,0 7,0 4,0 1,3')
+})

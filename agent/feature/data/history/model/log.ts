@@ -1,7 +1,7 @@
 import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../../mesh/store/store.ts'
 import type { KeyRange, OperationPosition } from '../../../../../mesh/store/view/rows.ts'
-import { Origins, type Outline, type PastReader } from './origins.ts'
+import { isBySkein, Origins, type Outline, type PastReader } from './origins.ts'
 import { slicesOf } from './query-context.ts'
 
 export interface LogQuery {
@@ -15,6 +15,8 @@ export interface LogQuery {
   author?: string
   /** List each controller operation separately, instead of counting it with its cause. */
   isAll?: boolean
+  /** Leave out the lines for Skein's own changes. */
+  isByUsers?: boolean
   limit: number
   /** Unreadable operations are left out, and their effects are listed separately. By default all are readable. */
   mayRead?(operation: Outline): Promise<boolean>
@@ -49,7 +51,7 @@ export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOpe
     if (operation === undefined || (after > 0 && !isWithin(operation, ranges)) || !(await mayRead(operation))) return
     const cause = isAll ? operation : await origins.of(operation)
     const origin = cause === operation || (await mayRead(cause)) ? cause : operation
-    if (!isAsked(origin)) return
+    if (!isAsked(origin) || (query.isByUsers && isBySkein(origin))) return
     const line = found.get(origin.revision) ?? { operation: origin, loops: 0 }
     if (origin !== operation) line.loops++
     found.set(origin.revision, line)

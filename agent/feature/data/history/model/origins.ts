@@ -15,6 +15,15 @@ export function isByController({ author, term, cause }: Pick<PastOperation, 'aut
   return term !== undefined || cause !== undefined || ownParts.test(author.user)
 }
 
+/** Manifests and imports apply what users wrote. */
+const ownAuthors = /^system:(mesh$|skein\b(?!:(manifests|import)$))/
+
+/** Whether Skein made the change on its own, rather than a user or a user's program. */
+export function isBySkein(operation: Pick<PastOperation, 'author' | 'term' | 'cause' | 'message'>): boolean {
+  if (['merge', 'hold'].includes(decodeOperationKind(operation.message).verb)) return false
+  return isByController(operation) || ownAuthors.test(operation.author.user)
+}
+
 /** The key of the operation's main object. Side effects, such as an IP allocation or a quota charge, come before it. */
 export function subjectOf({ changes }: Pick<PastOperation, 'changes'>): string {
   return (changes.findLast(({ key }) => nameOf(key) !== undefined) ?? changes[0])?.key ?? ''

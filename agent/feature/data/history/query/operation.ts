@@ -10,7 +10,7 @@ import { closedSecret } from '../model/permissions.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { gitOpsTools, reasonsIn } from '../model/reason.ts'
 import { keyOf, nameOf, parsedObject } from '../model/stored-object.ts'
-import type { Moment, ObjectDiff, ShownOperation } from '../shared/kinds.ts'
+import { type Moment, nameText, type ObjectDiff, type ShownOperation } from '../shared/kinds.ts'
 
 type HistoryStore = Pick<ReplicatedStore, 'past' | 'revision' | 'compacted'>
 
@@ -45,6 +45,8 @@ export async function described(inquiry: QueryContext, operation: Outline): Prom
   const key = changes.length === 1 ? changes[0]!.key : ''
   const head = { revision, time: timeText(timeMs), user: author.user, node: author.peer }
   const shown: ShownOperation = { ...head, ...parseMessage(operation.message), object: nameOf(key), cause }
+  // Some features store their keys without a message.
+  shown.message ||= `update ${shown.object ? nameText(shown.object) : `internal records (${key.split('/')[0]})`}`
   if (shown.reason === undefined && reasons.length > 0) {
     // An annotation stays on its object, so it is the reason only for the change that wrote it.
     const earlier = reasonsIn((await inquiry.past.valueAt(key, revision - 1))?.value)

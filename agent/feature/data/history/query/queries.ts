@@ -15,6 +15,7 @@ export interface LogRequest extends Scope {
   sinceMs?: number
   author?: string
   isAll?: boolean
+  isByUsers?: boolean
   limit: number
 }
 
@@ -33,12 +34,12 @@ const looks = new FairSemaphore(2, 1)
 
 export async function log(inquiry: QueryContext, request: LogRequest): Promise<LogAnswer> {
   const { store } = inquiry
-  const { before = store.revision + 1, sinceMs = 0, author, isAll, limit, ...scope } = request
+  const { before = store.revision + 1, sinceMs = 0, author, isAll, isByUsers, limit, ...scope } = request
   if (!(limit > 0 && limit <= maxLines)) throw new AdminRefusal(`--limit: 1 to ${maxLines}`)
   if (before <= store.revision) await assertKept(store, before)
   assertPast(inquiry, sinceMs)
   const ranges = await rangesOf(inquiry, scope)
-  const answer = await describedLog(inquiry, { before, sinceMs, author, isAll, limit, ranges })
+  const answer = await describedLog(inquiry, { before, sinceMs, author, isAll, isByUsers, limit, ranges })
   if (answer.operations.length === 0) await assertKnown(inquiry, scope, ranges)
   return answer
 }
@@ -61,7 +62,7 @@ async function describedLog(inquiry: QueryContext, query: LogQuery): Promise<Log
  */
 export async function* followOperations(
   inquire: () => QueryContext,
-  { author, isAll, ...scope }: LogRequest,
+  { author, isAll, isByUsers, ...scope }: LogRequest,
   after: Revision,
   signal: AbortSignal,
 ): AsyncGenerator<{ operations: LoggedOperation[]; revision: Revision }> {
@@ -69,7 +70,7 @@ export async function* followOperations(
     const inquiry = inquire()
     const { store } = inquiry
     const revision = Math.min(store.revision, seen + maxReadOperations - 2)
-    const query = { before: revision + 1, after: seen, author, isAll, limit: maxLines }
+    const query = { before: revision + 1, after: seen, author, isAll, isByUsers, limit: maxLines }
     // A query makes the store write its database, so it is skipped while nothing changes. The ranges are recomputed
     // each time, because a kind may have got its first object.
     const look = async () => await describedLog(inquiry, { ...query, ranges: await rangesOf(inquiry, scope) })

@@ -40,7 +40,8 @@ async function followTimeline(fieldSelector: string, count: number, live: Live<T
   let page = await list({})
   const { resourceVersion } = page.metadata
   const listed = [...page.items]
-  while (listed.length < count && page.metadata.continue) {
+  // A request scans up to 10,000 operations. If few of them match, the user decides whether to search further.
+  for (let left = count / pageSize; left > 0 && listed.length < count && page.metadata.continue; left--) {
     page = await list({ continue: page.metadata.continue })
     listed.push(...page.items)
   }
@@ -60,7 +61,9 @@ async function followTimeline(fieldSelector: string, count: number, live: Live<T
 
 export function useTimeline(scope: HistoryScope, withLoops: boolean) {
   const [count, setCount] = useState(pageSize)
-  const selector = Object.entries({ ...scope, loops: withLoops ? 'each' : 'folded' })
+  // Some objects, such as Nodes, have only changes by Skein.
+  const authors = withLoops || scope.object ? 'all' : 'users'
+  const selector = Object.entries({ ...scope, authors, loops: withLoops ? 'each' : 'folded' })
     .flatMap(([name, value]) => (value ? fieldIs(`spec.${name}`, value) : []))
     .join(',')
   // While more are fetched, those that were there stay.

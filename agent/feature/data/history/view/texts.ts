@@ -2,9 +2,9 @@
 export const words = {
   title: 'History',
   why: 'Cause of the current state',
-  none: 'No changes are recorded.',
+  none: 'No changes were found.',
   older: 'Show older changes',
-  withLoops: 'Show changes by controllers',
+  withLoops: "Show Skein's own changes",
   loops: (count: number) => (count === 1 ? 'led to one more change' : `led to ${count} more changes`),
   changes: { created: 'Created', changed: 'Changed', deleted: 'Deleted' },
   namespace: (name: string) => `namespace ${name}`,
