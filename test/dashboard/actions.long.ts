@@ -73,7 +73,7 @@ afterAll(async () => {
 })
 
 test('a server joins with a downloaded token, and another token is revoked', async () => {
-  await visit.go('node-removal')
+  await visit.go('servers')
   await visit.click('Add a server')
   await visit.click('Create a join token')
   const [download] = await Promise.all([
@@ -84,7 +84,7 @@ test('a server joins with a downloaded token, and another token is revoked', asy
   await visit.confirm('Done')
   chmodSync(await download.path(), 0o600)
   await s2.up(['--join', await download.path()])
-  await visit.sees('Connected', row('s2'))
+  await visit.sees('Ready', row('s2'))
   await s1.token()
   await visit.click('Refresh')
   await visit.click('Revoke')
@@ -273,7 +273,7 @@ test('a copied volume fails over when its primary is off', async () => {
 })
 
 test('removing a server shows what is lost, and its volume is then restored in place', async () => {
-  await visit.go('node-removal')
+  await visit.go('servers')
   await visit.click('Remove', row('s2'))
   await visit.sees('the local volume of PVC default/stock', 'dialog')
   await visit.fill({ 'to confirm': 's2' })

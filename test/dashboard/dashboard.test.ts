@@ -73,8 +73,10 @@ test('the imports view shows what an import waits for', async () => {
   await visit.sees('abandoned')
 })
 
-test('the mesh view shows the leader', async () => {
-  await visit.go('mesh')
+test.each(['servers', 'mesh', 'node-removal', 'list/nodes'])('#/%s shows the servers and the leader', async (route) => {
+  await visit.go('features')
+  await visit.sees('More features', 'h1')
+  await visit.go(route)
   await visit.sees('s1 is the leader')
 })
 
@@ -103,12 +105,18 @@ test('an edit in the YAML editor reaches the API', async () => {
 
 test("a feature's view is in the navigation and the palette, with its styles", async () => {
   await visit.go('overview')
-  const entries = visit.page.locator('nav.side a')
-  expect(await entries.allTextContents()).toEqual(expect.arrayContaining(['Overview', 'History', 'All kinds']))
+  const listed = await visit.navigation()
+  expect(listed).toEqual(expect.arrayContaining(['overview', 'history', 'kinds', 'manifests', 'import']))
+  const unused = ['bgp', 'compose', 'helm', 'ingress', 'site-certificates', 'site-dns']
+  expect(unused.filter((route) => listed.includes(route))).toEqual([])
   await visit.keys('Control+k')
   await visit.page.locator('dialog input').fill('history')
   await visit.page.getByRole('option', { name: 'History', exact: true }).click()
   await visit.sees(/till/, '.operation')
+  const own = /system:(mesh|node|kube-|serviceaccount:kube-system|skein:(?!manifests|import))/
+  expect(await visit.page.locator('.operation', { hasText: own }).allTextContents()).toEqual([])
+  await visit.page.getByLabel("Show Skein's own changes").check()
+  await visit.sees(own, '.operation')
   expect(visit.page.url()).toEndWith('#/history')
   expect(await visit.page.evaluate('getComputedStyle(document.querySelector(".operation > summary")).display')).toBe(
     'grid',

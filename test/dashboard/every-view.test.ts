@@ -9,7 +9,7 @@ import { Lab } from '../lab/lab.ts'
 import { claim } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
-import { openSampleTabs } from './samples.ts'
+import { openSampleTabs, showFleet } from './samples.ts'
 import { apply } from './shop.ts'
 import { pageLink, Visit } from './visit.ts'
 
@@ -74,7 +74,7 @@ async function openEverything(visit: Visit, objects: string[]): Promise<string[]
     await visit.go(route)
     errors.push(...[...(await visit.errors()), ...visit.complaints.splice(0)].map((error) => `${route}: ${error}`))
   }
-  for (const route of new Set([...(await visit.routes('nav.side a')), ...featuresWith('page'), 'mesh', 'create']))
+  for (const route of new Set([...(await visit.navigation()), ...featuresWith('page'), 'sites', 'servers', 'create']))
     await open(route)
   const tabs: string[] = []
   for (const object of objects) {
@@ -91,9 +91,13 @@ async function openEverything(visit: Visit, objects: string[]): Promise<string[]
 
 test('an administrator opens every view without an error', async () => {
   const visit = await Visit.open(browser, await pageLink(server))
-  await visit.page.locator('nav.side a[href="#/list/nodes"]').waitFor({ state: 'attached' })
   const tabs = await openEverything(visit, [...ownObjects, 'nodes/-/s1'])
-  expect(await visit.routes('nav.side a')).toEqual(expect.arrayContaining(featuresWith('page')))
+  const listed = await visit.navigation()
+  const unused = featuresWith('page').filter((name) => !listed.includes(name))
+  expect(unused.sort()).toEqual(['autonomy', 'import', 'load-balancer', 'lock', 'manifests', 'storage-format'])
+  await visit.go('features')
+  await visit.sees('Address pools', 'main')
+  expect(await visit.routes('main a')).toEqual(expect.arrayContaining(unused))
   tabs.push(...(await openSampleTabs(visit)))
   // For a new tab, add an object that has it: above, or in samples.ts.
   expect(featuresWith('objectTab').filter((name) => !tabs.includes(name))).toEqual([])
@@ -103,13 +107,13 @@ test('an administrator opens every view without an error', async () => {
 test('so does a user who can list neither namespaces nor nodes', async () => {
   const visit = await Visit.open(browser, await pageLink(server, '--user', 'ann'))
   await visit.sees('workloads in shop')
-  const link = (route: string) => visit.page.locator(`nav.side a[href="#/${route}"]`)
-  await link('list/pods').waitFor({ state: 'attached' })
-  for (const route of ['mesh', 'list/nodes', 'list/namespaces']) await link(route).waitFor({ state: 'detached' })
+  const listed = await visit.navigation()
+  expect(listed).toEqual(expect.arrayContaining(['list/pods', 'helm', 'ingress']))
+  expect(['sites', 'servers', 'list/namespaces', 'compose'].filter((route) => listed.includes(route))).toEqual([])
   await openEverything(visit, ownObjects)
   await visit.go('ingress')
   await visit.sees('till:80', 'table')
-  await visit.go('mesh')
+  await visit.go('servers')
   await visit.sees('This page needs the permission to list nodes')
   await visit.close()
 })
@@ -121,6 +125,8 @@ test('pages show their data, also on a phone', async () => {
   await until('the name is listed', async () => (await server.ask('dns', 'list')).includes('printer.local'))
   for (const [route, text] of Object.entries({
     compose: '127.0.0.1:8053:53/udp',
+    sites: 'till',
+    features: 'Imports',
     connect: 'active',
     bgp: 'uplink',
     'storage-format': 'uses the compact storage format',
@@ -138,7 +144,7 @@ test('pages show their data, also on a phone', async () => {
 test('the second half of a double click does not confirm a dialog', async () => {
   const visit = await Visit.open(browser, await pageLink(server))
   const { page } = visit
-  await visit.go('node-removal')
+  await visit.go('servers')
   await visit.click('Add a server')
   await page.getByRole('button', { name: 'Create a join token' }).dblclick()
   // The token is shown only once, and this button may appear under the pointer.
@@ -150,5 +156,27 @@ test('the second half of a double click does not confirm a dialog', async () => 
   expect(await page.getByText('0 of 1', { exact: true }).count()).toBe(1)
   expect(await page.locator('dialog').count()).toBe(1)
   await visit.confirm('Done')
+  await visit.close()
+})
+
+test('one site is the start page; fifty sites are a list, with the troubled ones first', async () => {
+  const visit = await Visit.open(browser, await pageLink(server))
+  await visit.sees('site-s1', 'h1')
+  await showFleet(visit)
+  await visit.sees('shop-49', '.gallery')
+  const order = await visit.page.locator('.gallery h2').allTextContents()
+  expect([order.length, ...order.slice(0, 4)]).toEqual([50, 'shop-31', 'shop-7', 'shop-1', 'shop-2'])
+  expect(await visit.routes('.site-links a')).toEqual([])
+  const problems = await visit.inspect('fifty-sites')
+  await visit.page.getByLabel('Filter').fill('till-7b')
+  await visit.page.locator('.gallery a', { hasText: '1 of 2 servers ready' }).click()
+  await visit.sees('No workload runs in this site.')
+  expect(await visit.routes('td:first-child a')).toEqual(['object/nodes/-/till-7a', 'object/nodes/-/till-7b'])
+  await visit.go('sites/closed')
+  await visit.sees('No server is in this site.')
+  await visit.go('servers')
+  await visit.sees('Rollback from 9.0.0: Progressing; s1 is restarting')
+  problems.push(...(await visit.inspect('fifty-servers')))
+  expect([...problems, ...visit.complaints]).toEqual([])
   await visit.close()
 })

@@ -32,7 +32,7 @@ async function memory(browser: Browser, server: Server, other: Server, label: st
   const visits: Visit[] = []
   const views = {
     overview: 'Leader',
-    mesh: 's2 – s3',
+    servers: 's2 – s3',
     workloads: 'nginx:1',
     'list/pods': 'in total',
     'object/deployments.apps/shop/till/logs': 'order',
@@ -61,14 +61,14 @@ const spawn = (command: string[]) => Bun.spawn(command, { stdout: 'ignore', stde
 const answers = `performance.getEntries().filter((one) => one.responseEnd)
   .map((one) => new URL(one.name).pathname + ' ' + Math.round(one.responseEnd)).join(', ')`
 
-/** From opening the link with an empty cache until the overview has its nodes, while that node takes writes. */
+/** From opening the link with an empty cache until the sites are listed, while that node takes writes. */
 async function firstView(browser: Browser, server: Server): Promise<void> {
   await using _writer = spawn(await making(server, 'configmaps', 5000, {}, ['--rate', '50/s']))
   const times: number[] = []
   for (let round = 0; round < 7; round++) {
     await using context = await browser.newContext()
     const page = await context.newPage()
-    await page.addInitScript(`window.firstView = ${Visit.drawing('td .badge')}`)
+    await page.addInitScript(`window.firstView = ${Visit.drawing('.gallery .tile')}`)
     const link = await pageLink(server)
     // Chromium still starts the processes of the new window, on the cores of the nodes.
     await Bun.sleep(2000)
@@ -101,7 +101,7 @@ async function scrolling(browser: Browser, server: Server): Promise<void> {
 
 async function death(browser: Browser, server: Server, victim: Server): Promise<void> {
   const visit = await Visit.open(browser, await pageLink(server))
-  await visit.go('mesh')
+  await visit.go('servers')
   await visit.sees('s2 – s3')
   await visit.sees('3 of 3 voters are reachable')
   const startMs = await visit.drawn('.member')

@@ -37,6 +37,7 @@ afterAll(async () => {
 })
 
 test('the overview says what hurts, leads to the reason, and sees it mended', async () => {
+  await visit.go('overview')
   await visit.sees('the container exits with an error')
   await visit.page.getByText('Deployment shop/receipts has 0 of 1 pods ready').click()
   await visit.sees('no printer answers', '.log')
@@ -46,7 +47,7 @@ test('the overview says what hurts, leads to the reason, and sees it mended', as
 })
 
 test('the mesh shows ways and votes, also between the other nodes', async () => {
-  await visit.go('mesh')
+  await visit.go('servers')
   await visit.sees(`${(await cluster.leader()).name} is the leader. 3 of 3 voters are reachable.`)
   await visit.sees('Direct', 'tr:has-text("s1 – s2")')
   for (const text of ['Hole-punched', / ms/]) await visit.sees(text, 'tr:has-text("s2 – s3")')
@@ -55,6 +56,14 @@ test('the mesh shows ways and votes, also between the other nodes', async () => 
     await cluster.servers[1]!.ask('network')
     return visit.page.locator('tr:has-text("s2 – s3")', { hasText: ' %' }).isVisible()
   })
+})
+
+test("a site's page shows only its own servers, pods and links", async () => {
+  await visit.page.locator('nav.side').getByText('site-s2').click()
+  await visit.sees('1 / 1', 'tr:has-text("sensors")')
+  await visit.sees('Hole-punched', 'tr:has-text("s2 – s3")')
+  expect(await visit.page.getByText('s1 – s3').count()).toBe(0)
+  expect(await visit.routes('[aria-label=Servers] td:first-child a')).toEqual(['object/nodes/-/s2'])
 })
 
 test('a workload is restarted and rolled back', async () => {
@@ -240,10 +249,12 @@ test.each([
   const own = await Visit.open(browser, visit.origin, options)
   const found = await own.barriers()
   await own.page.goto(await pageLink(server))
-  await own.sees('Pods running')
+  await own.sees('Sites', 'h1')
   const views = {
     overview: 'Leader',
-    mesh: 's2 – s3',
+    sites: 'site-s3',
+    'sites/site-s2': 's2 – s3',
+    servers: 's2 – s3',
     workloads: 'till',
     history: 'Revision',
     kinds: 'Lease',
@@ -318,7 +329,7 @@ test('a node is cordoned and drained, as far as disruption budgets allow', async
 
 test("a node's death is seen, and its return", async () => {
   const victim = cluster.servers[2]!
-  await visit.go('mesh')
+  await visit.go('servers')
   await visit.sees('3 of 3 voters are reachable')
   const startMs = performance.now()
   const seen = visit.drawn('.member.silent')
@@ -329,7 +340,7 @@ test("a node's death is seen, and its return", async () => {
   await visit.sees('one more loss stops all writes')
   await victim.start()
   await victim.ready()
-  await visit.go('mesh')
+  await visit.go('servers')
   await visit.sees('3 of 3 voters are reachable')
 })
 

@@ -1,5 +1,6 @@
 /** Objects with their own tabs that one node cannot have cheaply. The browser gets them instead of the API's response. */
 import { edgeLabel } from '../../api/object/edge-node.ts'
+import { siteLabel, verdictAnnotation } from '../../api/object/site.ts'
 import type { Visit } from './visit.ts'
 
 const samples = [
@@ -55,4 +56,28 @@ export async function openSampleTabs(visit: Visit): Promise<string[]> {
     await visit.sees(shows, 'main')
   }
   return samples.map(({ tab }) => tab)
+}
+
+function shopNode(shop: number, letter: string): object {
+  const verdict = shop === 31 ? 'cut-off' : shop === 7 && letter === 'b' ? 'dead' : undefined
+  const [labels, annotations] = [{ [siteLabel]: `shop-${shop}` }, { [verdictAnnotation]: verdict }]
+  const conditions = [{ type: 'Ready', status: verdict ? 'Unknown' : 'True' }]
+  return { metadata: { name: `till-${shop}${letter}`, labels, annotations }, status: { conditions } }
+}
+
+/** Adds 49 shops with two Nodes each, and a rollback. The real Node arrives through the watch. */
+export async function showFleet({ page }: Visit): Promise<void> {
+  const status = { phase: 'Progressing', version: '9.0.0', goal: 'a/b/back/0', message: 's1 is restarting' }
+  const lists = {
+    'api/v1/nodes': Array.from({ length: 49 }, (_, at) => [shopNode(at + 1, 'a'), shopNode(at + 1, 'b')]).flat(),
+    'apis/skein.local/v1/upgrades': [{ metadata: { name: 'cluster' }, status }],
+  }
+  for (const [path, items] of Object.entries(lists)) {
+    await page.route(
+      ({ pathname }) => pathname === `/kubernetes/${path}`,
+      (route) => route.fulfill({ json: { metadata: {}, items } }),
+    )
+  }
+  await page.reload()
+  await page.getByText('site-s1', { exact: true }).first().waitFor()
 }

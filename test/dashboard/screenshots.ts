@@ -28,13 +28,9 @@ async function tour(browser: Browser, server: Server): Promise<void> {
   await visit.go('history')
   await visit.page.locator('summary', { hasText: 'shop/hours' }).first().click()
   await show('history', 'history', 'closes')
-  await visit.go('node-removal')
-  await visit.click('Remove', 'tr:has-text("s3")')
-  await visit.sees('High availability', 'dialog')
-  await shoot(visit, 'servers')
-  await visit.click('Cancel')
+  await show('site', 'sites/lyon', 'sensors', 'No volume', /i \/ .*Gi/)
   await visit.page.emulateMedia({ colorScheme: 'dark' })
-  await show('mesh', 'mesh', 's2 – s3')
+  await show('servers', 'servers', 's2 – s3', 'Remove', /i \/ .*Gi/)
   await show('logs', 'object/deployments.apps/shop/till/logs', 'order 125')
   await visit.go('object/deployments.apps/shop/web/yaml')
   await visit.retype('replicas: 3', 'replicas: -3')
@@ -42,8 +38,8 @@ async function tour(browser: Browser, server: Server): Promise<void> {
   await visit.sees('replicas', '[data-fault]')
   await shoot(visit, 'editor')
   const small = await Visit.open(browser, await pageLink(server), { ...phone, reducedMotion: 'reduce' })
-  await small.sees('shop/receipts')
-  await small.sees('Leader')
+  await small.sees('lyon', '.gallery')
+  await small.errors()
   await shoot(small, 'phone')
 }
 
@@ -51,6 +47,8 @@ const cluster = await ClusterOfThree.open('screenshots')
 try {
   const server = cluster.servers[0]!
   await openShop(server)
+  for (const [index, name] of ['office', 'lyon', 'porto'].entries())
+    await server.ask('site', 'rename', `site-s${index + 1}`, name)
   await using browser = await openBrowser(server.host)
   await tour(browser, server)
 } finally {

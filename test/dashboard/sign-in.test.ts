@@ -84,7 +84,8 @@ test('an administrator sees the state of the keys and of disk encryption', async
     Keys: 'Secrets are encrypted at rest',
     'Disk encryption': 'Not encrypted',
   })) {
-    await visit.page.getByRole('link', { name: page, exact: true }).click()
+    await visit.go('features')
+    await visit.page.getByRole('link', { name: page }).click()
     await visit.sees(text)
     expect(await visit.barriers()).toEqual([])
   }

@@ -63,6 +63,15 @@ export class Visit {
     return this.page.evaluate(`[...document.querySelectorAll('${selector}')].map((link) => link.hash.slice(2))`)
   }
 
+  /** Opens all sections of the navigation, and returns the routes of its entries. */
+  async navigation(): Promise<string[]> {
+    await this.errors()
+    const closed = this.page.locator('.sections button[aria-expanded=false]')
+    while ((await closed.count()) > 0) await closed.first().click()
+    await this.errors()
+    return this.routes('nav.side a')
+  }
+
   /** Fills the open dialog's fields, by their labels. */
   async fill(values: Record<string, string>): Promise<void> {
     for (const [label, value] of Object.entries(values)) await this.page.locator('dialog').getByLabel(label).fill(value)

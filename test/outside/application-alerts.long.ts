@@ -60,6 +60,7 @@ test('a crash loop, a failed Job and a full volume are alerted, and leave the ex
   expect(await server.ask('status', '--strict')).toContain('workload-crash-loop')
   await using browser = await openBrowser(server.host)
   const visit = await Visit.open(browser, await pageLink(server))
+  await visit.go('overview')
   await visit.sees('pvc-nearly-full')
   await visit.sees(/^Job default\/web has failed/)
   expect(await visit.page.getByText('Job default/web has failed').count()).toBe(1)

@@ -4,12 +4,13 @@ import {
   Failure,
   type FeatureView,
   Heading,
+  hasAny,
   kindAt,
   linkToObject,
   Table,
   useCollection,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type Unlocker, unlockersOf, unlockerText } from '../shared/summary.ts'
+import { lockAnnotation, type Unlocker, unlockersOf, unlockerText } from '../shared/summary.ts'
 
 interface Row {
   key: string
@@ -60,8 +61,12 @@ export const view: FeatureView = {
   page: {
     title: 'Disk encryption',
     icon: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
-    section: 'security',
+    section: 'storage',
     needs: () => ({ verb: 'list', resource: 'nodes' }),
+    optional: {
+      purpose: 'Protect the data on a stolen server. Start with skein lock.',
+      isInUse: () => hasAny(nodeKind, {}, lockAnnotation),
+    },
     Component: DiskEncryption,
   },
 }

@@ -8,6 +8,7 @@ import {
   Failure,
   type FeatureView,
   Heading,
+  hasAny,
   kindAt,
   linkToObject,
   Table,
@@ -87,6 +88,10 @@ export const view: FeatureView = {
     section: 'applications',
     icon: 'M4 13h7v7H4zM13 13h7v7h-7zM8.5 4h7v7h-7z',
     needs: (namespace) => ({ verb: 'list', group: '', resource: 'pods', namespace }),
+    optional: {
+      purpose: 'Run Docker Compose files. Start with skein up.',
+      isInUse: (namespace) => hasAny(podKind, { namespace, labelSelector: serviceLabel }),
+    },
     Component: Projects,
   },
 }

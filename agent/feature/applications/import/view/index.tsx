@@ -5,6 +5,7 @@ import {
   Failure,
   type FeatureView,
   Heading,
+  hasAny,
   kindAt,
   useCollection,
 } from '../../../operations/dashboard/browser/view-api.ts'
@@ -62,6 +63,10 @@ export const view: FeatureView = {
     icon: 'M12 3v12M7 10l5 5 5-5M4 17v4h16v-4',
     section: 'cluster',
     needs: () => ({ verb: 'list', group: '', resource: 'configmaps', namespace: recordNamespace }),
+    optional: {
+      purpose: 'Migrate from a k3s or kubeadm cluster. Start with skein import.',
+      isInUse: () => hasAny(configMapKind, { namespace: recordNamespace, labelSelector: recordKey }),
+    },
     Component: Imports,
   },
 }

@@ -6,6 +6,7 @@ import {
   type FeatureView,
   fieldIs,
   Heading,
+  hasAny,
   kindAt,
   Table,
   useCollection,
@@ -61,6 +62,10 @@ export const view: FeatureView = {
     icon: 'M6 3h8l4 4v14H6zM9 12h6M9 16h6',
     section: 'applications',
     needs: () => ({ verb: 'list', resource: 'secrets', namespace: recordNamespace }),
+    optional: {
+      purpose: 'Apply the files in /etc/skein/manifests automatically.',
+      isInUse: () => hasAny(secretKind, { namespace: recordNamespace, fieldSelector: fieldIs('type', recordType) }),
+    },
     Component: Manifests,
   },
 }

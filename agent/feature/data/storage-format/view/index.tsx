@@ -6,6 +6,9 @@ export const view: FeatureView = {
     icon: 'M9 3h10v18H5V7zM10 7v3M13 7v3M16 7v3',
     section: 'storage',
     needs: () => callAccess('get', 'storage-format-status'),
+    optional: {
+      purpose: 'See how much each node writes to disk, and whether the cluster uses the compact format.',
+    },
     Component: lazyComponent(async () => (await import('./overview.tsx')).Overview),
   },
 }

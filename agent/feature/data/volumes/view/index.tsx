@@ -8,4 +8,5 @@ export const view: FeatureView = {
     needs: (namespace) => ({ verb: 'list', resource: 'persistentvolumeclaims', namespace }),
     Component: lazyComponent(async () => (await import('./volumes.tsx')).Volumes),
   },
+  SiteCard: lazyComponent(async () => (await import('./volumes.tsx')).SiteVolumes),
 }

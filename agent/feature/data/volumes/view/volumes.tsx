@@ -13,6 +13,7 @@ import {
   refreshes,
   requestApi,
   Search,
+  type SiteScope,
   Table,
   useAllowed,
   useLive,
@@ -36,12 +37,12 @@ const isChanging = ({ state, copies }: VolumeSummary) =>
   state === 'creating' || state === 'moving' || copies.some(({ transfer }) => transfer)
 
 /** A report queries nodes in other sites, so it is repeated only while there is progress to watch. */
-function useReport() {
+function useReport(isShown: (volume: VolumeSummary) => boolean = () => true) {
   const namespace = useLive(chosenNamespace)
   const request = useLive(refreshes)
   const { value, error } = useResponse(() => requestReport(namespace), [namespace, request])
   useEffect(() => {
-    if (!value?.summaries.some(isChanging)) return undefined
+    if (!value?.summaries.filter(isShown).some(isChanging)) return undefined
     const timer = setInterval(() => {
       if (document.hidden) return
       clearInterval(timer)
@@ -107,5 +108,34 @@ export function Volumes() {
         </Card>
       )}
     </>
+  )
+}
+
+/** The volumes that have their primary or a copy in the site. */
+export function SiteVolumes({ nodes }: SiteScope) {
+  const isHere = ({ primary = '', copies }: VolumeSummary): boolean =>
+    nodes.includes(primary) || copies.some(({ node }) => nodes.includes(node))
+  const { report, error } = useReport(isHere)
+  const actions = (
+    <>
+      {report && <span class="muted">As of {clockText(report.time)}</span>}
+      <RefreshButton />
+    </>
+  )
+  return (
+    <Card title="Volumes" actions={actions}>
+      {error ? (
+        <Failure error={error} />
+      ) : (
+        <Table<Row<VolumeSummary>>
+          label="Volumes"
+          items={report?.summaries.filter(isHere).map((one) => ({ ...one, key: one.name })) ?? []}
+          columns={volumeColumns}
+          empty="No volume is stored in this site."
+          isLoading={!report}
+          link={link}
+        />
+      )}
+    </Card>
   )
 }

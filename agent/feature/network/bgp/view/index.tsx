@@ -7,11 +7,12 @@ import {
   Failure,
   type FeatureView,
   Heading,
+  hasAny,
   kindAt,
   Table,
   useCollection,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type Session, sessionsOf, stateText } from '../shared/sessions.ts'
+import { type Session, sessionsAnnotation, sessionsOf, stateText } from '../shared/sessions.ts'
 
 type Row = Session & { key: string; node: string }
 
@@ -71,6 +72,10 @@ export const view: FeatureView = {
     icon: 'M8 4h8v5H8zM12 9v11M5 20v-6h14v6',
     section: 'network',
     needs: () => ({ verb: 'list', group: '', resource: 'nodes' }),
+    optional: {
+      purpose: 'Announce Service addresses to routers. Start with skein bgp add.',
+      isInUse: () => hasAny(nodeKind, {}, sessionsAnnotation),
+    },
     Component: Sessions,
   },
 }

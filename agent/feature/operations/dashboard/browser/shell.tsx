@@ -10,10 +10,11 @@ import type { Page } from './extension/feature-view.ts'
 import { Navigation } from './navigation.tsx'
 import { ObjectView } from './object/object.tsx'
 import { remembered, useLive, useResponse } from './state/live.ts'
-import { chosenNamespace, linkTo, route } from './state/route.ts'
+import { chosenNamespace, linkTo } from './state/route.ts'
 import { texts } from './text/texts.ts'
+import { Features } from './view/features.tsx'
 import { EventList, KindList } from './view/kinds.tsx'
-import { pages } from './view/pages.ts'
+import { pages, useShownRoute } from './view/pages.ts'
 import { Palette } from './view/palette.tsx'
 import { OpenDialog } from './widget/action.tsx'
 import { Choice } from './widget/controls.tsx'
@@ -59,7 +60,8 @@ function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: 
   // A kind that is not known may have been defined since.
   const { value, error } = useResponse(async () => (kinds.length === 0 || (isOfKind && !kind) ? discover() : kinds), [])
   if (view === 'create') return <Create />
-  if (!isOfKind) return <PermittedPage {...(pages.find((page) => page.name === view) ?? pages[0]!)} />
+  if (view === 'features') return <Features />
+  if (!isOfKind) return <PermittedPage {...pages.find((page) => page.name === view)!} />
   if (!kind) return error ? <Failure error={error} /> : <Empty isLoading={!value}>{texts.kinds.unknown(id)}</Empty>
   if (view === 'list') return id === 'events' ? <EventList /> : <KindList kind={kind} />
   return <ObjectView {...{ kind, name, tab }} namespace={kind.isNamespaced ? namespace : undefined} />
@@ -135,7 +137,7 @@ function Messages() {
 }
 
 export function Shell({ session }: { session: SessionInfo }) {
-  const parts = useLive(route)
+  const parts = useShownRoute()
   const main = useRef<HTMLElement>(null)
   // The tabs of one object are one view.
   const place = parts.slice(0, 4).join('/')
@@ -146,9 +148,7 @@ export function Shell({ session }: { session: SessionInfo }) {
       <Navigation {...{ session, parts }} />
       <Toolbar session={session} />
       <main key={place} ref={main} tabIndex={-1}>
-        <Contained>
-          <View parts={parts} />
-        </Contained>
+        <Contained>{parts.length > 0 ? <View parts={parts} /> : <Empty isLoading />}</Contained>
       </main>
       <OpenDialog />
       <Messages />

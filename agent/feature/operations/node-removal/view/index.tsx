@@ -1,11 +1,20 @@
-import { callAccess, type FeatureView, lazyComponent } from '../../dashboard/browser/view-api.ts'
+import { ActionButton, type FeatureView } from '../../dashboard/browser/view-api.ts'
+import { AddServer } from './join.tsx'
+import { RemoveServer } from './remove.tsx'
+import { JoinTokens } from './tokens.tsx'
 
 export const view: FeatureView = {
-  page: {
-    title: 'Servers',
-    icon: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.1M8 16.5h.1',
-    section: 'cluster',
-    needs: () => callAccess('get', 'node-list'),
-    Component: lazyComponent(async () => (await import('./servers.tsx')).Servers),
+  servers: {
+    Action: () => (
+      <ActionButton call="token-create" look="primary" dialog={<AddServer />}>
+        Add a server
+      </ActionButton>
+    ),
+    RowAction: ({ name }) => (
+      <ActionButton call="node-drain-remove" dialog={<RemoveServer name={name} />}>
+        Remove
+      </ActionButton>
+    ),
+    Below: JoinTokens,
   },
 }

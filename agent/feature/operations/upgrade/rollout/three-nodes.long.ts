@@ -84,7 +84,7 @@ test('the previous release repairs the pod network', async () => {
 test('the dashboard shows the failure', async () => {
   await using browser = await openBrowser(scene.first.host)
   const visit = await Visit.open(browser, await pageLink(scene.first))
-  await visit.go('object/upgrades.skein.local/-/cluster/upgrade')
+  await visit.go('servers')
   await visit.sees('the health check', 'table')
   if (process.env.SKEIN_SCREENSHOT) await visit.page.screenshot({ path: process.env.SKEIN_SCREENSHOT })
   expect([await visit.barriers(), visit.complaints]).toEqual([[], []])

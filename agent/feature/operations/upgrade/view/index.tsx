@@ -1,5 +1,6 @@
 import {
   Badge,
+  Card,
   type Column,
   Empty,
   type FeatureView,
@@ -14,6 +15,7 @@ import { type NodeReport, type Upgrade, upgrades } from '../shared/kind.ts'
 type Row = Pick<NodeReport, 'phase' | 'version' | 'message'> & { key: string }
 
 const nodeKind = kindAt('v1', 'nodes', 'Node')
+const upgradeKind = kindAt(`${upgrades.group}/${upgrades.version}`, upgrades.resource, upgrades.kind)
 
 const tones = {
   Pending: 'quiet',
@@ -30,7 +32,7 @@ const columns: Column<Row>[] = [
   { title: 'Node', width: 20, value: ({ key }) => key },
   {
     title: 'Status',
-    width: 12,
+    width: 18,
     value: ({ phase }) => phase,
     show: ({ phase }) => <Badge tone={tones[phase]}>{phase}</Badge>,
   },
@@ -38,7 +40,12 @@ const columns: Column<Row>[] = [
   { title: 'Message', width: 50, value: ({ message }) => message, isMinor: true },
 ]
 
-function Progress({ object }: Subject) {
+function summaryOf({ status = {} }: Upgrade): string {
+  const direction = status.goal?.includes('/back/') ? 'Rollback from' : 'Upgrade to'
+  return `${direction} ${status.version}: ${status.phase}; ${status.message}`
+}
+
+function Progress({ object }: Pick<Subject, 'object'>) {
   const { status } = object as unknown as Upgrade
   // A node that has been offline since the start is not in the status.
   const names = useCollection(nodeKind, {}).rows.map((row) => row.object.metadata.name!)
@@ -50,7 +57,7 @@ function Progress({ object }: Subject) {
   })
   return (
     <>
-      <p>{`Upgrade to ${status.version}: ${status.phase}; ${status.message}`}</p>
+      <p>{summaryOf(object as unknown as Upgrade)}</p>
       <Table<Row>
         label="Nodes"
         items={rows}
@@ -61,10 +68,25 @@ function Progress({ object }: Subject) {
   )
 }
 
+/** A finished upgrade or rollback takes one line, and a confirmed upgrade is not shown. */
+function CurrentUpgrade() {
+  const object = useCollection(upgradeKind, {}).rows[0]?.object
+  const phase = object?.status?.phase
+  if (!object || phase === 'Confirmed') return null
+  if (phase === 'Upgraded' || phase === 'RolledBack')
+    return <p class="note quiet">{summaryOf(object as unknown as Upgrade)}</p>
+  return (
+    <Card title="Upgrade">
+      <Progress object={object} />
+    </Card>
+  )
+}
+
 export const view: FeatureView = {
+  servers: { Above: CurrentUpgrade },
   objectTab: {
     title: 'Progress',
     Component: Progress,
-    appliesTo: ({ kind }) => kind.id === `${upgrades.resource}.${upgrades.group}`,
+    appliesTo: ({ kind }) => kind.id === upgradeKind.id,
   },
 }

@@ -41,7 +41,7 @@ export async function handleRequest(
     const status = await conflicts.resolve(request.spec as unknown as ResolutionSpec, call.writeContext())
     return unauditedResponse(call, { ...request, status }, 201)
   }
-  await readNewest(registry, call.warnBehind)
+  if (call.query.get('resourceVersion') !== '0') await readNewest(registry, call.warnBehind)
   const metadata = { resourceVersion: String(registry.store.revision) }
   const found = verb === 'get' ? [await conflicts.get(name)] : selected(await conflicts.list(), call.query)
   const { as } = call.format

@@ -11,6 +11,25 @@ export interface FeatureView {
   page?: Page
   /** A tab on every object's page, at `#/object/KIND/NAMESPACE/OBJECT/NAME`. */
   objectTab?: ObjectTab
+  /** Parts of the Servers page. */
+  servers?: ServersParts
+  /** A card on each site's page. */
+  SiteCard?: ComponentType<SiteScope>
+}
+
+export interface ServersParts {
+  /** In the heading. */
+  Action?: ComponentType
+  /** In the row of each server, except the server of this dashboard. */
+  RowAction?: ComponentType<{ name: string }>
+  Above?: ComponentType
+  Below?: ComponentType
+}
+
+export interface SiteScope {
+  site: string
+  /** The names of its nodes. */
+  nodes: string[]
 }
 
 export type Section = 'applications' | 'network' | 'storage' | 'cluster' | 'security'
@@ -21,7 +40,14 @@ export interface Page {
   icon: string
   Component: ComponentType
   /** Its place in the navigation. Default: `cluster`. */
-  section?: Section
+  section?: Section | 'top'
+  /** Keeps the page out of the navigation while its feature is not in use. The page "More features" always lists it. */
+  optional?: {
+    /** What the feature is for, in one sentence. */
+    purpose: string
+    /** Must not contact other nodes: see `hasAny`. Without it, the page is never in the navigation. */
+    isInUse?(namespace: string): Promise<boolean>
+  }
   /** Hides the page from users without this permission. `namespace` is the chosen one, or empty for all. */
   needs?(namespace: string): Access
 }

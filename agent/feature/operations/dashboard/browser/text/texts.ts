@@ -1,7 +1,14 @@
 /** The dashboard's texts. A feature's view keeps its own in its `texts.ts`. Messages from the cluster are shown unchanged. */
 export const texts = {
   language: 'en',
-  views: { overview: 'Overview', mesh: 'Mesh', workloads: 'Workloads', kinds: 'All kinds' },
+  views: {
+    overview: 'Overview',
+    sites: 'Sites',
+    servers: 'Servers',
+    features: 'More features',
+    workloads: 'Workloads',
+    kinds: 'All kinds',
+  },
   sections: {
     applications: 'Applications',
     network: 'Network',
@@ -19,7 +26,6 @@ export const texts = {
     persistentvolumeclaims: 'PVCs',
     configmaps: 'ConfigMaps',
     secrets: 'Secrets',
-    nodes: 'Nodes',
     namespaces: 'Namespaces',
     events: 'Events',
   },
@@ -52,6 +58,7 @@ export const texts = {
     tabTitle: (view: string) => `${view} · Skein`,
     navigation: 'Views',
     menu: 'More',
+    optionalPages: 'The navigation leaves these pages out until you need them.',
     notPermitted: (verb: string, resource: string, namespace?: string) =>
       `This page needs the permission to ${verb} ${resource} in ${namespace || 'the whole cluster'}.`,
     allNamespaces: 'All namespaces',
@@ -72,7 +79,7 @@ export const texts = {
     typeName: (name: string) => `Type ${name} to confirm`,
     interrupted: 'The connection ended before the node reported the result. Check the result before you try again.',
   },
-  palette: { title: 'Go to…', hint: 'A workload, pod, service, node or kind', keys: 'Ctrl K' },
+  palette: { title: 'Go to…', hint: 'A site, workload, pod, service, node or kind', keys: 'Ctrl K' },
   signIn: {
     title: 'Sign in to Skein',
     byProvider: 'With single sign-on',
@@ -149,6 +156,9 @@ export const texts = {
     },
     role: 'Role',
     version: 'Version',
+    title: 'Mesh',
+    tooMany: (limit: number) => `The map shows up to ${limit} servers. Use the filter to choose them.`,
+    noLinks: 'No server reports an open link.',
     links: 'Links',
     between: 'Link',
     way: 'Transport',
@@ -163,6 +173,22 @@ export const texts = {
         ? 'Losing one more voter stops all writes.'
         : `The cluster tolerates the loss of ${count} of them.`
     },
+  },
+  sites: {
+    only: "The cluster's only site",
+    unnamed: 'No site yet',
+    ready: (ready: number, all: number) => `${ready} of ${all} ${all === 1 ? 'server' : 'servers'} ready`,
+    uplink: 'Links to other sites',
+    workloads: (namespace: string) => (namespace ? `Workloads of the namespace ${namespace}` : 'Workloads'),
+    noWorkloads: 'No workload runs in this site.',
+    noServers: 'No server is in this site. The site may have been renamed.',
+  },
+  servers: {
+    unknownVersion: 'unknown',
+    versions: (counts: [version: string, count: number][]) =>
+      counts.length === 1
+        ? `Version: ${counts[0]![0]}.`
+        : `Versions: ${counts.map(([version, count]) => `${version} on ${count}`).join(', ')}.`,
   },
   workloads: {
     where: 'Runs on',

@@ -4,20 +4,19 @@ import { mapPlaces } from '../../model/map-places.ts'
 import type { MeshLink, MeshNode, MeshView } from '../../model/protocol.ts'
 import { useCollection } from '../cluster/collection.ts'
 import { nodes as nodeKind } from '../cluster/kinds.ts'
-import { useMesh } from '../cluster/mesh.ts'
 import { linkToObject } from '../state/route.ts'
 import { numberText } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
-import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
+import { Card } from '../widget/layout.tsx'
 import { type Column, Table } from '../widget/table.tsx'
-import { NodeTable } from './node-table.tsx'
-import { TrafficTable } from './traffic-table.tsx'
 
 const words = texts.mesh
 /** With more nodes, only the links of the node under the pointer are labelled. */
 const maxLabelled = 4
 /** With more, nodes are drawn small. */
 const maxLarge = 10
+/** With more, nodes would cover each other. */
+const maxDrawn = 30
 
 const latency = ({ roundTripMs }: MeshLink) => (roundTripMs === undefined ? '' : `${numberText(roundTripMs)} ms`)
 const loss = (link: MeshLink) => (link.loss === undefined ? '' : `${numberText(link.loss * 100)} %`)
@@ -92,7 +91,7 @@ const columns: Column<MeshLink & { key: string }>[] = [
   { title: words.detail, width: 36, isMinor: true, value: ({ detail = '' }) => detail },
 ]
 
-function quorumText(nodes: MeshNode[]): string {
+export function quorumText(nodes: MeshNode[]): string {
   const voters = nodes.filter(({ role }) => role !== 'learner')
   const answering = voters.filter(({ answers }) => answers).length
   const spare = answering - (Math.floor(voters.length / 2) + 1)
@@ -100,38 +99,29 @@ function quorumText(nodes: MeshNode[]): string {
   return [words.leads(leader), words.voters(answering, voters.length), words.spare(spare)].join(' ')
 }
 
-export function Mesh() {
-  const { view, error } = useMesh()
-  const links = view?.links.map((link) => ({ ...link, key: `${link.from} ${link.to}` })) ?? []
+export function LinkTable({ links, empty }: { links: MeshLink[]; empty?: string }) {
+  const items = links.map((link) => ({ ...link, key: `${link.from} ${link.to}` }))
   return (
-    <>
-      <Heading title={texts.views.mesh}>
-        <p role="status">{view && quorumText(view.nodes)}</p>
-      </Heading>
-      <Failure error={error} />
-      {!error && (
-        <Card>
-          {view ? <MeshMap {...view} /> : <Empty isLoading />}
-          <p class="legend">
-            {(Object.keys(words.ways) as MeshLink['way'][]).map((way) => (
-              <Way key={way} way={way} />
-            ))}
-            {view?.idleLinks ? <span>{words.idleLinks(view.idleLinks)}</span> : null}
-          </p>
-        </Card>
-      )}
-      {links.length > 0 && (
-        <Card>
-          <Table
-            label={words.links}
-            items={links}
-            columns={columns}
-            link={({ to }) => linkToObject('nodes', { name: to })}
-          />
-        </Card>
-      )}
-      {view && <NodeTable />}
-      {view && <TrafficTable nodes={view.nodes} />}
-    </>
+    <Table label={words.links} {...{ items, columns, empty }} link={({ to }) => linkToObject('nodes', { name: to })} />
+  )
+}
+
+/** The map of these nodes, and all their links. */
+export function Mesh({ view, names }: { view: MeshView; names: string[] }) {
+  const nodes = view.nodes.filter(({ name }) => names.includes(name))
+  const links = view.links.filter(({ from, to }) => names.includes(from) || names.includes(to))
+  const drawn = links.filter(({ from, to }) => names.includes(from) && names.includes(to))
+  if (view.nodes.length < 2 || nodes.length === 0) return null
+  return (
+    <Card title={words.title}>
+      {nodes.length > maxDrawn ? <p>{words.tooMany(maxDrawn)}</p> : <MeshMap {...view} nodes={nodes} links={drawn} />}
+      <p class="legend">
+        {(Object.keys(words.ways) as MeshLink['way'][]).map((way) => (
+          <Way key={way} way={way} />
+        ))}
+        {view.idleLinks ? <span>{words.idleLinks(view.idleLinks)}</span> : null}
+      </p>
+      <LinkTable links={links} empty={words.noLinks} />
+    </Card>
   )
 }

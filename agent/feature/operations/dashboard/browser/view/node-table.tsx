@@ -1,11 +1,8 @@
-import { edgeLabel } from '../../../../../../api/object/edge-node.ts'
-import { siteOf, verdictOf } from '../../../../../../api/object/site.ts'
-import { holds, sumOf } from '../../model/workload.ts'
-import { type Row, useCollection } from '../cluster/collection.ts'
+import { sumOf } from '../../model/workload.ts'
 import { nodes } from '../cluster/kinds.ts'
-import { useMesh } from '../cluster/mesh.ts'
+import { type Server, useServers } from '../cluster/servers.ts'
 import { useUsage } from '../cluster/usage.ts'
-import { linkToObject } from '../state/route.ts'
+import { linkTo, linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
 import { Badge, Use } from '../widget/indicators.tsx'
 import { Card } from '../widget/layout.tsx'
@@ -22,47 +19,74 @@ const tones = {
   lost: 'bad',
 } as const
 
-export function NodeTable() {
-  const { rows, isLoading } = useCollection(nodes, {})
+interface Props {
+  title?: string
+  /** Default: all servers. */
+  servers?: Server[]
+  /** A second line under the name. */
+  detailOf?(server: Server): string | undefined
+  lastColumn?: Column<Server>
+}
+
+export function NodeTable({ title, servers, detailOf, lastColumn }: Props) {
+  const { servers: all, isLoading } = useServers()
   const usage = useUsage(nodes, {})
-  const { view } = useMesh()
-  const memberOf = ({ object }: Row) => view?.nodes.find(({ name }) => name === object.metadata.name)
-  const stateOf = (row: Row): keyof typeof tones => {
-    // The mesh knows long before the Node object says so.
-    if (memberOf(row)?.answers === false) return verdictOf(row.object) ?? 'silent'
-    if (!holds(row.object, 'Ready')) return 'notReady'
-    return row.object.spec?.unschedulable ? 'cordoned' : 'ready'
-  }
-  const roleOf = (row: Row) => {
-    if (row.object.metadata.labels?.[edgeLabel]) return words.roles.edge
-    const member = memberOf(row)
-    return member ? words.roles[member.role] : ''
-  }
-  const used = (name: 'cpu' | 'memory'): Column<Row> => ({
+  const used = (name: 'cpu' | 'memory'): Column<Server> => ({
     title: texts.common[name],
-    width: 22,
+    width: 18,
     isMinor: true,
-    value: ({ key }) => usage.get(key)?.[name] ?? 0,
-    show: ({ key, object }) => <Use name={name} used={usage.get(key)} of={sumOf([object.status?.capacity ?? {}])} />,
+    value: ({ key }) => usage.get(`/${key}`)?.[name] ?? 0,
+    show: ({ key, node }) => <Use name={name} used={usage.get(`/${key}`)} of={sumOf([node?.status?.capacity ?? {}])} />,
   })
-  const columns: Column<Row>[] = [
-    { title: texts.common.node, width: 18, value: ({ object }) => object.metadata.name! },
+  const columns: Column<Server>[] = [
+    {
+      title: texts.common.name,
+      width: 20,
+      value: ({ key }) => key,
+      show: (server) => (
+        <>
+          {server.key} <small title={detailOf?.(server)}>{detailOf?.(server)}</small>
+        </>
+      ),
+    },
     {
       title: texts.common.state,
-      width: 22,
-      value: stateOf,
-      show: (row) => <Badge tone={tones[stateOf(row)]}>{words.states[stateOf(row)]}</Badge>,
+      width: 19,
+      value: ({ state }) => state,
+      show: ({ state }) => <Badge tone={tones[state]}>{words.states[state]}</Badge>,
     },
-    { title: words.site, width: 14, isMinor: true, value: ({ object }) => siteOf(object) ?? '' },
-    { title: words.role, width: 12, value: roleOf },
+    {
+      title: words.site,
+      width: 14,
+      isMinor: true,
+      value: ({ site }) => site,
+      show: ({ site }) =>
+        site && (
+          <a href={linkTo('sites', site)} tabIndex={-1}>
+            {site}
+          </a>
+        ),
+    },
+    {
+      title: words.role,
+      width: 13,
+      isMinor: Boolean(lastColumn),
+      value: ({ role }) => (role ? words.roles[role] : ''),
+    },
+    { title: words.version, width: 12, isMinor: true, value: ({ version = '' }) => version },
     used('cpu'),
     used('memory'),
-    { title: words.version, width: 10, isMinor: true, value: (row) => memberOf(row)?.version ?? '' },
+    ...(lastColumn ? [lastColumn] : []),
   ]
-  const link = ({ object }: Row) => linkToObject(nodes.id, object.metadata)
+  const link = ({ key }: Server): string => linkToObject(nodes.id, { name: key })
   return (
-    <Card>
-      <Table label={texts.oftenUsed.nodes} items={rows} {...{ columns, link, isLoading }} />
+    <Card title={title}>
+      <Table
+        label={texts.views.servers}
+        items={servers ?? all}
+        empty={texts.common.noMatch}
+        {...{ columns, link, isLoading }}
+      />
     </Card>
   )
 }

@@ -1,29 +1,55 @@
+import type { Access } from '../../model/protocol.ts'
 import { useAllowed } from '../cluster/access.ts'
 import type { Page } from '../extension/feature-view.ts'
 import { featureViews } from '../extension/installed.ts'
 import { useLive } from '../state/live.ts'
-import { chosenNamespace } from '../state/route.ts'
+import { chosenNamespace, route } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
 import { icons } from '../widget/icon.tsx'
 import { Kinds } from './kinds.tsx'
-import { Mesh } from './mesh.tsx'
 import { Overview } from './overview.tsx'
+import { Servers } from './servers.tsx'
+import { Sites } from './sites.tsx'
 import { Workloads } from './workloads.tsx'
 
-/** The pages at `#/NAME`, in the order of the navigation. The first is the default. */
-export const pages: readonly (Page & { name: string })[] = [
-  { name: 'overview', title: texts.views.overview, icon: icons.overview, Component: Overview },
-  {
-    name: 'mesh',
-    title: texts.views.mesh,
-    icon: icons.mesh,
-    Component: Mesh,
-    needs: () => ({ verb: 'list', resource: 'nodes' }),
-  },
-  { name: 'workloads', title: texts.views.workloads, icon: icons.workloads, Component: Workloads },
+const listNodes = (): Access => ({ verb: 'list', resource: 'nodes' })
+const topPage = (
+  name: keyof typeof texts.views & keyof typeof icons,
+  Component: Page['Component'],
+  needs?: Page['needs'],
+): NamedPage => ({
+  name,
+  title: texts.views[name],
+  icon: icons[name],
+  section: 'top',
+  Component,
+  needs,
+})
+
+type NamedPage = Page & { name: string }
+
+/** The pages at `#/NAME`, in the order of the navigation. */
+export const pages: readonly NamedPage[] = [
+  topPage('sites', Sites, listNodes),
+  topPage('overview', Overview),
+  topPage('servers', Servers, listNodes),
+  topPage('workloads', Workloads),
   ...featureViews.flatMap(({ name, page }) => (page ? [{ ...page, name }] : [])),
   { name: 'kinds', title: texts.views.kinds, icon: icons.kinds, Component: Kinds },
 ]
+
+/** The URLs of earlier releases that now lead to the Servers page. */
+const formerServerPages = ['mesh', 'node-removal', 'list/nodes']
+const otherViews = ['list', 'object', 'create', 'features']
+
+/** The route to show. An empty or unknown route leads to the user's start page, and is empty until that page is known. */
+export function useShownRoute(): string[] {
+  const parts = useLive(route)
+  const seesSites = useAllowed(listNodes())
+  if (formerServerPages.includes(parts.join('/'))) return ['servers']
+  if (otherViews.includes(parts[0]!) || pages.some(({ name }) => name === parts[0])) return parts
+  return seesSites === undefined ? [] : [seesSites ? 'sites' : 'overview']
+}
 
 export function usePermittedPages(): typeof pages {
   const namespace = useLive(chosenNamespace)

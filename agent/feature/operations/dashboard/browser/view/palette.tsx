@@ -1,4 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
+import { siteOf } from '../../../../../../api/object/site.ts'
 import { useCollection } from '../cluster/collection.ts'
 import { nodes, pods, servedKinds, services, workloadKinds } from '../cluster/kinds.ts'
 import { useLive } from '../state/live.ts'
@@ -25,8 +26,10 @@ function useDestinations() {
         return { title: metadata.name!, detail, words: `${metadata.name} ${detail}`, link: linkToObject(id, metadata) }
       }),
     )
+    const sites = new Set(lists[searchedKinds.indexOf(nodes)]!.rows.flatMap(({ object }) => siteOf(object) ?? []))
     return [
       ...pages.map(({ name, title }) => ({ title, detail: '', words: title, link: linkTo(name) })),
+      ...[...sites].map((title) => ({ title, detail: texts.mesh.site, words: title, link: linkTo('sites', title) })),
       ...kinds.map((kind) => ({
         title: kind.kind,
         detail: kind.id,
@@ -38,7 +41,7 @@ function useDestinations() {
   }, [kinds, pages.length, ...lists])
 }
 
-/** To any view, kind, workload, service, node or pod by a few letters of its name. */
+/** To any view, site, kind, workload, service, node or pod by a few letters of its name. */
 export function Palette({ close }: { close(): void }) {
   const [{ typed, chosen }, setState] = useState({ typed: '', chosen: 0 })
   const fits = matcher(typed)

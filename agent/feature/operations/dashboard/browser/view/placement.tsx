@@ -1,3 +1,4 @@
+import { isPodReady } from '../../model/site.ts'
 import { toneOf } from '../../model/workload.ts'
 import type { Row } from '../cluster/collection.ts'
 import { linkToObject } from '../state/route.ts'
@@ -6,9 +7,8 @@ import { texts } from '../text/texts.ts'
 const maxShown = 24
 
 /** A pod is Running also while its containers are not ready. */
-function statusOf({ cells: { Status = '', Ready = '' } }: Row): string {
-  const [ready, all] = Ready.split('/')
-  return Status === 'Running' && ready !== all ? 'NotReady' : Status
+function statusOf({ cells }: Row): string {
+  return cells.Status === 'Running' && !isPodReady(cells) ? 'NotReady' : (cells.Status ?? '')
 }
 
 const isWell = (pod: Row) => statusOf(pod) === 'Running'

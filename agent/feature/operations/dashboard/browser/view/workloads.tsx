@@ -1,8 +1,11 @@
 import { useMemo, useState } from 'preact/hooks'
+import { siteLabel } from '../../../../../../api/object/site.ts'
+import { rolloutInSite } from '../../model/site.ts'
 import { type Amounts, podSpecOf, requestsOf, sumOf } from '../../model/workload.ts'
 import { pods } from '../cluster/kinds.ts'
 import { useUsage } from '../cluster/usage.ts'
 import { restartsOf, useWorkloads, type Workload } from '../cluster/workloads.ts'
+import type { SiteScope } from '../extension/feature-view.ts'
 import { useLive } from '../state/live.ts'
 import { chosenNamespace, linkToObject } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
@@ -40,7 +43,7 @@ const usedColumn = (name: keyof Amounts): Column<Line> => ({
   show: ({ used, requested }) => <Use name={name} used={used} of={requested} />,
 })
 
-const columns: Column<Line>[] = [
+const stateColumns: Column<Line>[] = [
   {
     title: common.name,
     width: 22,
@@ -66,9 +69,43 @@ const columns: Column<Line>[] = [
   { title: common.restarts, width: 10, isMinor: true, value: ({ restarts }) => restarts },
   { title: texts.workloads.where, width: 17, isMinor: true, value: ({ nodes }) => nodes.join(', ') },
   { title: texts.workloads.images, width: 17, isMinor: true, value: ({ images }) => images },
-  usedColumn('cpu'),
-  usedColumn('memory'),
 ]
+const columns = [...stateColumns, usedColumn('cpu'), usedColumn('memory')]
+
+const link = ({ kind, object }: Line): string => linkToObject(kind.id, object.metadata)
+
+/** The workloads that have pods in the site, or that can run only there. */
+export function SiteWorkloads({ site, nodes }: SiteScope) {
+  const namespace = useLive(chosenNamespace)
+  const { workloads, podList, isLoading, error } = useWorkloads(namespace)
+  const items = workloads.flatMap((workload) => {
+    const own = workload.pods.filter(({ cells }) => nodes.includes(cells.Node ?? '') && cells.Status !== 'Completed')
+    const isPinned = podSpecOf(workload.object)?.nodeSelector?.[siteLabel] === site
+    if (!isPinned && own.length === 0) return []
+    const rollout = isPinned
+      ? workload.rollout
+      : rolloutInSite(
+          workload.rollout,
+          own.map(({ cells }) => cells),
+        )
+    return summed({ ...workload, pods: own, rollout }, new Map())
+  })
+  return (
+    <Card title={texts.sites.workloads(namespace)}>
+      {error ? (
+        <Failure error={error} />
+      ) : (
+        <Table
+          label={texts.views.workloads}
+          empty={texts.sites.noWorkloads}
+          isLoading={isLoading || podList.isLoading}
+          columns={stateColumns}
+          {...{ items, link }}
+        />
+      )}
+    </Card>
+  )
+}
 
 export function Workloads() {
   const namespace = useLive(chosenNamespace)
@@ -77,7 +114,6 @@ export function Workloads() {
   const usage = useUsage(pods, { namespace })
   const items = useMemo(() => workloads.map((workload) => summed(workload, usage)), [workloads, usage])
   const fits = matcher(filter)
-  const link = ({ kind, object }: Line) => linkToObject(kind.id, object.metadata)
   return (
     <>
       <Heading title={texts.views.workloads}>

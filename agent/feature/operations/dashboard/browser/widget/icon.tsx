@@ -2,7 +2,8 @@
 export const icons = {
   skein: 'M9 7l3-3 3 3M4.5 13.5l3-3 3 3M13.5 13.5l3-3 3 3M1 20l3-3 3 3M17 20l3-3 3 3',
   overview: 'M3 12h4l3-7 4 14 3-7h4',
-  mesh: 'M10 3h4v4h-4zM3 17h4v4H3zM17 17h4v4h-4zM11 7L6 17M13 7l5 10M7 19h10',
+  sites: 'M12 21l-5.5-7.5a7 7 0 1 1 11 0zM10 9a2 2 0 1 0 4 0 2 2 0 0 0-4 0',
+  servers: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.1M8 16.5h.1',
   workloads: 'M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5',
   kinds: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
   list: 'M5 7h.1M5 12h.1M5 17h.1M9 7h10M9 12h10M9 17h10',
