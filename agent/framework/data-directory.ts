@@ -65,6 +65,10 @@ export interface DataDirectory {
   traffic: string
   /** The resource usage of the last 24 hours, one file for each hour. */
   usage: string
+  /** Crashes and stops of this node and its neighbours, with their last log lines. */
+  evidence: string
+  /** The agent's current run and, once known, why it ended. */
+  agentRun: string
   /** The addresses of the members on this node's local network. */
   neighbours: string
   /** The audit log of this node's API server. */
@@ -122,6 +126,8 @@ export function dataDirectoryAt(root: string): DataDirectory {
     network: below('network'),
     traffic: below('network', 'traffic.json'),
     usage: below('worker', 'usage'),
+    evidence: below('worker', 'evidence'),
+    agentRun: below('worker', 'agent-run.json'),
     neighbours: below('network', 'neighbours.json'),
     audit: below('audit'),
     images: below('images'),

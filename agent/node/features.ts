@@ -34,6 +34,7 @@ import { siteDns } from '../feature/network/site-dns/feature.ts'
 import { traffic } from '../feature/network/traffic/feature.ts'
 import { alerts } from '../feature/operations/alerts/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
+import { evidence } from '../feature/operations/evidence/feature.ts'
 import { monitoring } from '../feature/operations/monitoring/feature.ts'
 import { nodeRemoval } from '../feature/operations/node-removal/feature.ts'
 import { rejoin } from '../feature/operations/rejoin/feature.ts'
@@ -108,6 +109,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(bandwidth)
   .optional(alerts)
   .optional(usage)
+  .optional(evidence)
   .optional(history)
   .essential(volumeControl)
   .essential(core.control)

@@ -18,6 +18,7 @@ import type { PullRecords } from './image/pull-records.ts'
 import type { ImageSharing } from './image/sharing/image-sharing.ts'
 import type { ImagePeers } from './image/sharing/peers.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
+import type { ContainerState } from './model/state.ts'
 import type { NodeLimits } from './node/flags.ts'
 import type { LabelsAndTaints } from './node/labels-and-taints.ts'
 import type { RegistryDirectories } from './oci/registry.ts'
@@ -109,6 +110,8 @@ export interface WorkerOptions extends LabelsAndTaints {
   failures?: () => readonly HealthFailure[]
   /** Told what this node knows of a pod before the API is, which may have no majority; undefined once the pod is gone. */
   podStatus?: (pod: Pod, status: PodStatus | undefined) => void
+  /** Called while the container's log still exists, and again after a restart of the agent. */
+  containerCrashed?: (pod: Pod, container: ContainerState) => void
   /** Resolves once the network holds a pod to its policies, after its address was told: no container starts before. */
   policiesStand?: (pod: Pod) => Promise<void>
   /** Asks the worker of another node. */

@@ -184,6 +184,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     pressure: { conditions: [] },
     services: () => serviceInformer.list(),
     podStatus: options.podStatus ?? (() => {}),
+    containerCrashed: options.containerCrashed,
     policiesStand: options.policiesStand ?? (async () => {}),
     creation: new Semaphore(parallelCreations),
   }

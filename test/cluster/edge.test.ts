@@ -22,6 +22,7 @@ const allowed = {
   purposes: [
     'api-tls',
     'bandwidth-use',
+    'evidence-keep',
     'kubelet-tls',
     'lock-recovery-key',
     'lock-share',

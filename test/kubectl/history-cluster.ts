@@ -8,6 +8,7 @@ import { historyAdmin, reversalAdmin } from '../../agent/feature/data/history/ad
 import { serveHistory } from '../../agent/feature/data/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/data/history/api/root-history.ts'
 import { controllers as featureControllers } from '../../agent/feature/network/load-balancer/controller/load-balancers.ts'
+import type { FindEvidence } from '../../agent/feature/operations/evidence/index.ts'
 import { start as startConflicts } from '../../agent/feature/sites/autonomy/conflicts/start.ts'
 import { AdminRegistry } from '../../agent/framework/admin-rpc.ts'
 import { serveAdmin } from '../../agent/framework/admin-socket/server.ts'
@@ -24,6 +25,7 @@ interface Options extends TestServerOptions {
   logClock?: Clock
   /** Without the leader's loops and workers: nothing happens by itself. */
   isStill?: boolean
+  findEvidence?: FindEvidence
   /** Before the store opens it. */
   prepareView?(file: string): void
 }
@@ -36,7 +38,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   options.prepareView?.(viewFile)
   const store = await ReplicatedStore.open({ log, viewFile, clock, logger, attribute: withCommandAuthor })
   const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
-  const sources = { store, registry: t.api.registry }
+  const sources = { store, registry: t.api.registry, findEvidence: options.findEvidence }
   serveHistory(sources)
   const conflicts = await startConflicts({ localApi: t.api, log: logger })
   const { adminSocket } = dataDirectoryAt(directory)

@@ -6,7 +6,7 @@ import { NodeFencedError } from '../../cluster/recovery/disk-guard.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/access/lock/index.ts'
 import { restartForUpgrade, superviseUpgrade } from '../../feature/operations/upgrade/index.ts'
-import { untilSignal } from '../../framework/command/signal.ts'
+import { StopRequested, untilSignal } from '../../framework/command/signal.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
@@ -45,7 +45,7 @@ export const command: CommandModule<NodeFlags> = {
     const options = checkedOptions(configuration.entries, settingsOf(flags, settingKeys), context.isTerminal)
     raisePriority()
     const stopping = new AbortController()
-    const stop = new Error('stopped by a signal')
+    const stop = new StopRequested('stopped by a signal')
     let isSignalled = false
     void untilSignal().then(() => {
       isSignalled = true

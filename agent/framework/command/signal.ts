@@ -10,3 +10,6 @@ export function untilSignal(): Promise<void> {
     process.on('SIGINT', done)
   })
 }
+
+/** The reason with which a node ends after such a signal. */
+export class StopRequested extends Error {}

@@ -2,6 +2,7 @@ import { destination, pino } from 'pino'
 import { shortenedJson } from '../../../api/object/short-text.ts'
 import type { LogFields, Logger } from '../../../mesh/logger/logger.ts'
 import { priorityPrefix } from './journal.ts'
+import { rememberLogLine } from './recent-lines.ts'
 import { textLine } from './text.ts'
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const
@@ -40,6 +41,7 @@ export function openLogger(options: LoggingOptions): Logger {
   })
   const write = (whole: string) => {
     const line = whole.length > maxValueLength ? shortLine(whole) : whole
+    rememberLogLine(line)
     const text = options.format === 'json' ? line : textLine(line, options.color)
     output.write(options.isJournal ? priorityPrefix(line) + text : text)
   }

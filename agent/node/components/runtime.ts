@@ -35,6 +35,7 @@ interface Needs extends ComponentSources {
   serveImages?: (worker: Worker) => void
   secondaryFamily: SecondaryState
   podStatus?: WorkerOptions['podStatus']
+  containerCrashed?: WorkerOptions['containerCrashed']
   policiesStand?: WorkerOptions['policiesStand']
 }
 
@@ -75,6 +76,7 @@ export async function start(
     imagePeers: node.imagePeers,
     secondary: () => node.secondaryFamily.active,
     podStatus: node.podStatus,
+    containerCrashed: node.containerCrashed,
     policiesStand: node.policiesStand,
   })
   node.serveImages?.(worker)

@@ -2,8 +2,8 @@ import { closeSync, openSync, readSync } from 'node:fs'
 
 const maxMessageBytes = 4096
 
-/** The last 4096 bytes; empty when there is no such file. */
-export function readTail(file: string): string {
+/** The last bytes; empty when there is no such file. */
+export function readTail(file: string, maxBytes = maxMessageBytes): string {
   let fd: number
   try {
     fd = openSync(file, 'r')
@@ -12,8 +12,8 @@ export function readTail(file: string): string {
   }
   try {
     const size = Bun.file(file).size
-    const bytes = Buffer.alloc(maxMessageBytes)
-    return bytes.toString('utf8', 0, readSync(fd, bytes, 0, maxMessageBytes, Math.max(0, size - maxMessageBytes)))
+    const bytes = Buffer.alloc(maxBytes)
+    return bytes.toString('utf8', 0, readSync(fd, bytes, 0, maxBytes, Math.max(0, size - maxBytes)))
   } finally {
     closeSync(fd)
   }
@@ -26,4 +26,11 @@ export function logText(lines: string): string {
     .slice(-81)
     .map((line) => line.split(' ').slice(3).join(' '))
   return texts.join('\n').slice(-2048).trim()
+}
+
+/** The lines in the last 32 KiB of a CRI log, which hold at least one whole entry. Partial entries are joined. */
+export function lastLogLines(file: string): string[] {
+  const entries = readTail(file, 32 * 1024).matchAll(/^\S+ std(?:out|err) ([FP]) ([^\n]*)/gm)
+  const text = [...entries].map(([, tag, part]) => (tag === 'F' ? `${part}\n` : part)).join('')
+  return text === '' ? [] : Bun.stripANSI(text).trimEnd().split('\n')
 }

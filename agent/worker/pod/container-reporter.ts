@@ -1,7 +1,7 @@
 import type { ContainerStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { logText, readTail } from '../log/termination-message.ts'
 import { countTermination } from '../metrics/kubelet-metrics.ts'
-import { allContainers, formatPod } from '../model/state.ts'
+import { allContainers, type ContainerState, formatPod } from '../model/state.ts'
 import type { KnownPodState } from '../runtime/pod-state.ts'
 import { terminationLog } from '../volume/mounts.ts'
 import type { PodContext } from './context/pod-context.ts'
@@ -28,6 +28,14 @@ export class ContainerReporter {
     } else if (waits !== '') this.#context.event('Normal', 'BackOff', `Back-off pulling image "${image}"`, name)
   }
 
+  /** A container that was stopped on purpose has not crashed. After a reboot, the runtime gives the reason `Unknown`. */
+  #hasCrashed({ id, exitCode, reason }: ContainerState): boolean {
+    const { pod, memory } = this.#context
+    if (reason === 'OOMKilled') return true
+    const wasStopped = memory.resize.restarting.has(id) || memory.podFailure || pod.metadata!.deletionTimestamp
+    return exitCode !== 0 && reason !== 'Unknown' && !wasStopped
+  }
+
   /** Reads the termination message of each exited container once. */
   readTerminationMessages(known: KnownPodState): void {
     const { parts, pod, runtime } = this.#context
@@ -35,6 +43,7 @@ export class ContainerReporter {
       if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
       this.#messagesRead.add(container.id)
       countTermination(pod, container)
+      if (this.#hasCrashed(container)) parts.containerCrashed?.(pod, container)
       const directory = parts.volumes.directoryOf(pod.metadata!.uid!)
       const spec = allContainers(pod).find(({ name }) => name === container.name)
       const text = readTail(terminationLog(directory, container.name, container.attempt))

@@ -7,24 +7,34 @@ import { serveHistory } from './api/group.ts'
 import type { HistorySources } from './model/query-context.ts'
 import { keptHistory } from './retention-status.ts'
 
-interface Needs {
+interface Needs extends Pick<HistorySources, 'findEvidence'> {
   cluster: OpenCluster
   localApi: LocalApi
   clusterVolumes: ClusterVolumes
 }
 
-function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes }: Needs): HistorySources {
+function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes, findEvidence }: Needs): HistorySources {
   const undeleteReplicated = undeleteWith(localApi.client('system:skein:volumes'))
-  return { store, decrypt: apiStore.decrypt, registry: localApi.registry, clusterVolumes, undeleteReplicated }
+  return {
+    store,
+    decrypt: apiStore.decrypt,
+    registry: localApi.registry,
+    clusterVolumes,
+    undeleteReplicated,
+    findEvidence,
+  }
 }
 
 /** Serves the change history to root on this machine and through the API. */
 export async function start(node: Needs): Promise<Started> {
   const sources = sourcesOf(node)
-  const { store, decrypt, registry } = sources
+  const { store, decrypt, registry, findEvidence } = sources
   serveHistory(sources)
   const kept = keptHistory(() => store.kept())
-  return { admin: historyAdmin({ store, decrypt, registry }), status: async () => ({ history: await kept() }) }
+  return {
+    admin: historyAdmin({ store, decrypt, registry, findEvidence }),
+    status: async () => ({ history: await kept() }),
+  }
 }
 
 /** Serves undo and restore to root. It starts after `api`, so that its writes pass the same admission as others. */

@@ -11,6 +11,7 @@ import type { Images } from '../../image/images.ts'
 import type { PullRecords } from '../../image/pull-records.ts'
 import type { PodLogs } from '../../log/pod-logs.ts'
 import type { PressureCondition } from '../../model/eviction-thresholds.ts'
+import type { ContainerState } from '../../model/state.ts'
 import type { PluginRegistry } from '../../plugin/plugin-registry.ts'
 import type { Prober } from '../../probe/prober.ts'
 import type { PodCgroups } from '../../runtime/cgroup.ts'
@@ -64,6 +65,8 @@ export interface WorkerContext {
   services(): Service[]
   /** See WorkerOptions. */
   podStatus(pod: Pod, status: PodStatus | undefined): void
+  /** See WorkerOptions. */
+  containerCrashed?(pod: Pod, container: ContainerState): void
   /** See WorkerOptions. */
   policiesStand(pod: Pod): Promise<void>
   /** Limits how many sandboxes and containers are created concurrently. */

@@ -82,6 +82,7 @@ export const schemas = {
           text: text('Human-readable text.'),
           depth: count('1 if this sentence gives the cause of the previous one.'),
           revision: count('The operation that the sentence describes.'),
+          lines: list(text('The last log lines of the crash that the sentence describes.')),
         }),
       ),
     },

@@ -13,6 +13,8 @@ export const rootUser: UserInfo = { name: rootUserName, groups: [privilegedGroup
 export const closedSecret =
   'to see or restore earlier values of a Secret, you need a role with the verb "history" on secrets'
 
+type Target = ObjectName & { subresource?: string }
+
 /** What a user may see and change of the history, by their current roles. Valid for one request. */
 export class Permissions {
   readonly seesAll: boolean
@@ -48,7 +50,12 @@ export class Permissions {
     return object?.resource !== 'secrets' || (await this.#reachesBack('history', object, revision))
   }
 
-  async #reachesBack(verb: string, object: ObjectName, revision: Revision): Promise<boolean> {
+  /** Whether the user may read the log of a pod or node that existed at this revision. */
+  mayReadLog(key: string, revision: Revision): Promise<boolean> {
+    return this.#reachesBack('get', { ...nameOf(key)!, subresource: 'log' }, revision)
+  }
+
+  async #reachesBack(verb: string, object: Target, revision: Revision): Promise<boolean> {
     if (this.may(verb, object, '')) return true
     if (!this.may(verb, object)) return false
     const namespace = await this.store.get(keyOf('namespaces', '', namespaceOf(object)))
@@ -63,7 +70,7 @@ export class Permissions {
     for (const key of keys) this.#named.add(key)
   }
 
-  may(verb: string, object: ObjectName, namespace?: string): boolean {
+  may(verb: string, object: Target, namespace?: string): boolean {
     return this.authorizer?.authorize(this.#attributes(verb, object, namespace)).allowed ?? true
   }
 
@@ -72,8 +79,9 @@ export class Permissions {
     if (!this.may(verb, object)) throw notAllowed(this.#attributes(verb, object))
   }
 
-  #attributes(verb: string, object: ObjectName, namespace = namespaceOf(object)): Attributes {
-    const what = { ...groupAndResource(object.resource), version: '', subresource: '', namespace, name: object.name }
+  #attributes(verb: string, object: Target, namespace = namespaceOf(object)): Attributes {
+    const { name, subresource = '' } = object
+    const what = { ...groupAndResource(object.resource), version: '', subresource, namespace, name }
     return { user: this.user, verb, isResource: true, path: '', ...what }
   }
 }

@@ -1,6 +1,7 @@
 import type { Registry } from '../../../../../api/resource/registry.ts'
 import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
 import type { Decrypt, TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
+import type { FindEvidence } from '../../../operations/evidence/index.ts'
 import type { ClusterVolumes, Undelete } from '../../volumes/index.ts'
 import type { Permissions } from './permissions.ts'
 
@@ -13,6 +14,7 @@ export interface HistorySources {
   clusterVolumes?: Pick<ClusterVolumes, 'list' | 'undelete'>
   /** The same for `copied` and `mirrored` volumes. */
   undeleteReplicated?: Undelete
+  findEvidence?: FindEvidence
 }
 
 /** The data and permissions for one query, whether it comes from root's commands or from the API. */
@@ -21,11 +23,8 @@ export interface QueryContext extends HistorySources {
   rights: Permissions
 }
 
-export function queryContextOf(
-  { store, decrypt, registry, clusterVolumes, undeleteReplicated }: HistorySources,
-  rights: Permissions,
-): QueryContext {
-  return { store, decrypt, registry, clusterVolumes, undeleteReplicated, past: store.past.decryptedBy(decrypt), rights }
+export function queryContextOf(sources: HistorySources, rights: Permissions): QueryContext {
+  return { ...sources, past: sources.store.past.decryptedBy(sources.decrypt), rights }
 }
 
 /** The batch size for reads: 50 MB with the largest objects. */

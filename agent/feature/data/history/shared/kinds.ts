@@ -97,6 +97,8 @@ export interface Sentence {
   depth: number
   /** The revision of the operation that it describes. */
   revision?: number
+  /** The last log lines of the crash that it describes, without control characters. */
+  lines?: string[]
 }
 
 export interface ExplanationStatus {

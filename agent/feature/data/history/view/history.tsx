@@ -121,9 +121,10 @@ export function ObjectHistory({ kind, object: { metadata } }: Subject) {
       <Card title={words.why}>
         <div class="stack why">
           {error?.message}
-          {value?.sentences.map(({ text, depth }) => (
-            <p key={text} class={depth > 0 ? 'cause' : ''}>
+          {value?.sentences.map(({ text, depth, lines }, at) => (
+            <p key={at} class={depth > 0 ? 'cause' : ''}>
               {text}
+              {lines && <code>{lines.join('\n')}</code>}
             </p>
           ))}
         </div>

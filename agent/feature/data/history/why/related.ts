@@ -11,7 +11,7 @@ import { problemSentence } from './setting.ts'
 
 /** A workload's pods mostly fail in the same way. */
 const maxExplainedPods = 3
-const maxOwnerDepth = 3
+export const maxOwnerDepth = 3
 const maxMissing = 10
 
 const mayRead = ({ rights, store }: QueryContext, key: string): Promise<boolean> => rights.mayRead(key, store.revision)

@@ -7,6 +7,7 @@ import { neverExisted, rangesOf } from '../model/scope.ts'
 import { controllerOf, keyOf, nameOf, presentObject } from '../model/stored-object.ts'
 import type { ExplanationSpec, ExplanationStatus, Sentence } from '../shared/kinds.ts'
 import { changeOf, changeText, type ObjectChange, objectChangesOf, subjectText } from './change.ts'
+import { evidenceSentences } from './evidence.ts'
 import { conditionProblems, podProblems } from './problem.ts'
 import { dependencySentences, otherNamespaces, podSentences } from './related.ts'
 import { ownerKeyOf, problemSentence } from './setting.ts'
@@ -50,6 +51,7 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
     sentences.push(
       ...(await (isPod ? dependencySentences(inquiry, present as unknown as Pod) : podSentences(inquiry, present))),
     )
+  if (present || newest.size > 0) sentences.push(...(await evidenceSentences(inquiry, key)))
   const origins = new Origins(pastWithCauses(inquiry), maxSteps)
   for (const deed of newest.values()) {
     for (const [at, link] of (await chainOf(inquiry, origins, deed)).entries()) {

@@ -1,0 +1,2 @@
+export type { FindEvidence, Findings } from './exchange.ts'
+export type { Cause, Evidence } from './record.ts'
