@@ -11,6 +11,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { Overview } from '../shared/overview.ts'
 import { isReady, Proxies } from './addresses.ts'
 import { gatewayAddresses, problemsOf } from './conditions.ts'
+import { unreadyBackends } from './unready.ts'
 import { whyUnserved } from './unserved.ts'
 
 export function overviewOf(plan: Plan, objects: Objects): Overview[] {
@@ -29,7 +30,11 @@ export function overviewOf(plan: Plan, objects: Objects): Overview[] {
     name: keyOf(object),
     hosts: [...new Set(hosts)],
     addresses,
-    problems: [...(problems.get(object)?.map(({ message }) => message) ?? []), ...unserved(object, addresses)],
+    problems: [
+      ...(problems.get(object)?.map(({ message }) => message) ?? []),
+      ...unserved(object, addresses),
+      ...unreadyBackends(object, objects, !problems.has(object)),
+    ],
   })
   const shared = proxies.addresses(Object.values(ingressPorts))
   return [
