@@ -71,11 +71,9 @@ const home: Subcommand<RunningNodeFlags & { none?: boolean }> = {
   async run(flags, [name], context) {
     if ((name === undefined) !== (flags.none === true))
       throw new CommandError('give either the name of a site or --none', 2)
-    await askNode(flags, setHomeCall, { name })
+    const outlook = (await askNode(flags, setHomeCall, { name }))?.outlook
     const text =
-      name === undefined
-        ? 'there is no home site now'
-        : `${name} is the home site: voters move there within a few minutes`
+      name === undefined ? 'there is no home site now' : `${name} is the home site${outlook ? `: ${outlook}` : ''}`
     return printResult(context, { home: name ?? null }, text)
   },
 }

@@ -38,7 +38,10 @@ export const renameSiteCall = adminCall('site-rename', { from: field.string, to:
   .returns<void>()
 
 /** Without a name, no site is the home site afterwards. */
-export const setHomeCall = adminCall('site-home', { name: optionalText }).logs('name').returns<void>()
+/** Returns what will happen to the voters. Earlier releases return nothing. */
+export const setHomeCall = adminCall('site-home', { name: optionalText })
+  .logs('name')
+  .returns<{ outlook: string } | undefined>()
 
 export const markLostCall = adminCall('site-lost', { name: field.string }).logs('name').returns<void>()
 

@@ -12,6 +12,7 @@ import { SiteController } from './controller.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
+import { homeOutlook } from './voter-advice.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
@@ -57,7 +58,12 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
         current: await isCurrent(),
       })),
       handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, settings, from, to)),
-      handle(setHomeCall, async ({ name }) => (await admin()).setHome(client, name)),
+      handle(setHomeCall, async ({ name }) => {
+        const { setHome, readSites } = await admin()
+        await setHome(client, name)
+        if (name === undefined) return undefined
+        return { outlook: homeOutlook(name, (await readSites(client, [])).nodes, voters()) }
+      }),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
       handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(client, voters(), request)),
     ],

@@ -6,6 +6,7 @@ import type { ValidatingWebhook } from '../../../../../api/schema/generated/type
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
+import { missingServersAdvice } from '../voter-advice.ts'
 import { type CheckedSite, type ClusterFacts, isReported } from './facts.ts'
 import { type Finding, finding } from './finding.ts'
 
@@ -21,7 +22,8 @@ export function checkCut(site: CheckedSite, facts: ClusterFacts): Finding[] {
   const findings: Finding[] = []
   if (holdsQuorum && inSite.size < facts.nodes.length) {
     const text = `it has ${votes} of ${facts.voters.length} voters, so the other sites lose quorum`
-    findings.push(finding('quorum', `site ${site.name}`, text, site.home ? 'note' : 'problem'))
+    const found = finding('quorum', `site ${site.name}`, text, site.home ? 'note' : 'problem')
+    findings.push({ ...found, remedy: missingServersAdvice(site.name, facts.nodes, facts.voters) ?? found.remedy })
   }
   for (const [name, ownPods] of Map.groupBy(pods, namespaceOf)) {
     const namespace = facts.namespaces.get(name)
