@@ -25,6 +25,7 @@ import {
   listNodesCall,
   listTokensCall,
   nodeDataCall,
+  nodeDetailsCall,
   removalWarningsCall,
   removeNodeCall,
   revokeTokenCall,
@@ -56,7 +57,10 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
       if (token === undefined) throw new AdminRefusal(`no token ${id}: skein token list shows them`)
       return listedToken(sources, token)
     }),
-    handle(listNodesCall, () => listNodes(sources)),
+    handle(listNodesCall, async () => {
+      const details = await sources.running.admin.call(nodeDetailsCall)
+      return listNodes(sources).map((node) => ({ ...node, ...details?.find(({ name }) => name === node.name) }))
+    }),
     handle(listAwaitedCall, () =>
       membership.awaited.map((member): AwaitedNode => ({ ...listed(member), state: 'awaited', addresses: [] })),
     ),

@@ -88,7 +88,7 @@ export abstract class NodeMesh {
     this.#dht = opened.dht
     this.#sources = sources
     this.#lastRendezvous = remembered.rendezvous.slice(0, 1)
-    this.tunnels = openTunnels(links, log.child('mesh'))
+    this.tunnels = openTunnels(links, log.child('mesh'), (key) => this.nameOf(key))
     this.#multicast = new Multicast({
       secret: clusterKey,
       usesIpv6: hasIpv6(sources.assignment) && this.meshOptions.listen.host === '::',

@@ -6,8 +6,15 @@ import { adminCall } from '../framework/admin-rpc.ts'
 import { field } from '../framework/request-schema.ts'
 
 /** A member as `skein node list` shows it. */
-export interface ListedNode {
+export interface NodeDetails {
   name: string
+  site?: string
+  voter?: boolean
+  /** Absent for release 0.3.0 and earlier. */
+  version?: string
+}
+
+export interface ListedNode extends NodeDetails {
   number: number
   key: string
   joined: string
@@ -65,6 +72,9 @@ export const revokeTokenCall = adminCall('token-revoke', { id: field.string })
   .returns<ListedToken>()
 
 export const listNodesCall = adminCall('node-list').reads().delegable().returns<ListedNode[]>()
+
+/** The part of that response that comes from the Node objects. */
+export const nodeDetailsCall = adminCall('node-details').reads().delegable().returns<NodeDetails[]>()
 
 /** The former members that a restored or recovered cluster awaits. */
 export const listAwaitedCall = adminCall('node-list-awaited').reads().delegable().returns<AwaitedNode[]>()

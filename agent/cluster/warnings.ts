@@ -8,5 +8,5 @@ export const nodeSilent = defineWarning(
     summary: 'No other node has a link to a node.',
     remedy: "Check the node's power and network, then run skein status on it.",
   },
-  (node: string) => ({ subject: node, text: `${node} has fallen silent`, remedy: 'look at its power and its network' }),
+  (node: string) => ({ subject: node, text: `${node} is down`, remedy: 'check its power and its network' }),
 )

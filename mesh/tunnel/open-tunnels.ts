@@ -17,20 +17,22 @@ export interface ListedTunnels extends Tunnels {
 }
 
 /** Tunnels over these links; to be called before the links know any peer. They end with the links. */
-export function openTunnels(links: Links, log: Logger): ListedTunnels {
-  return new LinkTunnels(links, log)
+export function openTunnels(links: Links, log: Logger, nameOf?: (peer: PeerKey) => string | undefined): ListedTunnels {
+  return new LinkTunnels(links, log, (peer) => nameOf?.(peer) ?? peer.slice(0, 8))
 }
 
 class LinkTunnels implements ListedTunnels {
   readonly #links: Links
   readonly #log: Logger
+  readonly #nameOf: (peer: PeerKey) => string
   readonly #sessions = new Map<PeerKey, TunnelSession>()
   readonly purposes = new Map<string, { take: Take; roles: readonly Role[] }>()
   /** Sessions that ended because both ends agreed to close the link. */
   readonly #closedIdle = new WeakSet<TunnelSession>()
   readonly #sessionOpened = new Signal()
 
-  constructor(links: Links, log: Logger) {
+  constructor(links: Links, log: Logger, nameOf: (peer: PeerKey) => string) {
+    this.#nameOf = nameOf
     this.#links = links
     this.#log = log
     links.serve({ name: 'tunnel', priority: 'bulk', roles: anyRole, opened: (channel) => this.#opened(channel) })
@@ -74,7 +76,7 @@ class LinkTunnels implements ListedTunnels {
     })
     const tunnel = new TunnelStream(stream)
     const timer = setTimeout(() => {
-      const late = `${shortOf(peer)} did not accept a tunnel for ${request.purpose} in ${deadlineMs} ms`
+      const late = `${this.#nameOf(peer)} did not accept a tunnel for ${request.purpose} in ${deadlineMs} ms`
       stream.reset(late)
       reject(new Error(late))
     }, endMs - performance.now())
@@ -102,7 +104,7 @@ class LinkTunnels implements ListedTunnels {
       closed: (isIdle) => {
         if (isIdle) this.#closedIdle.add(session)
         if (this.#sessions.get(peer) === session) this.#sessions.delete(peer)
-        session.close(`the link to ${shortOf(peer)} is gone`)
+        session.close(`the link to ${this.#nameOf(peer)} is gone`)
       },
     }
   }
@@ -128,7 +130,7 @@ class LinkTunnels implements ListedTunnels {
       stream.accept()
     } catch (error) {
       const { message } = error as Error
-      this.#log.debug('a tunnel was refused', { peer: shortOf(peer), reason: message })
+      this.#log.debug('a tunnel was refused', { peer: this.#nameOf(peer), reason: message })
       stream.reset(message)
       tunnel.wasReset(message)
     }
@@ -139,7 +141,7 @@ class LinkTunnels implements ListedTunnels {
       const session = this.#sessions.get(peer)
       if (session !== undefined) return session
       const leftMs = endMs - performance.now()
-      if (leftMs <= 0) throw new Error(`there is no link to ${shortOf(peer)}`)
+      if (leftMs <= 0) throw new Error(`there is no link to ${this.#nameOf(peer)}`)
       await this.#sessionOpened.next(leftMs)
     }
   }
@@ -154,6 +156,3 @@ function parseRequest(text: string): TunnelRequest {
 }
 
 /** Enough of a key to know the peer by. */
-function shortOf(peer: PeerKey): string {
-  return peer.slice(0, 8)
-}

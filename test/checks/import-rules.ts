@@ -175,7 +175,7 @@ export const importRules: readonly ImportRule[] = [
   { from: 'agent/feature/operations/dashboard/model', to: browserSafe },
   {
     from: 'agent/feature/operations/dashboard/browser',
-    to: [...browserSafe, 'agent/feature/operations/dashboard/model'],
+    to: [...browserSafe, 'agent/feature/operations/dashboard/model', 'agent/feature/operations/cluster-health/shared'],
   },
   ...features.flatMap((folder) => [
     { from: `${folder}/shared`, to: browserSafe, packages: [] },

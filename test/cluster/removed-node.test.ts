@@ -34,13 +34,18 @@ describe('the only voter of two', () => {
 
   test('a removal that cannot be written is refused, and nothing is changed', async () => {
     await first.end('SIGKILL')
-    await until('the link is lost', async () => (await second.ask('node', 'list')).includes('away'))
+    await until('the link is lost', async () => (await second.ask('node', 'list')).includes('down'))
+    const health = await second.skein(['health', '--data-dir', second.dataDirectory])
+    expect(health.stdout).toMatch(/CRITICAL: s1 is down.*\n( +- .*\n)* +- .*until quorum is restored/)
+    expect(health.stdout).toContain('Unknown: s2 has no quorum')
+    expect([health.exitCode, health.stdout.match(/\[(node|quorum|no)-/g)]).toEqual([1, ['[node-']])
     const refused = second.ask('node', 'remove', 's1')
     await expect(refused).rejects.toThrow('nothing was changed: only 0 of 1 voters are reachable')
     expect(await second.nodeNames()).toEqual(['s1', 's2'])
     await first.start()
     await first.ready()
-    await until('linked again', async () => (await second.ask('node', 'list')).includes('linked'))
+    await until('linked again', async () => (await second.ask('node', 'list')).includes(' up '))
+    expect(await second.ask('node', 'list')).toMatch(/^s1 .* yes +\d+\.\d+\.\d+/m)
   }, 300_000)
 
   test('hands its vote over and ends; the other takes writes', async () => {

@@ -77,14 +77,14 @@ test("a node's trouble goes out from the one node that reaches the world", async
 
 test('sites that fall silent are reported, also by the last node, and each thing once', async () => {
   await s1.powerOff()
-  await toldToBoth('Wrong: s1 has fallen silent')
+  await toldToBoth('Wrong: s1 is down')
   await cluster.cutOff(s2)
   await s3.end('SIGKILL')
   await s3.start()
-  await toldToBoth('Wrong: s2 has fallen silent')
+  await toldToBoth('Wrong: s2 is down')
   await Promise.all([s1.start(), cluster.plugIn(s2)])
-  for (const name of ['s1', 's2']) await toldToBoth(`Over: ${name} has fallen silent`)
-  for (const words of ['broken.yaml', 'Wrong: s1 has fallen', 'Wrong: s2 has fallen', 'Over: s1 has fallen']) {
+  for (const name of ['s1', 's2']) await toldToBoth(`Over: ${name} is down`)
+  for (const words of ['broken.yaml', 'Wrong: s1 is down', 'Wrong: s2 is down', 'Over: s1 is down']) {
     expect([
       words,
       arrived(words)
@@ -92,7 +92,7 @@ test('sites that fall silent are reported, also by the last node, and each thing
         .sort(),
     ]).toEqual([words, ['ops@shop.test', 'webhook']])
   }
-  expect(arrived('s3 has fallen')).toEqual([])
+  expect(arrived('s3 is down')).toEqual([])
   const logs = cluster.servers.map(({ directory }) => readFileSync(join(directory, 'agent.log'), 'utf8'))
   expect(logs + (await s3.ask('notify', 'list', '--output', 'json'))).not.toContain('hush')
 }, 900_000)

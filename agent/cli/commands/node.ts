@@ -21,7 +21,7 @@ import { flagDurationMs } from '../../framework/duration.ts'
 const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   name: 'list',
   summary: 'list the members of the cluster, and whether this node is connected to them',
-  examples: { 'skein node list': 'Show each node with its state and addresses.' },
+  examples: { 'skein node list': 'Show each node with its state, site, version and addresses.' },
   ignoredArguments: 1,
   declare(command) {
     command.option('--awaited', 'list the former members that have not rejoined since a restore or recovery')
@@ -104,10 +104,25 @@ function votersText({ wanted, members, voters }: VotersView): string {
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`
 }
 
+/** The words of `skein health`. JSON keeps the values of earlier releases. */
+const stateWords: Record<string, string> = { linked: 'up', away: 'down' }
+
 function nodesText(nodes: (ListedNode | AwaitedNode)[]): string {
   const hasEdges = nodes.some(({ role }) => role === 'edge')
-  const rows = nodes.map(({ name, role = 'peer', state, key, joined, addresses }) => {
-    return [name, ...(hasEdges ? [role] : []), state, key.slice(0, 8), joined, addresses.join(' ')]
+  const rows = nodes.map(({ name, role = 'peer', state, key, joined, addresses, site = '-', voter, version = '-' }) => {
+    const details = [site, voter === undefined ? '-' : voter ? 'yes' : 'no', version]
+    return [
+      name,
+      ...(hasEdges ? [role] : []),
+      stateWords[state] ?? state,
+      key.slice(0, 8),
+      joined,
+      ...details,
+      addresses.join(' '),
+    ]
   })
-  return tableText(['NAME', ...(hasEdges ? ['ROLE'] : []), 'STATE', 'KEY', 'JOINED', 'ADDRESSES'], rows)
+  return tableText(
+    ['NAME', ...(hasEdges ? ['ROLE'] : []), 'STATE', 'KEY', 'JOINED', 'SITE', 'VOTER', 'VERSION', 'ADDRESSES'],
+    rows,
+  )
 }

@@ -5,6 +5,7 @@ import { nodes, servicecidrs } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { release } from '../../framework/release.ts'
 import type { Warning } from '../../framework/warning.ts'
 import type { ClusterView } from '../cluster-state/cluster-view.ts'
 import { watchSystemConfigMap } from '../cluster-state/system-config-map.ts'
@@ -243,6 +244,7 @@ export class NodeOwnership {
       listeners,
       hostPorts: report.hostPorts.slice(0, maxReported),
       publishesCapabilities: true,
+      version: release.version,
     }
     const essence = (one: NodeReport) => {
       const { listeners, ...rest } = this.#relevant(one)

@@ -38,6 +38,8 @@ export interface NodeReport {
   hostPorts: HostPortClaim[]
   /** Absent in release 0.3.0. See api/object/capabilities.ts. */
   publishesCapabilities?: boolean
+  /** Of Skein. Absent in release 0.3.0, also after a rollback. */
+  version?: string
 }
 
 /** The fields of a Node that port ownership depends on. */

@@ -1,5 +1,7 @@
 /** After the faults have ended, the administrator finishes the procedures and follows the warnings until all is well. */
+
 import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { ClusterHealth } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
 import type { Warning } from '../../../agent/framework/warning.ts'
 import type { Machine } from '../world/machine.ts'
 import type { World } from '../world/world.ts'
@@ -20,7 +22,8 @@ export async function heal(world: World): Promise<void> {
     await advance(world)
     if ([...tasks.values()].flat().length !== before) endMs = Date.now() + patienceMs
     const [outages, warnings] = [await findOutages(world), await readWarnings(world)]
-    if (outages.length + warnings.size + tasks.size === 0) outages.push(...(await unsettledVolumes(world)))
+    if (outages.length + warnings.size + tasks.size === 0)
+      outages.push(...(await unsettledVolumes(world)), ...(await openIncidents(world)))
     round.unhealed = { outages, warnings: [...warnings.values()].map(({ text }) => text), tasks: [...tasks.keys()] }
     const waiting = [...tasks.keys(), ...warnings.keys(), ...outages].join('; ')
     if (waiting === '') return log('the cluster is healthy')
@@ -73,6 +76,17 @@ async function findOutages(world: World): Promise<string[]> {
     ...(await Promise.all(applications)).flat(),
     ...(isCronLate ? ['the CronJob does not run'] : []),
   ]
+}
+
+async function openIncidents(world: World): Promise<string[]> {
+  const { stdout, text } = await world.admin.read('skein health --output json')
+  // The last release does not have this command.
+  if (stdout === '') return text.includes('unknown command') ? [] : [`skein health fails: ${text}`]
+  const { incidents, unknown } = JSON.parse(stdout) as ClusterHealth
+  const open = incidents.filter(
+    ({ details }) => !details.every((one) => isLasting(world, one) || one.code.endsWith('-moved')),
+  )
+  return [...open.map(({ title }) => title), ...unknown].map((text) => `skein health reports: ${text}`)
 }
 
 async function unsettledVolumes(world: World): Promise<string[]> {

@@ -8,7 +8,7 @@ const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop']
 const ofTheLab = ['discovery-single-point', 'outside-dns']
 
 /** Whether a healthy cluster of the drill may have this warning. */
-export function isLasting({ peers }: World, { code }: Warning): boolean {
+export function isLasting({ peers }: World, { code }: Pick<Warning, 'code'>): boolean {
   // The first copy needs a second server in the primary's site.
   if (code === 'volume-without-copy')
     return [...Map.groupBy(peers, ({ site }) => site).values()].some(({ length }) => length === 1)

@@ -38,7 +38,7 @@ test('an acknowledgement outlasts a restart and an outage, and ends once the war
   expect(await after(0.25)).toBe(1)
   warnings.s2 = []
   expect([await after(1.5), await after(1)]).toEqual([1, 0])
-  expect(await cluster.notifier('s1').round()).toBeUndefined()
+  expect(await cluster.notifier('s1').round()).toBe(60_000)
 }, 120_000)
 
 test('an alert that was sent before is resolved when it clears, and a recurrence is alerted', async () => {
@@ -49,9 +49,9 @@ test('an alert that was sent before is resolved when it clears, and a recurrence
   await acknowledge(cluster.sourcesAt('s1'), { code: 'node-silent', subject: 's2' })
   expect(await cluster.during(3)).toEqual([])
   cluster.network.heal('s2')
-  expect(await cluster.during(3)).toEqual([expect.stringContaining('Over: s2 has fallen silent')])
+  expect(await cluster.during(3)).toEqual([expect.stringContaining('Over: s2 is down')])
   cluster.network.cut('s2')
-  expect(await cluster.during(2)).toEqual([expect.stringContaining('Wrong: s2 has fallen silent')])
+  expect(await cluster.during(2)).toEqual([expect.stringContaining('Wrong: s2 is down')])
 }, 120_000)
 
 test('subject and node narrow the selection, and a repeated acknowledgement adds nothing', async () => {

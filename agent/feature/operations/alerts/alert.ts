@@ -19,6 +19,10 @@ export interface Alert {
   subject?: string
   severity?: Severity
   remedy?: string
+  /** The following fields are set for a cause that stands for other warnings. */
+  title?: string
+  since?: string
+  consequences?: string[]
 }
 
 /** An alert with the ids that follow from the codes and subjects of its warnings. They differ from `id` if that is a legacy id. */
@@ -32,7 +36,8 @@ export interface ActiveAlert extends TrackedAlert {
   legacyIds: string[]
   /** A health check has already confirmed it by several attempts. */
   isConfirmed: boolean
-  isAcknowledged: boolean
+  /** It is acknowledged, or part of an incident. It is not sent, but stays open if it was. */
+  isMuted: boolean
 }
 
 export interface AlertRules {
@@ -84,7 +89,7 @@ export function alertOf(warning: Warning, reporter: string | undefined, rules: A
     codedIds: [codedId],
     legacyIds: [legacyId],
     isConfirmed: isHealthCheck,
-    isAcknowledged: rules.acknowledged.has(warningKey(warningId)),
+    isMuted: rules.acknowledged.has(warningKey(warningId)),
   }
 }
 
@@ -110,14 +115,14 @@ function uncodedAlerts({ node, wrong, confirmed = [] }: Report): ActiveAlert[] {
   return wrong.map((text) => {
     const id = legacyAlertId(node, text)
     const isConfirmed = confirmed.includes(text)
-    return { id, text, nodes: [node], codedIds: [], legacyIds: [id], isConfirmed, isAcknowledged: false }
+    return { id, text, nodes: [node], codedIds: [], legacyIds: [id], isConfirmed, isMuted: false }
   })
 }
 
 function merged(alerts: readonly ActiveAlert[]): ActiveAlert {
   const all = (field: 'nodes' | 'codedIds' | 'legacyIds') => [...new Set(alerts.flatMap((alert) => alert[field]))]
   const coded = alerts.filter(({ code }) => code !== undefined)
-  const first = coded.find(({ isAcknowledged }) => !isAcknowledged) ?? coded[0] ?? alerts[0]!
+  const first = coded.find(({ isMuted }) => !isMuted) ?? coded[0] ?? alerts[0]!
   return { ...first, nodes: all('nodes'), codedIds: all('codedIds'), legacyIds: all('legacyIds') }
 }
 
@@ -141,6 +146,7 @@ export function withCodes<Sent extends TrackedAlert>(sent: Sent, active: readonl
 }
 
 /** Without the fields that only the coordinator uses. */
-export function publicFields({ id, text, nodes, code, subject, severity, remedy }: Alert): Alert {
-  return { id, text, nodes, code, subject, severity, remedy }
+export function publicFields(alert: Alert): Alert {
+  const { id, text, nodes, code, subject, severity, remedy, title, since, consequences } = alert
+  return { id, text, nodes, code, subject, severity, remedy, title, since, consequences }
 }

@@ -33,7 +33,7 @@ export class Debouncer {
       !sent.nodes.some((node) => uncertain.includes(node)) &&
       !mayBeUnlisted(sent, active)
     const changes = {
-      wrong: active.filter((alert) => !alert.isAcknowledged && !open.some((sent) => isSameAlert(alert, sent))),
+      wrong: active.filter((alert) => !alert.isMuted && !open.some((sent) => isSameAlert(alert, sent))),
       over: open.filter(isCleared),
     }
     const keys = Object.entries(changes).flatMap(([kind, alerts]) => alerts.map(({ id }) => kind + id))

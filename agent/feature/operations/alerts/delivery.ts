@@ -7,7 +7,7 @@ import { printable } from '../../../../mesh/logger/printable.ts'
 import { connectTo } from '../../../../mesh/outbound/connect.ts'
 import { unreachable } from '../../../../mesh/outbound/failure.ts'
 import { hostCas } from '../../../../mesh/outbound/host-cas.ts'
-import { hostOf } from '../../../../mesh/outbound/proxy.ts'
+import { hostOf, hostProxy, portOf } from '../../../../mesh/outbound/proxy.ts'
 import { type OutboundResponse, request } from '../../../../mesh/outbound/request.ts'
 import { mailText, type Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
@@ -30,6 +30,21 @@ export const deliveryMs = 60_000
 /** Sends from this node. Never rejects. */
 export function deliver({ way }: Receiver, message: Notification): Promise<Outcome> {
   return way.kind === 'mail' ? mail(way, message) : callWebhook(way, message)
+}
+
+/** Why this node cannot connect to the receiver. It sends nothing. */
+export async function connectionProblem({ way }: Receiver): Promise<string | undefined> {
+  // A proxy may refuse a tunnel and still pass a request on.
+  if (way.kind !== 'mail' && hostProxy(way.url)) return undefined
+  const [host, port] = way.kind === 'mail' ? [hostOf(way.server), mailPort(way)] : [hostOf(way.url), portOf(way.url)]
+  return connectTo(host, port, AbortSignal.timeout(connectMs)).then(
+    (socket) => void socket.destroy(),
+    (error: Error) => error.message,
+  )
+}
+
+function mailPort({ server, login }: Pick<Mail, 'server' | 'login'>): number {
+  return Number(server.port) || (server.protocol === 'smtps:' ? 465 : login ? 587 : 25)
 }
 
 async function callWebhook({ kind, format, url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
@@ -103,7 +118,7 @@ async function mail({ to, from, server, login, caPem }: Mail, message: Notificat
   const secure = server.protocol === 'smtps:' || server.port === '465'
   // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.
   const isStrict = secure || login !== undefined || caPem !== undefined
-  const [host, port] = [hostOf(server), Number(server.port) || (secure ? 465 : login ? 587 : 25)]
+  const [host, port] = [hostOf(server), mailPort({ server, login })]
   const transport = createTransport({
     host,
     port,

@@ -1,3 +1,4 @@
+import type { IncidentRecord } from '../cluster-health/index.ts'
 import type { TrackedAlert } from './alert.ts'
 import { digestOf } from './digest.ts'
 
@@ -7,6 +8,8 @@ export interface LedgerEntry extends TrackedAlert {
   /** The alert is resolved. */
   isOver: boolean
   atMs: number
+  /** Set if the entry records an incident instead of a notification. */
+  record?: IncidentRecord
 }
 
 /** Resolved alerts are remembered this long, for nodes that were offline and still have them as open. */
@@ -39,13 +42,14 @@ export class Ledger {
     return this.entries.filter((entry) => entry.receiver === receiver && !entry.isOver)
   }
 
-  record(receiver: string, alerts: readonly TrackedAlert[], isOver: boolean, nowMs: number): void {
+  record(receiver: string, alerts: readonly TrackedAlert[], isOver: boolean, nowMs: number): LedgerEntry[] {
     const entries = alerts.map((alert) => {
       // Later than the entry that it replaces, even if the clock was set back.
       const beforeMs = this.#entries.get(keyOf({ receiver, id: alert.id }))?.atMs ?? 0
       return { ...alert, receiver, isOver, atMs: Math.max(nowMs, beforeMs + 1) }
     })
     this.merge(entries, nowMs)
+    return entries
   }
 
   /** Replaces an entry without a new notification. Any later notification from another node still wins. */

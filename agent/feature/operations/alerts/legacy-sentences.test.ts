@@ -57,11 +57,11 @@ test('an older node that was off and then coordinates recognises the alerts that
   const older = cluster.nodes.get('s1')!
   cluster.nodes.delete('s1')
   cluster.warnings.s3 = [late]
-  expect(await cluster.during(2)).toEqual([expect.stringMatching(/s1 has fallen silent.*sda/)])
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/s1 is down.*sda/)])
   cluster.nodes.set('s1', older)
   cluster.network.heal('s1')
   cluster.barred.clear()
-  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 is down[^|]*$/)])
 }, 120_000)
 
 test('the ids are those that a release without codes computed', () => {

@@ -18,8 +18,14 @@ const maxTitleLength = 150
 
 /** Without changes it is the notification of `skein notify test`. Pure. */
 export function notificationOf(cluster: string, { wrong, over }: AlertChanges, nowMs: number): Notification {
-  const lines = [...wrong.map((alert) => `Wrong: ${lineOf(alert)}`), ...over.map((alert) => `Over: ${lineOf(alert)}`)]
-  const [first = 'This is a test. Alerts for this cluster will be sent here.', ...more] = lines
+  const blocks = [
+    ...wrong.map((alert) => [
+      `Wrong: ${lineOf(alert)}`,
+      ...(alert.consequences ?? []).map((one) => `- ${oneLine(one)}`),
+    ]),
+    ...over.map((alert) => [`Over: ${alert.title ? oneLine(alert.title) : lineOf(alert)}`]),
+  ]
+  const [first = 'This is a test. Alerts for this cluster will be sent here.', ...more] = blocks.flat()
   const short = first.length > maxTitleLength ? `${first.slice(0, maxTitleLength)}...` : first
   const time = new Date(nowMs).toISOString()
   return {
@@ -27,7 +33,7 @@ export function notificationOf(cluster: string, { wrong, over }: AlertChanges, n
     time,
     wrong: wrong.map(publicFields),
     over: over.map(publicFields),
-    title: `[${cluster}] ${short}${more.length > 0 ? ` (and ${more.length} more)` : ''}`,
+    title: `[${cluster}] ${short}${blocks.length > 1 ? ` (and ${blocks.length - 1} more)` : ''}`,
     text: [`Cluster ${cluster}, ${time.slice(0, 19).replace('T', ' ')} UTC`, first, ...more].join('\n'),
   }
 }
@@ -42,9 +48,9 @@ export function mailText({ text, wrong }: Notification): string {
   return `${text}\n\n${[...new Set(details)].join('\n')}\n\n${hint}\n`
 }
 
-function lineOf({ text, nodes }: Alert): string {
+function lineOf({ text, nodes, title }: Alert): string {
   const who = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')
-  return `${who === '' ? '' : `on ${who}: `}${oneLine(text)}`
+  return `${who === '' || title ? '' : `on ${who}: `}${oneLine(text)}`
 }
 
 /** A warning can quote what a tenant has written into an object. */

@@ -70,10 +70,10 @@ test('when the coordinator falls silent, the others alert that, repeat nothing, 
   expect(await cluster.during(2)).toHaveLength(1)
   network.cut('s1')
   barred.add('s1').add('s2')
-  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s3: Wrong: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s3: Wrong: s1 is down[^|]*$/)])
   network.heal('s1')
   barred.clear()
-  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 is down[^|]*$/)])
 }, 120_000)
 
 test('a receiver that fails is notified later, and the others get an alert about it', async () => {

@@ -1,30 +1,33 @@
 import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
-import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { Peer } from '../../../framework/peer-rpc.ts'
+import { linkedMembers, type Peer } from '../../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../../framework/status.ts'
 import { type Acknowledgement, type Warning, warningKey } from '../../../framework/warning.ts'
+import type { Group, HealthSource } from '../cluster-health/index.ts'
 import { AcknowledgementExpiry } from './acknowledgement.ts'
 import { type AlertRules, activeAlerts, alertOf, knownSilences, withCodes } from './alert.ts'
 import { type AlertChanges, Debouncer } from './debouncer.ts'
 import { deliver, type Outcome } from './delivery.ts'
-import { Ledger, type LedgerEntry } from './ledger.ts'
+import { type IncidentOptions, Incidents } from './incidents.ts'
+import type { LedgerEntry } from './ledger.ts'
 import { CodeSupport } from './legacy-sentences.ts'
 import { type Notification, notificationOf } from './notification.ts'
 import { areAllFailing, dueHeartbeat, mayAttempt, type Outbox, sendersOf } from './outbox.ts'
 import { type Answer, ledgerCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
+import { Reconnection } from './reconnection.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
-import { ReportExchange, type ReportExchangeOptions } from './report-exchange.ts'
+import { ReportExchange } from './report-exchange.ts'
+import { StoredLedger } from './stored-ledger.ts'
 import { deliveryFailed, statusUnavailable } from './warnings.ts'
 
-interface NotifierOptions extends ReportExchangeOptions {
+interface NotifierOptions extends IncidentOptions {
   clusterName: string
   receivers(): readonly Receiver[]
   status(): Promise<Pick<NodeStatus, 'warnings'>>
   acknowledgements: { list(): Acknowledgement[]; remove(ended: readonly Acknowledgement[]): Promise<void> }
-  /** Holds this node's ledger: `{"format":1,"lines":[...]}`. */
+  /** Holds this node's ledger. */
   file: string
   /** Asks for a round now. */
   wake(): void
@@ -42,17 +45,21 @@ const deliveryBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
  */
 export class Notifier {
   readonly #options: NotifierOptions
-  readonly #ledger = new Ledger()
+  readonly incidents: Incidents
+  readonly #ledger: StoredLedger
+  readonly #reconnection: Reconnection
   readonly #outboxes = new Map<string, Outbox>()
   readonly #codeSupport = new CodeSupport()
   #expiry = new AcknowledgementExpiry()
   #removing: Promise<void> | undefined
   readonly #exchange: ReportExchange
-  #storedDigest = ''
-  #storing: Promise<void> = Promise.resolve()
+  #publishing: Promise<unknown> | undefined
 
   private constructor(options: NotifierOptions) {
     this.#options = options
+    this.#ledger = new StoredLedger(options.file, options.log)
+    this.incidents = new Incidents(options, this.#ledger)
+    this.#reconnection = new Reconnection(options)
     this.#exchange = new ReportExchange(options, {
       ledger: this.#ledger,
       warnings: () => this.#ownWarnings(),
@@ -62,13 +69,7 @@ export class Notifier {
 
   static async open(options: NotifierOptions): Promise<Notifier> {
     const notifier = new Notifier(options)
-    try {
-      const { lines = [] } = JSON.parse((await readPrivateFile(options.file)) ?? '{}')
-      notifier.#ledger.merge(lines, options.clock.nowMs())
-    } catch (error) {
-      options.log.warn('the alert ledger cannot be read, so open alerts may be sent again', { error: String(error) })
-    }
-    notifier.#storedDigest = notifier.#ledger.digest
+    await notifier.#ledger.load(options.clock.nowMs())
     return notifier
   }
 
@@ -82,37 +83,41 @@ export class Notifier {
   }
 
   /**
-   * Resolves to the pause until the next round; undefined without receivers and acknowledgements. Notifications are sent in the
+   * Resolves to the pause until the next round. Notifications are sent in the
    * background, so a slow receiver does not delay the others.
    */
-  async round(): Promise<number | undefined> {
-    const { acknowledgements } = this.#options
+  async round(): Promise<number> {
+    const { acknowledgements, isQuiet } = this.#options
     const receivers = this.#options.receivers()
     const isUnused = receivers.length === 0 && acknowledgements.list().length === 0
-    const pauseMs = Math.min(15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
-    if (isUnused) this.#exchange.forget()
-    const reports = isUnused ? undefined : await this.#exchange.collect(pauseMs)
+    const pauseMs = Math.min(isUnused ? 60_000 : 15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
+    // The records of incidents alone are no reason to poll the nodes of an earlier release.
+    const reports = isUnused && !isQuiet() ? undefined : await this.#exchange.collect(pauseMs)
     if (reports !== undefined) {
-      this.#notify(receivers, reports)
+      // An incident is recorded before it is alerted.
+      const { groups, written } = this.incidents.track(reports, Math.min(30_000, 2 * pauseMs))
+      if (written.length > 0) this.#publishing = this.#publish(written)
+      this.#notify(receivers, reports, groups)
       this.#endAcknowledgements(reports)
     } else {
       this.#outboxes.clear()
+      this.incidents.reset()
       this.#expiry = new AcknowledgementExpiry()
     }
-    return isUnused ? undefined : pauseMs
+    return pauseMs
   }
 
   /** Resolves when no message is on its way and the ledger is stored. */
   async sent(): Promise<void> {
     await Promise.all([...this.#outboxes.values()].map(({ sending }) => sending))
-    await this.#storing
+    await Promise.all([this.#publishing, this.#ledger.storing])
   }
 
   /** Call it when a receiver is removed, so that a new one of that name gets all open alerts. */
   forget(receiver: string): Promise<void> {
     this.#outboxes.delete(receiver)
     this.#ledger.record(receiver, this.openFor(receiver), true, this.#options.clock.nowMs())
-    return this.#store()
+    return this.#ledger.store()
   }
 
   /** Sends a message that says nothing, the way that any would go. Throws with why it did not arrive. */
@@ -132,13 +137,14 @@ export class Notifier {
 
   learn(ledger: LedgerEntry[]): Promise<void> {
     this.#ledger.merge(ledger, this.#options.clock.nowMs())
-    return this.#store()
+    return this.#ledger.store()
   }
 
   async sendFromHere(name: string, message: Notification): Promise<Outcome> {
     const receiver = this.#options.receivers().find((known) => known.name === name)
     if (receiver === undefined) return { problem: 'it does not know this receiver yet' }
-    const outcome = await deliver(receiver, message)
+    const problem = await this.#reconnection.obstacle(receiver, message)
+    const outcome = problem === undefined ? await deliver(receiver, message) : { problem }
     // Here too: the coordinator may fail before it gets the response.
     if (outcome.problem === undefined) this.#record(name, message)
     return outcome
@@ -149,6 +155,13 @@ export class Notifier {
     return (await this.#exchange.gather()).responses
   }
 
+  async observe(): ReturnType<HealthSource['observe']> {
+    const reports = await this.gather()
+    // Only this node has just tried its links. The idle links of the others may lead to a node that is down.
+    const linked = linkedMembers(this.#options.peers).map(({ name }) => name)
+    return { seen: this.incidents.observe(reports.map((one) => ({ ...one, linked }))), open: this.incidents.open }
+  }
+
   #ownWarnings(): Promise<Warning[]> {
     return within(10_000, this.#options.status(), () => new Error('a component is not responding')).then(
       ({ warnings = [] }) => warnings,
@@ -156,13 +169,13 @@ export class Notifier {
     )
   }
 
-  #notify(receivers: readonly Receiver[], reports: readonly Report[]): void {
+  #notify(receivers: readonly Receiver[], reports: readonly Report[], groups: readonly Group[]): void {
     const members = this.#memberNames()
     const rules: AlertRules = {
       acknowledged: new Set(this.#options.acknowledgements.list().map(warningKey)),
       useLegacyIds: this.#codeSupport.needsLegacyIds(reports, members),
     }
-    const alerts = activeAlerts(reports, members, rules)
+    const alerts = this.incidents.group(activeAlerts(reports, members, rules), groups)
     const uncertain = uncertainNodes(reports, members)
     const nowMs = this.#options.clock.monotonicMs()
     const { peers, gone } = this.#options
@@ -177,7 +190,7 @@ export class Notifier {
       const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, rules))]
       const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
       for (const entry of amended) this.#ledger.amend(entry)
-      if (amended.length > 0) void Promise.all([this.#store(), this.#spread(name, { wrong: amended, over: [] })])
+      if (amended.length > 0) void this.#spread(name, { wrong: amended, over: [] })
       const changes =
         way.kind === 'heartbeat'
           ? dueHeartbeat(receiver, receivers, this.#outboxes, nowMs)
@@ -227,7 +240,7 @@ export class Notifier {
       outbox.sentMs = clock.monotonicMs()
       outbox.failure = undefined
       this.#record(receiver, changes)
-      if (!isHeartbeat) await Promise.all([this.#storing, this.#spread(receiver, changes)])
+      if (!isHeartbeat) await this.#spread(receiver, changes)
     } catch (error) {
       const warning = deliveryFailed(receiver, (error as Error).message)
       const pauseMs = nextBackoffMs(deliveryBackoff, outbox.failure?.pauseMs)
@@ -259,32 +272,17 @@ export class Notifier {
   #record(receiver: string, { wrong, over }: AlertChanges): void {
     this.#ledger.record(receiver, wrong, false, this.#options.clock.nowMs())
     this.#ledger.record(receiver, over, true, this.#options.clock.nowMs())
-    void this.#store()
+    void this.#ledger.store()
   }
 
   /** Sends the entries of one notification to all nodes. A node that misses them gets them with its next report. */
   async #spread(receiver: string, { wrong, over }: AlertChanges): Promise<void> {
     const ids = new Set([...wrong, ...over].map(({ id }) => id))
     const ledger = this.#ledger.entries.filter((entry) => entry.receiver === receiver && ids.has(entry.id))
-    await ledgerCall.askAll(this.#options.peers, { ledger })
+    await this.#publish(ledger)
   }
 
-  /** Never rejects, and does not wait long: a failing disk must not delay the alert about it. */
-  #store(): Promise<void> {
-    const { file, log } = this.#options
-    const write = async () => {
-      const { digest, entries: lines } = this.#ledger
-      if (digest === this.#storedDigest) return
-      await within(
-        10_000,
-        writePrivateFile(file, JSON.stringify({ format: 1, lines })),
-        () => new Error('the disk is not responding'),
-      )
-      this.#storedDigest = digest
-    }
-    this.#storing = this.#storing
-      .then(write)
-      .catch((error) => log.warn('the alert ledger cannot be written', { error: String(error) }))
-    return this.#storing
+  #publish(ledger: LedgerEntry[]): Promise<unknown> {
+    return Promise.all([this.#ledger.store(), ledgerCall.askAll(this.#options.peers, { ledger })])
   }
 }

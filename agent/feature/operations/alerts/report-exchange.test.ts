@@ -28,7 +28,7 @@ test('when the coordinator is down, the next node alerts that, and the others ca
   await using cluster = await idleCluster()
   cluster.network.cut('s1')
   cluster.barred.add('s1')
-  expect(await cluster.during(1.25)).toEqual([expect.stringMatching(/^ops by s2: Wrong: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(1.25)).toEqual([expect.stringMatching(/^ops by s2: Wrong: s1 is down[^|]*$/)])
   expect(cluster.takeCalls().filter((call) => /^s[345] s[345]/.test(call))).toEqual([])
 })
 
@@ -38,7 +38,7 @@ test('the time until the leader records a node as gone counts towards the delay 
   cluster.barred.add('s5')
   cluster.gone = ['s5']
   expect(await cluster.during(0.5)).toEqual([])
-  expect(await cluster.during(0.25)).toEqual([expect.stringContaining('s5 has fallen silent')])
+  expect(await cluster.during(0.25)).toEqual([expect.stringContaining('s5 is down')])
 })
 
 test('without a leader the coordinator polls, and only the coordinator', async () => {

@@ -4,6 +4,7 @@ import type { PeerKey } from '../../../../mesh/link/links.ts'
 import { elect, precedesThisNode } from '../../../framework/election.ts'
 import { linkedMembers, type Peer, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import { blamedNodes } from '../cluster-health/index.ts'
 import { isPublished } from './applications/warnings.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { type Answer, changedCall, ledgerCall, reportCall } from './peer-rpc.ts'
@@ -51,6 +52,8 @@ export class ReportExchange {
   readonly #reports = new Map<PeerKey, Report | undefined>()
   readonly #reported = new Map<PeerKey, Reported>()
   readonly #redials = new Map<PeerKey, { pauseMs: number; atMs: number }>()
+  /** The nodes that warnings called unreachable in the last round. */
+  #blamed = new Set<string>()
   /** When a node with a lower number last requested a report. */
   #askedMs = Number.NEGATIVE_INFINITY
 
@@ -71,7 +74,19 @@ export class ReportExchange {
     const isCoordinator = !(await this.#reachCoordinator(!hasLeader() && !isPolled))
     this.#redial(isCoordinator)
     if (!isCoordinator || !hasLeader()) this.forget()
-    return isCoordinator ? await this.#currentReports() : undefined
+    return isCoordinator ? await this.#verifiedReports() : undefined
+  }
+
+  /** Behind an idle link, a node that is down still counts as linked. Asking it finds the cause before a symptom is alerted. */
+  async #verifiedReports(): Promise<Report[]> {
+    const reports = await this.#currentReports()
+    const blamed = new Set(reports.flatMap(({ warnings = [] }) => warnings.flatMap(blamedNodes)))
+    const suspects = linkedMembers(this.#options.peers).filter(
+      ({ name }) => blamed.has(name) && !this.#blamed.has(name),
+    )
+    this.#blamed = blamed
+    for (const { key } of suspects) this.forget(key)
+    return suspects.length > 0 ? this.#currentReports() : reports
   }
 
   /** Requests the reports of all linked nodes. A node that does not respond is left out. */

@@ -10,6 +10,7 @@ import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { volumeMetrics } from '../../../worker/metrics/volume-metrics.ts'
+import { clusterFacts, type HealthSource } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { monitorApplications } from './applications/monitor.ts'
@@ -48,7 +49,7 @@ export async function start({
   mesh,
   localApi,
   ...node
-}: Needs): Promise<Started> {
+}: Needs): Promise<Started<{ healthSource: HealthSource }>> {
   const log = node.log.child('notify')
   const client = localApi.client('system:skein:notify')
   const { namespace, type, prefix } = receiverSecrets
@@ -62,6 +63,7 @@ export async function start({
     return applications.list(leader === null ? undefined : term)
   }
   const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
+  const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership)
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     const { Notifier } = await import('./notifier.ts')
@@ -71,6 +73,7 @@ export async function start({
       clusterName,
       nodeName,
       peers,
+      facts,
       receivers,
       status,
       published,
@@ -112,9 +115,15 @@ export async function start({
     quorum: async () => (await running.status()).quorum,
     nowMs: () => mesh.consensus.clock.nowMs(),
   }
+  const healthSource: HealthSource = {
+    facts,
+    observe: async () => (await open()).observe(),
+    past: async () => (await open()).incidents.past,
+  }
   return {
+    gives: { healthSource },
     runnables: [
-      { runsOn: 'one-node', reconciler },
+      { runsOn: 'one-node', reconciler, firstDelayMs: 15_000 },
       { runsOn: 'leader', client, log, start: (term) => monitorApplications({ ...term, nowMs: sources.nowMs, log }) },
     ],
     async stop() {

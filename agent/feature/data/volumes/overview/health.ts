@@ -45,7 +45,13 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup): Generato
   if (isDead(status.primary)) yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1)
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))
-  if (length < spec.policy.copies) yield warn.volumeWithoutCopy(pvc, length, spec.policy.copies)
+  if (length < spec.policy.copies)
+    yield warn.volumeWithoutCopy(
+      pvc,
+      length,
+      spec.policy.copies,
+      status.copies.filter((name) => nodeOf(name) && isDead(name)),
+    )
   if (spec.mode === 'mirrored' && status.mirror?.state !== 'current')
     yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
 }

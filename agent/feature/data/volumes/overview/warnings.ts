@@ -9,10 +9,13 @@ export const volumeWithoutCopy = defineWarning(
     remedy:
       'Add a server, or free disk space on another node. Run skein check there to see whether it can hold volumes.',
   },
-  (pvc: string, count: number, wanted: number) => ({
+  (pvc: string, count: number, wanted: number, down: readonly string[] = []) => ({
     object: pvc,
     text: `the PVC ${pvc} has ${count === 0 ? 'no copy' : `only ${count} of ${wanted} copies`}`,
-    remedy: "add a server to the primary's site, or free disk space on another node",
+    remedy:
+      down.length > 0
+        ? `start ${down.join(' and ')}`
+        : "add a server to the primary's site, or free disk space on another node",
   }),
 )
 
@@ -75,12 +78,12 @@ export const volumePrimaryDead = defineWarning(
     code: 'volume-primary-dead',
     severity: 'critical',
     scope: 'cluster',
-    summary: 'The primary of a replicated volume is dead, and the volume has not failed over.',
+    summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
   (pvc: string, node: string, hasCopy: boolean) => ({
     object: pvc,
-    text: `the PVC ${pvc} is unavailable, because its primary ${node} is dead`,
+    text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
     remedy: `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
 )

@@ -29,11 +29,14 @@ export class AlertingCluster {
   heartbeats = 0
   hasQuorum = true
   gone: string[] = []
+  /** Nodes that cannot connect to the webhook. */
+  readonly offline = new Set<string>()
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-alerts-'))
   readonly #linked: ReturnType<typeof linkedPeers>
   readonly #receivers: string[]
   readonly #arrived: string[] = []
   readonly #woken = new Set<string>()
+  readonly #closedUrl: string
   #nowMs = 1e12
 
   readonly webhook = Bun.serve({
@@ -62,6 +65,8 @@ export class AlertingCluster {
   private constructor(count: number, receivers: string[]) {
     this.#linked = linkedPeers(count, 0)
     this.#receivers = receivers
+    using closed = Bun.serve({ hostname: '127.0.0.1', port: 0, fetch: () => new Response() })
+    this.#closedUrl = closed.url.href
   }
 
   static async open(count: number, { receivers = ['ops'], isOlder = false } = {}): Promise<AlertingCluster> {
@@ -93,7 +98,8 @@ export class AlertingCluster {
     const receivers = () =>
       this.#receivers.map((name) =>
         parseReceiver(name, {
-          [name === 'heartbeat' ? name : 'webhook']: `${this.webhook.url}${name}/${nodeName}/hush`,
+          [name === 'heartbeat' ? name : 'webhook']:
+            `${this.offline.has(nodeName) ? this.#closedUrl : this.webhook.url}${name}/${nodeName}/hush`,
           token: 'hush\r\n',
         }),
       )
@@ -110,6 +116,13 @@ export class AlertingCluster {
           ...shared,
           clusterName: 'shop',
           nodeName,
+          facts: {
+            nodes: () =>
+              peers.members().map(({ name }) => {
+                return { name, isVoter: true, isEdge: false, isGone: this.gone.includes(name) }
+              }),
+            impact: () => ({ facts: [], volumeWarnings: new Set() }),
+          },
           status: async () => ({ warnings: warnings().map((one) => ({ ...one, acknowledged: false })) }),
           acknowledgements: this.#store,
           isQuiet: () => this.nodes.values().every((one) => one instanceof Notifier),

@@ -10,7 +10,7 @@ export const edgeSilent = defineWarning(
   },
   (node: string) => ({
     subject: node,
-    text: `the edge node ${node} is unreachable`,
+    text: `the edge node ${node} is down`,
     remedy: 'check its power and its network',
   }),
 )

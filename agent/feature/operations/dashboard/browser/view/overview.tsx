@@ -1,5 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
+import type { Incident } from '../../../cluster-health/shared/health.ts'
 import { rolloutTones, type Tone } from '../../model/workload.ts'
+import { useAdmin } from '../cluster/admin.ts'
 import { useCollection } from '../cluster/collection.ts'
 import { nodes } from '../cluster/kinds.ts'
 import { useMesh } from '../cluster/mesh.ts'
@@ -12,12 +14,13 @@ import { texts } from '../text/texts.ts'
 import { Button } from '../widget/controls.tsx'
 import { Events } from '../widget/events.tsx'
 import { Icon } from '../widget/icon.tsx'
+import { IncidentItem, IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
 import { NodeTable } from './node-table.tsx'
-import { nodeProblems, type Problem, warningProblems, workloadProblems } from './problems.ts'
+import { nodeProblems, type Problem, warningProblems, withIncidents, workloadProblems } from './problems.ts'
 
-const words = texts.overview
+const words = { ...texts.overview, ...incidentTexts }
 const problemsAtFirst = 6
 const toneOrder = ['bad', 'warn', 'quiet']
 
@@ -43,28 +46,61 @@ function Tile<Item>({
   )
 }
 
+const toneOf = (one: Problem | Incident) => ('id' in one ? incidentTone(one) : one.tone)
+
+function ProblemItem({ tone, what, advice, link, details }: Problem) {
+  return (
+    <li class={`problem ${tone}`}>
+      <a href={link}>{what}</a>
+      {advice && <p class="muted">{advice}</p>}
+      {details && <p class="muted">{details}</p>}
+    </li>
+  )
+}
+
+function PastIncidents({ version }: { version: unknown }) {
+  const [count, setCount] = useState(3)
+  const { value = [] } = useAdmin<Incident[]>('health-past', {}, { version })
+  return value.length === 0 ? null : (
+    <Card title={words.past}>
+      <IncidentList incidents={value.slice(0, count)} />
+      {value.length > count && (
+        <ul class="list">
+          <li>
+            <Button act={() => setCount(count + 50)}>{texts.common.more(value.length - count)}</Button>
+          </li>
+        </ul>
+      )}
+    </Card>
+  )
+}
+
 /** `doubt`: why "all is well" cannot be said even without a problem. */
-function Verdict({ problems, doubt, scope }: { problems: Problem[]; doubt?: string; scope: string }) {
+function Verdict({ problems, doubt, notes }: { problems: (Problem | Incident)[]; doubt?: string; notes: string[] }) {
   const [count, setCount] = useState(problemsAtFirst)
-  const pending = problems.filter(({ tone }) => tone !== 'quiet')
-  const tone: Tone = pending[0]?.tone ?? (doubt ? 'quiet' : 'good')
+  const pending = problems.map(toneOf).filter((tone) => tone !== 'quiet')
+  const tone: Tone = pending[0] ?? (doubt ? 'quiet' : 'good')
   return (
     <Card>
       <div class={`verdict ${tone}`} role="status">
         <Icon name={pending.length > 0 ? 'alert' : doubt ? 'waiting' : 'well'} />
         <div>
           <h2>{pending.length > 0 ? words.needsYou(pending.length) : (doubt ?? words.allWell)}</h2>
-          <p>{scope}</p>
+          {notes.map((note) => (
+            <p key={note}>{note}</p>
+          ))}
         </div>
       </div>
       <ul class="list">
-        {problems.slice(0, count).map(({ tone, what, advice, link, details }) => (
-          <li key={`${what} ${details}`} class={`problem ${tone}`}>
-            <a href={link}>{what}</a>
-            {advice && <p class="muted">{advice}</p>}
-            {details && <p class="muted">{details}</p>}
-          </li>
-        ))}
+        {problems
+          .slice(0, count)
+          .map((one) =>
+            'id' in one ? (
+              <IncidentItem key={one.id} incident={one} />
+            ) : (
+              <ProblemItem key={`${one.what} ${one.details}`} {...one} />
+            ),
+          )}
         {problems.length > count && (
           <li>
             <Button act={() => setCount(count + 50)}>{texts.common.more(problems.length - count)}</Button>
@@ -83,19 +119,22 @@ export function Overview() {
   const { workloads, podList, isLoading, error } = useWorkloads(namespace)
   const members = mesh.view?.nodes ?? []
   const ofWorkloads = useMemo(() => (isLoading ? [] : workloadProblems(workloads, podList.rows)), [workloads])
-  const problems = [
-    ...warningProblems(mesh.view?.warnings ?? [], ofWorkloads),
-    ...nodeProblems(members, nodeList.rows),
-    ...ofWorkloads,
-  ]
-  problems.sort((a, b) => toneOrder.indexOf(a.tone) - toneOrder.indexOf(b.tone))
-  const isLooking = isLoading || podList.isLoading || nodeList.isLoading || !(mesh.view ?? mesh.error)
-  const doubt = isCutOff || error ? words.unknown : isLooking ? words.looking : undefined
+  const health = useHealth(ofWorkloads.map(({ subject }) => subject).join())
+  const ofObjects = [...nodeProblems(members, nodeList.rows), ...ofWorkloads]
+  // A user who may not make the call still sees the warnings, one by one.
+  const problems = health.value
+    ? withIncidents(health.value.incidents, ofObjects)
+    : [...warningProblems(health.isLoading ? [] : (mesh.view?.warnings ?? []), ofWorkloads), ...ofObjects]
+  problems.sort((a, b) => toneOrder.indexOf(toneOf(a)) - toneOrder.indexOf(toneOf(b)))
+  const isLooking =
+    isLoading || podList.isLoading || nodeList.isLoading || health.isLoading || !(mesh.view ?? mesh.error)
+  const unknown = health.value?.unknown ?? (health.error ? [health.error.message] : [])
+  const doubt = isCutOff || error || unknown.length > 0 ? words.unknown : isLooking ? words.looking : undefined
   const voters = members.filter(({ role }) => role !== 'learner')
   return (
     <>
       <Heading title={texts.views.overview} />
-      <Verdict {...{ problems, doubt }} scope={words.scope(namespace, !mesh.error)} />
+      <Verdict {...{ problems, doubt }} notes={[words.scope(namespace, !mesh.error), ...unknown.map(words.notKnown)]} />
       <Failure error={error} />
       <div class="tiles">
         {!mesh.error && <Tile title={words.nodes} link={linkTo('mesh')} of={members} isWell={(node) => node.answers} />}
@@ -114,6 +153,7 @@ export function Overview() {
         />
       </div>
       {!nodeList.error && <NodeTable />}
+      <PastIncidents version={health.value} />
       <Card title={words.warnings}>
         <Events of={{ namespace, fieldSelector: 'type=Warning' }} count={6} withObject />
       </Card>

@@ -1,5 +1,6 @@
 /** A problem and its remedy, for the overview. Pure. */
 
+import type { Incident } from '../../../cluster-health/shared/health.ts'
 import type { MeshNode, MeshWarning } from '../../model/protocol.ts'
 import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
 import type { Row } from '../cluster/collection.ts'
@@ -17,9 +18,22 @@ export interface Problem {
   details?: string
   /** For a workload: `namespace/kind/name`, as in the subject of a warning about it. */
   subject?: string
+  /** For a condition of a Node. */
+  condition?: { node: string; type: string }
 }
 
 const words = texts.problems
+
+/** Lists each problem once. A workload's own entry replaces a lone warning about it, because it links to its pods. */
+export function withIncidents(incidents: Incident[], ofObjects: Problem[]): (Incident | Problem)[] {
+  const covers = ({ kind, nodes, details }: Incident, { subject, condition }: Problem) => {
+    if (condition?.type === 'Ready') return kind !== 'other' && nodes.includes(condition.node)
+    if (condition) return details.some((one) => one.node === condition.node && one.subject === condition.type)
+    return kind !== 'other' && details.some((one) => one.subject === subject && one.code !== 'workload-moved')
+  }
+  const rest = ofObjects.filter((problem) => !incidents.some((incident) => covers(incident, problem)))
+  return [...incidents.filter((incident) => !rest.some(({ subject }) => subject === incident.subject)), ...rest]
+}
 
 /** Leaves out warnings about listed workloads, whose own entries link to their pods. */
 export function warningProblems(warnings: MeshWarning[], ofWorkloads: Problem[]): Problem[] {
@@ -45,10 +59,24 @@ export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
     const name = object.metadata.name!
     if (silent.includes(name)) continue
     const link = linkToObject('nodes', { name })
-    if (!holds(object, 'Ready')) found.push({ tone: 'bad', what: words.notReady(name), advice: words.askNode, link })
+    if (!holds(object, 'Ready'))
+      found.push({
+        tone: 'bad',
+        what: words.notReady(name),
+        advice: words.askNode,
+        link,
+        condition: { node: name, type: 'Ready' },
+      })
     for (const { type, status, message = '' } of conditionsOf(object)) {
       const isPressed = type.endsWith('Pressure') && status === 'True'
-      if (isPressed) found.push({ tone: 'bad', what: `${name}: ${type}`, advice: words.pressure(message), link })
+      if (isPressed)
+        found.push({
+          tone: 'bad',
+          what: `${name}: ${type}`,
+          advice: words.pressure(message),
+          link,
+          condition: { node: name, type },
+        })
     }
     if (object.spec?.unschedulable)
       found.push({ tone: 'warn', what: words.cordoned(name), advice: words.uncordon, link })

@@ -1,0 +1,110 @@
+import { type Acknowledgement, warningKey } from '../../../framework/warning.ts'
+import {
+  type ClusterFacts,
+  type Group,
+  groupIncidents,
+  type Incident,
+  type IncidentRecord,
+  IncidentRecorder,
+  isEscalation,
+  type Observation,
+  pastIncidents,
+} from '../cluster-health/index.ts'
+import { type ActiveAlert, alertIdOf } from './alert.ts'
+import { digestOf } from './digest.ts'
+import type { Ledger, LedgerEntry } from './ledger.ts'
+import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
+import type { ReportExchangeOptions } from './report-exchange.ts'
+
+export interface IncidentOptions extends ReportExchangeOptions {
+  facts: ClusterFacts
+  acknowledgements: { list(): Acknowledgement[] }
+}
+
+/** Records are ledger entries of this receiver, which no Secret can name. Earlier releases replicate them unread. */
+const receiver = '#incidents'
+
+/** Turns the nodes' reports into incidents, and keeps their records in the ledger. */
+export class Incidents {
+  readonly #options: IncidentOptions
+  readonly #ledger: Ledger
+  #recorder = new IncidentRecorder()
+
+  constructor(options: IncidentOptions, ledger: Ledger) {
+    this.#options = options
+    this.#ledger = ledger
+  }
+
+  get open(): IncidentRecord[] {
+    return this.#ledger.openFor(receiver).flatMap(({ record }) => record ?? [])
+  }
+
+  get past(): Incident[] {
+    const { entries } = this.#ledger
+    const alertedMs = new Map(entries.map(({ id, atMs }) => [id, atMs]))
+    const records = entries.flatMap(({ record }) => record ?? [])
+    return pastIncidents(records, ({ warningId, sinceMs }) => (alertedMs.get(alertIdOf(warningId)) ?? 0) >= sinceMs)
+  }
+
+  observe(reports: readonly Report[]): Observation {
+    const { nodeName, clock, hasLeader, facts, peers, acknowledgements } = this.#options
+    const members = peers.members().map(({ name }) => name)
+    const symptoms = clusterWarnings(reports, members)
+    const withCodes = reports.filter(({ warnings }) => warnings !== undefined)
+    return {
+      observer: nodeName,
+      nowMs: clock.nowMs(),
+      hasQuorum:
+        hasLeader() && !symptoms.some(({ id, nodes }) => id.code === 'quorum-lost' && nodes.includes(nodeName)),
+      nodes: facts.nodes(),
+      symptoms,
+      uncertain: uncertainNodes(withCodes, members),
+      acknowledged: new Set(acknowledgements.list().map(warningKey)),
+      impact: facts.impact,
+    }
+  }
+
+  /** At the coordinator: records the changes that have lasted for `holdMs`. */
+  track(reports: readonly Report[], holdMs: number): { groups: Group[]; written: LedgerEntry[] } {
+    const seen = this.observe(reports)
+    const groups = groupIncidents(seen, this.open)
+    const written = this.#recorder.changes(groups, this.open, seen, holdMs).flatMap((record) => {
+      const entry = { id: digestOf(`${record.incident.id} ${record.sinceMs}`), text: '', nodes: [], record }
+      return this.#ledger.record(receiver, [entry], record.untilMs !== undefined, seen.nowMs)
+    })
+    return { groups, written }
+  }
+
+  /** Call it when another node is the coordinator. */
+  reset(): void {
+    this.#recorder = new IncidentRecorder()
+  }
+
+  /** Adds one alert for each cause, and mutes the alerts that it stands for. */
+  group(alerts: readonly ActiveAlert[], groups: readonly Group[]): ActiveAlert[] {
+    const nowMs = this.#options.clock.nowMs()
+    const covered = new Set<string>()
+    const caused = groups.filter(({ incident }) => incident.kind !== 'other')
+    const ofCauses = caused.map(({ incident, warningId, signs, consequences }): ActiveAlert => {
+      const { title, remedy, code, subject, severity, since, state } = incident
+      const record = this.open.find((one) => one.incident.id === incident.id)
+      for (const one of [...signs, ...consequences])
+        if (state === 'recovering' || !isEscalation(one, record, nowMs)) covered.add(alertIdOf(one.id))
+      const id = alertIdOf(warningId)
+      return {
+        ...{ id, code, subject, severity, remedy, since },
+        text: `${title}: ${remedy}`,
+        nodes: warningId.node ? [warningId.node] : [],
+        title,
+        consequences: incident.consequences,
+        codedIds: [id],
+        // An earlier release alerted the warnings about a disk one by one.
+        legacyIds: incident.kind === 'disk-full' ? signs.map((one) => alertIdOf(one.id)) : [],
+        isConfirmed: false,
+        isMuted: incident.acknowledged || state === 'recovering',
+      }
+    })
+    const isCovered = ({ codedIds }: ActiveAlert) => codedIds.length > 0 && codedIds.every((id) => covered.has(id))
+    return [...ofCauses, ...alerts.map((alert) => (isCovered(alert) ? { ...alert, isMuted: true } : alert))]
+  }
+}

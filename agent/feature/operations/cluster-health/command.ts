@@ -1,0 +1,33 @@
+import { printResult } from '../../../framework/command/print-result.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import type { CommandModule } from '../../../framework/command.ts'
+import { healthCall, pastIncidentsCall } from './rpc.ts'
+import type { HealthState } from './shared/health.ts'
+import { healthText, pastText } from './text.ts'
+
+const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
+
+export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: boolean }> = {
+  description:
+    'It asks every reachable node, and needs no quorum. The exit status is 0 if the cluster is healthy, 1 with a ' +
+    'critical incident or an error, 3 with warnings only, and 4 if something could not be checked.',
+  examples: {
+    'skein health': 'Show what is wrong, since when, and what to do.',
+    'skein health --past': 'List the resolved incidents of the last 30 days.',
+  },
+  declare(command) {
+    declareDataDirectory(command)
+    command
+      .option('--all', 'show every site, incident and warning, even if they do not fit on one screen')
+      .option('--past', 'list the resolved incidents instead')
+  },
+  async run(flags, _args, context) {
+    if (flags.past) {
+      const incidents = await askNode(flags, pastIncidentsCall)
+      return printResult(context, { incidents }, pastText(incidents, flags.all))
+    }
+    const health = await askNode(flags, healthCall)
+    printResult(context, health, healthText(health, flags.all))
+    return exitStatuses[health.state] ?? exitStatuses.unknown
+  },
+}

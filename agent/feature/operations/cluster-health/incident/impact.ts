@@ -1,0 +1,105 @@
+/** What the failure of some nodes has done to workloads and volumes, by the cluster's objects. Pure. */
+import { isPinnedTo } from '../../../../../api/object/pinned-volume.ts'
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { type Impact, namesText } from './observation.ts'
+
+export interface ClusterObjects {
+  pods: readonly Pod[]
+  volumes: readonly ReplicatedVolume[]
+  persistentVolumes: readonly PersistentVolume[]
+}
+
+/** Pods can be replaced this long before the failure is recorded. */
+const detectionMs = 2 * 60_000
+
+export const isMove = ({ code }: Warning): boolean => code === 'workload-moved' || code === 'volume-moved'
+
+function fact(code: string, subject: string, text: string): Warning {
+  const severity = code === 'workload-unavailable' ? 'critical' : 'warning'
+  return { code, subject, severity, scope: 'cluster', text, line: text, remedy: '' }
+}
+
+/** Pods beyond a cut count as not ready, but are probably running. */
+export function beyondCut(known: Warning): Warning {
+  if (isMove(known)) return known
+  return fact('workload-cut-off', known.subject, `the workload ${known.subject} has pods that are cut off`)
+}
+
+export function impactOf(
+  { pods, volumes, persistentVolumes }: ClusterObjects,
+  nodes: readonly string[],
+  { areLost, sinceMs }: { areLost: boolean; sinceMs: number },
+): Impact {
+  const has = (node = '') => nodes.includes(node)
+  const isThere = (pod: Pod) => has(pod.spec?.nodeName)
+  const isNew = (pod: Pod) => Date.parse(pod.metadata?.creationTimestamp ?? '') >= sinceMs - detectionMs
+  const facts: Warning[] = []
+  const volumeWarnings = new Set<string>()
+  const stranded = new Set<string>()
+  for (const volume of persistentVolumes.filter((one) => nodes.some((node) => isPinnedTo(one, node)))) {
+    const { claimRef, csi } = volume.spec ?? {}
+    const pvc = `${claimRef?.namespace}/${claimRef?.name}`
+    stranded.add(pvc)
+    if (!csi) volumeWarnings.add(`pvc-nearly-full ${pvc}`)
+  }
+  const reopened = new Set(pods.filter(isNew).flatMap(claimsOf))
+  for (const { spec, status } of volumes) {
+    const pvc = `${spec.claim.namespace}/${spec.claim.name}`
+    const codes = {
+      'volume-primary-dead': has(status.primary),
+      'volume-without-copy': status.copies.some((node) => has(node)),
+      'volume-mirror-degraded': has(status.mirror?.peer),
+      'volume-mirror-frozen': has(status.mirror?.peer),
+    }
+    for (const [code, applies] of Object.entries(codes)) if (applies) volumeWarnings.add(`${code} ${pvc}`)
+    if (has(status.primary)) stranded.add(pvc)
+    else if (has(status.promotion?.from) && reopened.has(pvc))
+      facts.push(fact('volume-moved', pvc, `the PVC ${pvc} moved to ${status.primary}`))
+  }
+  for (const [workload, own] of Map.groupBy(pods, workloadOf)) {
+    if (workload === undefined) continue
+    const [kind = '', namespace, name] = workload.split(/[ /]/)
+    const subject = `${namespace}/${kind.toLowerCase()}/${name}`
+    const ready = own.filter((pod) => isReady(pod) && !(areLost && isThere(pod)))
+    const hosts = [...new Set(ready.filter((pod) => isNew(pod) && !isThere(pod)).map((pod) => pod.spec!.nodeName!))]
+    if (hosts.length > 0 && own.some((pod) => isThere(pod) && hasEnded(pod)))
+      facts.push(fact('workload-moved', subject, `the ${workload} moved to ${namesText(hosts.sort())}`))
+    const isAffected = (pod: Pod) => isThere(pod) || claimsOf(pod).some((pvc) => stranded.has(pvc))
+    const missing = own.filter((pod) => !ready.includes(pod) && (kind === 'StatefulSet' || !hasEnded(pod)))
+    const isExplained = own.some(isAffected) && missing.every((pod) => isAffected(pod) || isNew(pod))
+    if (missing.length === 0 || !isExplained || missing.some(hasOwnFault)) continue
+    const count = `${ready.length} of ${ready.length + missing.length}`
+    if (ready.length === 0) facts.push(fact('workload-unavailable', subject, `the ${workload} has no ready pod`))
+    else facts.push(fact('workload-degraded', subject, `the ${workload} has ${count} pods ready`))
+  }
+  return { facts, volumeWarnings }
+}
+
+/** `Kind NAMESPACE/NAME`. A tenant writes owner references, so only a valid name is passed on to alerts. */
+function workloadOf({ metadata }: Pod): string | undefined {
+  const { kind = '', name = '' } = metadata?.ownerReferences?.find(({ controller }) => controller) ?? {}
+  if (!/^[a-z0-9.-]{1,253}$/.test(name)) return undefined
+  if (kind === 'ReplicaSet' && metadata?.labels?.['pod-template-hash'])
+    return `Deployment ${metadata.namespace}/${name.slice(0, name.lastIndexOf('-'))}`
+  return kind === 'StatefulSet' || kind === 'DaemonSet' ? `${kind} ${metadata?.namespace}/${name}` : undefined
+}
+
+function claimsOf({ metadata, spec }: Pod): string[] {
+  return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim ? `${metadata?.namespace}/${claim.claimName}` : [],
+  )
+}
+
+const hasEnded = ({ metadata, status }: Pod): boolean => !!metadata?.deletionTimestamp || status?.phase === 'Failed'
+
+const isReady = ({ status }: Pod): boolean =>
+  status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
+
+/** It would not run on a healthy node either. */
+function hasOwnFault({ status }: Pod): boolean {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(({ state }) =>
+    /CrashLoop|Image|Config/.test(state?.waiting?.reason ?? ''),
+  )
+}

@@ -1,0 +1,51 @@
+import type { Warning, WarningId } from '../../../../framework/warning.ts'
+
+export interface NodeFact {
+  name: string
+  site?: string
+  version?: string
+  isVoter: boolean
+  isEdge: boolean
+  /** A leader has recorded that it is unreachable. */
+  isGone: boolean
+}
+
+/** A warning, or a fact in the same form. */
+export interface Symptom {
+  id: WarningId
+  warning: Warning
+  /** The nodes that report it. */
+  nodes: string[]
+}
+
+/** What the loss of some nodes has done to workloads and volumes. */
+export interface Impact {
+  /** Workloads that are down, and workloads and volumes that have moved. */
+  facts: Warning[]
+  /** `CODE NAMESPACE/PVC` of the volume warnings that it explains. */
+  volumeWarnings: ReadonlySet<string>
+}
+
+export interface ClusterFacts {
+  nodes(): NodeFact[]
+  /** Reads all pods. `areLost`: what the API says about pods on these nodes is out of date. */
+  impact(nodes: readonly string[], options: { areLost: boolean; sinceMs: number }): Impact
+}
+
+/** What one node knows about the cluster at one moment. */
+export interface Observation {
+  observer: string
+  nowMs: number
+  hasQuorum: boolean
+  nodes: readonly NodeFact[]
+  symptoms: readonly Symptom[]
+  /** The members whose report is missing or incomplete. */
+  uncertain: readonly string[]
+  /** The keys of the acknowledged warnings. */
+  acknowledged: ReadonlySet<string>
+  impact: ClusterFacts['impact']
+}
+
+export function namesText(names: readonly string[], max = 3): string {
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '')
+}

@@ -1,0 +1,7 @@
+export { clusterFacts } from './facts.ts'
+export { blamedNodes } from './incident/explains.ts'
+export { type Group, groupIncidents } from './incident/group.ts'
+export type { ClusterFacts, Observation } from './incident/observation.ts'
+export { type IncidentRecord, IncidentRecorder, isEscalation, pastIncidents } from './incident/record.ts'
+export type { Incident } from './shared/health.ts'
+export type { HealthSource } from './start.ts'

@@ -1,0 +1,41 @@
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import { nodeDetailsCall } from '../../../cluster/rpc.ts'
+import { handle } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import type { ClusterFacts, Observation } from './incident/observation.ts'
+import type { IncidentRecord } from './incident/record.ts'
+import { healthCall, pastIncidentsCall } from './rpc.ts'
+import type { Incident } from './shared/health.ts'
+import { clusterHealth } from './summary.ts'
+
+/** The alerts feature provides it, because it collects the nodes' warnings and replicates records without quorum. */
+export interface HealthSource {
+  facts: ClusterFacts
+  observe(): Promise<{ seen: Observation; open: IncidentRecord[] }>
+  past(): Promise<Incident[]>
+}
+
+interface Needs {
+  assignment: NodeAssignment
+  healthSource: HealthSource
+}
+
+export async function start({ assignment, healthSource }: Needs): Promise<Started> {
+  /** Concurrent callers share one query of the nodes. */
+  let observing: ReturnType<HealthSource['observe']> | undefined
+  return {
+    admin: [
+      handle(healthCall, async () => {
+        observing ??= healthSource.observe().finally(() => {
+          observing = undefined
+        })
+        const { seen, open } = await observing
+        return clusterHealth(assignment.clusterName, seen, open)
+      }),
+      handle(pastIncidentsCall, () => healthSource.past()),
+      handle(nodeDetailsCall, () =>
+        healthSource.facts.nodes().map(({ name, site, isVoter, version }) => ({ name, site, voter: isVoter, version })),
+      ),
+    ],
+  }
+}

@@ -1,0 +1,48 @@
+/** The health of the cluster and of each site. Pure. */
+import { groupIncidents } from './incident/group.ts'
+import { type NodeFact, namesText, type Observation } from './incident/observation.ts'
+import type { IncidentRecord } from './incident/record.ts'
+import type { ClusterHealth, HealthState, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
+
+export function clusterHealth(cluster: string, seen: Observation, open: readonly IncidentRecord[]): ClusterHealth {
+  const { observer, hasQuorum, nodes, uncertain } = seen
+  const incidents = groupIncidents(seen, open).map(({ incident }) => incident)
+  const isIn = (kind: Incident['kind'], node: string) =>
+    incidents.some((one) => one.kind === kind && one.state === 'open' && one.nodes.includes(node))
+  const nodeState = ({ name, isEdge }: NodeFact): NodeHealth['state'] => {
+    if (isIn('node-down', name)) return 'down'
+    if (isIn('site-cut-off', name)) return 'cut-off'
+    return uncertain.includes(name) || (isEdge && !hasQuorum) ? 'unknown' : 'up'
+  }
+  const byName = (a: { name: string }, b: { name: string }) => a.name.localeCompare(b.name, 'en', { numeric: true })
+  const sites = [...Map.groupBy(nodes.toSorted(byName), ({ site = '' }) => site)].map(([name, members]): SiteHealth => {
+    const own = incidents.filter((one) => members.some((node) => one.nodes.includes(node.name)))
+    const listed = members.map((one) => ({
+      name: one.name,
+      state: nodeState(one),
+      voter: one.isVoter,
+      version: one.version,
+    }))
+    const isCutOff = own.some(({ code, state }) => code === 'site-cut-off' && state === 'open')
+    const isUnsure = listed.some(({ state }) => state === 'unknown')
+    return { name, state: isCutOff ? 'cut-off' : stateOf(own, isUnsure), nodes: listed }
+  })
+  const unreported = nodes.filter((node) => nodeState(node) === 'unknown').map(({ name }) => name)
+  const unknown = [
+    ...(hasQuorum ? [] : [`${observer} has no quorum, so the state of workloads and volumes may be out of date`]),
+    ...(unreported.length > 0 ? [`there is no complete report from ${namesText(unreported)}`] : []),
+  ]
+  const state = stateOf(incidents, unknown.length > 0)
+  const cutOff = incidents.filter((one) => one.kind === 'site-cut-off' && one.state === 'open')
+  if (cutOff.length > 0)
+    unknown.push(`the pods in ${namesText(cutOff.map(({ subject }) => subject))} may still be running`)
+  const time = new Date(seen.nowMs).toISOString()
+  return { cluster, node: observer, time, state, hasQuorum, sites: sites.sort(byName), incidents, unknown }
+}
+
+function stateOf(incidents: readonly Incident[], isUnsure: boolean): HealthState {
+  const pending = incidents.filter(({ acknowledged }) => !acknowledged)
+  if (pending.some(({ severity }) => severity === 'critical')) return 'critical'
+  if (isUnsure) return 'unknown'
+  return pending.length > 0 ? 'warning' : 'healthy'
+}

@@ -1,0 +1,81 @@
+/** The output of `skein health`. Pure. */
+import { printable } from '../../../../mesh/logger/printable.ts'
+import { tableText } from '../../../framework/command/table-text.ts'
+import { warningName } from '../../../framework/warning.ts'
+import { namesText } from './incident/observation.ts'
+import type { ClusterHealth, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
+
+const maxSites = 8
+const maxIncidentLines = 16
+const maxPast = 20
+const siteOrder: SiteHealth['state'][] = ['cut-off', 'critical', 'unknown', 'warning', 'healthy']
+
+const timeText = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`
+const stateText = (state: string): string => state.replace('-', ' ')
+const upText = (nodes: NodeHealth[]): string => `${nodes.filter(({ state }) => state === 'up').length}/${nodes.length}`
+
+function durationText(from: string, to: string): string {
+  const minutes = Math.max(1, Math.round((Date.parse(to) - Date.parse(from)) / 60_000))
+  if (minutes < 120) return `${minutes}m`
+  return minutes < 2880 ? `${Math.floor(minutes / 60)}h` : `${Math.floor(minutes / 1440)}d`
+}
+
+export function healthText(health: ClusterHealth, isFull = false): string {
+  const { cluster, node, state, sites, incidents, unknown, hasQuorum, time } = health
+  const nodes = sites.flatMap((site) => site.nodes)
+  const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
+  const lines: string[] = []
+  for (const [index, incident] of incidents.entries()) {
+    const own = incidentLines(incident, time, isFull)
+    if (!isFull && index > 0 && lines.length + own.length > maxIncidentLines) {
+      lines.push(`... and ${incidents.length - index} more: see skein health --all`)
+      break
+    }
+    lines.push(...own)
+  }
+  return [
+    [`cluster ${cluster}: ${state} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`],
+    lines,
+    siteLines(sites, isFull),
+    unknown.map((text) => `Unknown: ${text}`),
+  ]
+    .filter(({ length }) => length > 0)
+    .map((block) => block.map(printable).join('\n'))
+    .join('\n\n')
+}
+
+function incidentLines(incident: Incident, now: string, isFull: boolean): string[] {
+  const { title, since, severity, acknowledged, consequences, details, remedy, code, subject } = incident
+  const age = since ? `, since ${timeText(since)} (${durationText(since, now)})` : ''
+  const head = `${acknowledged ? 'acknowledged' : severity.toUpperCase()}: ${title}${age} [${warningName({ code, subject })}]`
+  if (acknowledged && !isFull) return [head]
+  const listed =
+    isFull && incident.kind !== 'other' ? details.map((one) => `${one.text} [${warningName(one)}]`) : consequences
+  return [head, ...listed.map((text) => `  - ${text}`), `  To do: ${remedy}`]
+}
+
+function siteLines(sites: SiteHealth[], isFull: boolean): string[] {
+  const sorted = sites.toSorted((a, b) => siteOrder.indexOf(a.state) - siteOrder.indexOf(b.state))
+  const rest = isFull ? [] : sorted.splice(maxSites)
+  const rows = sorted.map(({ name, state, nodes }) => {
+    const names = nodes
+      .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
+      .map((one) => (one.state === 'up' || one.state === state ? one.name : `${one.name} (${stateText(one.state)})`))
+    return [name || '<none>', stateText(state), upText(nodes), namesText(names, isFull ? Infinity : 4)]
+  })
+  const counts = [...Map.groupBy(rest, ({ state }) => state)].map(([state, all]) => `${all.length} ${stateText(state)}`)
+  const table = tableText(['SITE', 'STATE', 'UP', 'NODES'], rows).split('\n')
+  return rest.length > 0 ? [...table, `... and ${rest.length} more: ${counts.join(', ')}`] : table
+}
+
+export function pastText(incidents: Incident[], isFull = false): string {
+  if (incidents.length === 0) return 'no incident was resolved in the last 30 days'
+  const shown = isFull ? incidents : incidents.slice(0, maxPast)
+  const rows = shown.flatMap(({ since = '', until = '', severity, title, consequences }) => [
+    [timeText(since), durationText(since, until), severity, title],
+    ...(isFull ? consequences.map((text) => ['', '', '', `- ${text}`]) : []),
+  ])
+  const table = tableText(['BEGAN', 'LASTED', 'SEVERITY', 'INCIDENT'], rows)
+  const hidden = incidents.length - shown.length
+  return hidden > 0 ? `${table}\n... and ${hidden} more: add --all` : table
+}

@@ -1,0 +1,95 @@
+import { useEffect, useState } from 'preact/hooks'
+import type { ClusterHealth, Incident } from '../../../cluster-health/shared/health.ts'
+import { type AdminResponse, useAdmin } from '../cluster/admin.ts'
+import { useMesh } from '../cluster/mesh.ts'
+import { linkTo, linkToObject } from '../state/route.ts'
+import { ageText, momentText } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
+
+export const incidentTexts = {
+  past: 'Past incidents',
+  toDo: 'To do:',
+  since: (time: string) => `Since ${time}`,
+  lasted: (duration: string) => `Lasted ${duration}`,
+  notKnown: (text: string) => `Unknown: ${text}`,
+}
+const words = { ...texts.problems, ...incidentTexts }
+const settleMs = 3000
+const recheckMs = 20_000
+
+/**
+ * What `skein health` shows. The call asks every node, so it is repeated only when the warnings or `version` change,
+ * and while a visible tab shows an incident that is still developing.
+ */
+export function useHealth(version = ''): AdminResponse<ClusterHealth> {
+  const warnings = useMesh().view?.warnings.map(({ key, acknowledged }) => key + acknowledged)
+  const wanted = `${warnings?.join() ?? ''} ${version}`
+  const [asked, setAsked] = useState({ wanted })
+  const response = useAdmin<ClusterHealth>('health', {}, { version: asked })
+  const { value, error } = response
+  const [answered, setAnswered] = useState<typeof asked>()
+  useEffect(() => setAnswered(value || error ? asked : undefined), [value, error])
+  useEffect(() => {
+    const isNew = ({ since, state }: Incident) =>
+      state === 'recovering' || !since || Date.parse(value!.time) - Date.parse(since) < 5 * 60_000
+    const isChanged = wanted !== asked.wanted
+    const isDeveloping = error || value?.state === 'unknown' || value?.incidents.some(isNew)
+    if (answered !== asked || !(isChanged || isDeveloping)) return undefined
+    const timer = setInterval(() => document.hidden || setAsked({ wanted }), isChanged ? settleMs : recheckMs)
+    return () => clearInterval(timer)
+  }, [wanted, asked, answered])
+  return response
+}
+
+export function incidentTone({ acknowledged, state, severity }: Incident): 'bad' | 'warn' | 'quiet' {
+  return acknowledged || state === 'resolved' ? 'quiet' : severity === 'critical' ? 'bad' : 'warn'
+}
+
+function linkOf({ code, subject, nodes }: Incident): string {
+  const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)(@|$)/.exec(subject) ?? []
+  if (name && /^(volume|pvc)-/.test(code)) return linkToObject('persistentvolumeclaims', { namespace, name })
+  if (/^(workload|job)-/.test(code)) return linkTo('workloads')
+  if (code === 'site-cut-off') return linkTo('sites', subject)
+  return nodes.length === 1 ? linkToObject('nodes', { name: nodes[0]! }) : linkTo('alerts')
+}
+
+/** An item of a `ul.list`. */
+export function IncidentItem({ incident }: { incident: Incident }) {
+  const { title, since, until, consequences, remedy, code, subject, severity, acknowledged } = incident
+  const notes = [
+    since && (until ? momentText(since) : words.since(momentText(since))),
+    since && until && words.lasted(ageText(Date.parse(until) - Date.parse(since))),
+    `${code} ${subject}`.trim(),
+    words.severities[severity],
+    acknowledged && words.acknowledged,
+  ]
+  return (
+    <li class={`problem ${incidentTone(incident)}`}>
+      <a href={linkOf(incident)}>{title}</a>
+      {consequences.map((text) => (
+        <p key={text} class="consequence">
+          {text}
+        </p>
+      ))}
+      {!until && (
+        <p>
+          <b>{words.toDo}</b> {remedy}
+        </p>
+      )}
+      <p class="muted">{notes.filter(Boolean).join(' · ')}</p>
+    </li>
+  )
+}
+
+/** With `site`, only the incidents of that site. */
+export function IncidentList({ incidents, site }: { incidents: Incident[]; site?: string }) {
+  return (
+    <ul class="list">
+      {incidents
+        .filter(({ sites }) => site === undefined || sites.includes(site))
+        .map((incident) => (
+          <IncidentItem key={`${incident.id} ${incident.since}`} incident={incident} />
+        ))}
+    </ul>
+  )
+}
