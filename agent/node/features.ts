@@ -36,6 +36,7 @@ import { alerts } from '../feature/operations/alerts/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
 import { evidence } from '../feature/operations/evidence/feature.ts'
 import { monitoring } from '../feature/operations/monitoring/feature.ts'
+import { nodeControl } from '../feature/operations/node-control/feature.ts'
 import { nodeRemoval } from '../feature/operations/node-removal/feature.ts'
 import { rejoin } from '../feature/operations/rejoin/feature.ts'
 import { sharedFlags } from '../feature/operations/shared-flags/feature.ts'
@@ -98,6 +99,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(core.recovery)
   .optional(snapshotSave)
   .optional(supportBundle)
+  .optional(nodeControl)
   .essential(rejoin)
   .essential(core.adminSocket)
   .essential(core.localApi)

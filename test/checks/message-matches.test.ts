@@ -26,7 +26,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
     "Kubernetes' decoding errors name the field only in the message",
   ],
   'agent/feature/data/disk-health/kernel-log.ts': [2, "the kernel's log"],
-  'agent/feature/data/history/commands/kubectl-history.ts': [1, "kubectl's standard error"],
+  'agent/feature/data/history/commands/api-transports.ts': [1, "kubectl's standard error"],
   'agent/feature/network/ingress/haproxy/haproxy.ts': [
     4,
     "HAProxy's alerts, and the configuration lines that they point to",

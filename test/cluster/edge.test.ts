@@ -108,6 +108,27 @@ describe('an edge node behind NAT', () => {
   )
 
   test(
+    'is administered through a kubeconfig, and cannot administer other nodes',
+    async () => {
+      const remote = async (line: string) => {
+        const { stdout, stderr } = await peer.skein([...line.split(' '), '--kubeconfig', peer.kubeconfig])
+        return stdout + stderr
+      }
+      expect(await remote('status --node till')).toContain('its uplink is hub')
+      expect(await remote('node check till')).toMatch(/containerd +ok/)
+      expect(await remote('node restart till')).toContain('till has restarted')
+      expect(await remote('node logs till --since 10m')).toContain('part ready')
+      expect(await remote('audit --user admin')).toContain('admin: node-restart {} on till: 200')
+      expect(await remote('log')).toContain('admin: node-restart on till')
+      expect(await remote('undo --last --yes')).toContain('is from skein node restart')
+      expect(await peer.ask('audit')).toContain('skein:root: token-create-edge')
+      expect(await peer.ask('node', 'logs', 'till', '--tail', '1')).toMatch(/^\d{4}-.*\n$/)
+      expect(await edge.ask('node', 'restart', 'hub').catch(String)).toContain('use a full peer')
+    },
+    timeoutMs,
+  )
+
+  test(
     'has its volume backed up, and gets an earlier state back',
     async () => {
       const volume = (...args: string[]) => peer.ask('volumes', ...args)

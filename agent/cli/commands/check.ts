@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
+import { resultsTable } from '../../framework/command/check-table.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { loadHooks } from '../../framework/feature.ts'
@@ -8,7 +9,6 @@ import { checkFirewall } from '../../host/check/firewall.ts'
 import { checkMachine } from '../../host/check/machine.ts'
 import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
-import { resultsTable } from '../../host/check/table.ts'
 import { nodeFeatures } from '../../node/features.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
@@ -19,7 +19,8 @@ async function clusterCidrOf(assignmentFile: string): Promise<string> {
 }
 
 export const command: CommandModule<{ dataDir: string }> = {
-  description: 'Each finding says what a missing requirement affects. The exit status is 1 if a check fails.',
+  description:
+    'Each finding says what a missing requirement affects. The exit status is 1 if a check fails. For another server, use skein node check.',
   examples: { 'skein check': 'Check a server before you install Skein on it.' },
   checksConfiguration: true,
   declare(command) {

@@ -1,12 +1,10 @@
-import { resolve } from 'node:path'
 import { listSessionsCall, sessionsText } from '../../feature/network/bgp/index.ts'
 import { clusterTrafficCall, maxDays, trafficCall, trafficText } from '../../feature/network/traffic/index.ts'
-import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { statusOfNode } from '../../feature/operations/node-control/index.ts'
+import { askNode, atNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandModule } from '../../framework/command.ts'
-import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { failureText } from '../../framework/health.ts'
-import { readStatus } from '../../framework/status.ts'
 import { type NodeTransport, networkTransportsCall } from '../../network/rpc.ts'
 
 interface Flags extends RunningNodeFlags {
@@ -30,6 +28,7 @@ export const command: CommandModule<Flags> = {
   declare(command) {
     declareDataDirectory(command)
     command
+      .argument('[node]', 'show the paths of this node')
       .option('--passive', 'do not probe the paths that are idle')
       .option('--traffic', 'show only the traffic outside the local network, by day and purpose')
       .option('--days <number>', `days of traffic to show, at most ${maxDays} (default: 7, or 2 for other nodes)`)
@@ -37,10 +36,11 @@ export const command: CommandModule<Flags> = {
       .option('--all-nodes', 'show the traffic of all nodes')
   },
   /** Exit status 0 when every node is reached and no health check of the network fails, else 1. */
-  async run(flags, _args, context) {
+  async run(given, [name], context) {
+    const flags = name === undefined ? given : atNode(given, name)
     if (flags.traffic || flags.allNodes || flags.node || flags.days !== undefined) return showTraffic(flags, context)
     const ways = await askNode(flags, networkTransportsCall, { isPassive: flags.passive })
-    const status = await readStatus(dataDirectoryAt(resolve(flags.dataDir)).statusSocket)
+    const status = await statusOfNode(flags)
     const failures = status?.failures?.filter(({ part }) => part === 'network') ?? []
     const lines = [waysText(ways), ...failures.map((failure) => `! ${failureText(failure)}`)]
     if (context.output === 'text') {

@@ -1,17 +1,17 @@
 import { resolve } from 'node:path'
+import { statusOfNode } from '../../feature/operations/node-control/index.ts'
 import { noNodeText } from '../../framework/command/no-node.ts'
+import { atNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
-import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { loadHooks } from '../../framework/feature.ts'
-import { type NodeStatus, readStatus } from '../../framework/status.ts'
+import type { NodeStatus } from '../../framework/status.ts'
 import { nodeFeatures } from '../../node/features.ts'
 import { statusText, unacknowledgedFailures } from './status-text.ts'
 
 /** The polling interval of `--watch`. The status socket has no change events. */
-const watchPauseMs = 500
+const watchPauseMs = { local: 500, remote: 5000 }
 
-interface StatusFlags {
-  dataDir: string
+interface StatusFlags extends RunningNodeFlags {
   watch?: boolean
   strict?: boolean
   acknowledge?: string
@@ -30,7 +30,7 @@ export const command: CommandModule<StatusFlags> = {
     'skein status --acknowledge node-silent --subject till-2': 'Send no alert about till-2 while it is switched off.',
   },
   declare(command) {
-    command.option('--data-dir <directory>', "the node's data directory", defaultDataDirectory)
+    declareDataDirectory(command)
     command.option('--watch', 'show the status again at each change, until interrupted')
     command.option('--strict', 'also exit with 1 when an unacknowledged health check fails or there is no quorum')
     command.option(
@@ -39,7 +39,10 @@ export const command: CommandModule<StatusFlags> = {
     )
     command.option('--unacknowledge <code>', 'remove an acknowledgement')
     command.option('--subject <subject>', 'with --acknowledge or --unacknowledge: only the warning about this subject')
-    command.option('--node <name>', 'with --acknowledge or --unacknowledge: only the warnings that this node reports')
+    command.option(
+      '--node <name>',
+      'show this node; with --acknowledge or --unacknowledge, only the warnings that it reports',
+    )
     command.option('--list-codes', 'list the code of every warning')
   },
   /**
@@ -49,21 +52,26 @@ export const command: CommandModule<StatusFlags> = {
     if (await actOnWarnings(flags, context)) return 0
     if (flags.strict && flags.watch)
       throw new CommandError('--strict sets the exit status, and --watch never exits: give only one of them')
-    const { root, statusSocket } = dataDirectoryAt(resolve(flags.dataDir))
+    const target = flags.node === undefined ? flags : atNode(flags, flags.node)
+    const noNode = () => noNodeText(resolve(flags.dataDir))
     const rows = await loadHooks(nodeFeatures.features, 'statusRows')
     const show = (status: NodeStatus) =>
       context.output === 'json' ? jsonText(status, flags) : statusText(status, rows)
-    const status = await readStatus(statusSocket)
     if (!flags.watch) {
-      if (status === undefined) throw new CommandError(noNodeText(root))
+      const status = await statusOfNode(target)
+      if (status === undefined) throw new CommandError(noNode())
       context.print(show(status))
       return status.ready && (!flags.strict || isHealthy(status)) ? 0 : 1
     }
-    for (let shown = '', current = status; ; current = await readStatus(statusSocket)) {
-      const text = current === undefined ? noNodeText(root) : show(current)
+    for (let shown = ''; ; ) {
+      const text = await statusOfNode(target).then(
+        (status) => (status === undefined ? noNode() : show(status)),
+        // Another node may be restarting.
+        (error: Error) => (target.remote && shown !== '' ? error.message : Promise.reject(error)),
+      )
       if (text !== shown) context.print(text)
       shown = text
-      await Bun.sleep(watchPauseMs)
+      await Bun.sleep(watchPauseMs[target.remote ? 'remote' : 'local'])
     }
   },
 }
@@ -72,8 +80,8 @@ export const command: CommandModule<StatusFlags> = {
 async function actOnWarnings(flags: StatusFlags, context: CommandContext): Promise<boolean> {
   const { acknowledge, unacknowledge, subject, node, listCodes, watch, strict } = flags
   const code = acknowledge ?? unacknowledge
-  if (code === undefined && (subject ?? node) !== undefined)
-    throw new CommandError('--subject and --node require --acknowledge or --unacknowledge', usageStatus)
+  if (code === undefined && subject !== undefined)
+    throw new CommandError('--subject requires --acknowledge or --unacknowledge', usageStatus)
   if (code === undefined && !listCodes) return false
   const given = Object.entries({ acknowledge, unacknowledge, 'list-codes': listCodes, watch, strict }).flatMap(
     ([name, value]) => (value === undefined ? [] : `--${name}`),

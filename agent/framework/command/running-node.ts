@@ -29,7 +29,7 @@ export function declareDataDirectory(command: Command): void {
 }
 
 /** The same flags, with calls going to the named node. */
-export function atNode(flags: RunningNodeFlags, node: string): RunningNodeFlags {
+export function atNode<Flags extends RunningNodeFlags>(flags: Flags, node: string): Flags {
   const via = flags.remote ?? { isSocket: true, connection: async () => socketConnection(flags.dataDir) }
   return Object.create(flags, { remote: { value: { ...via, node }, enumerable: true } })
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
+import { resultsTable } from '../../framework/command/check-table.ts'
 import { checkMachine, type MachineFacts } from './machine.ts'
-import { resultsTable } from './table.ts'
 
 const good: MachineFacts = {
   kernelRelease: '6.1.0-18-amd64',

@@ -41,7 +41,9 @@ export class Administrator {
     const kubectl = ['kubectl', '--kubeconfig', outside.path('kubeconfig'), '--cache-dir', outside.path('cache')]
     const { exitCode, stdout, stderr } = await (program === 'kubectl'
       ? server.host.run([...kubectl, '--request-timeout=20s', ...words], { timeoutMs })
-      : server.skein([...words, '--data-dir', server.dataDirectory], { timeoutMs }))
+      : server.skein(words.includes('--kubeconfig') ? words : [...words, '--data-dir', server.dataDirectory], {
+          timeoutMs,
+        }))
     return { ok: exitCode === 0, stdout, text: stdout + stderr + (exitCode === 137 ? '(interrupted)' : '') }
   }
 

@@ -1,2 +1,2 @@
 export { restartForUpgrade, superviseUpgrade } from './switch/launch.ts'
-export { isOnTrial, RestartRequested } from './switch/process.ts'
+export { isOnTrial, RestartRequested, restart } from './switch/process.ts'

@@ -1,6 +1,7 @@
-import type { CommandEntry, CommandModule } from '../../../../framework/command.ts'
+import { type CommandEntry, CommandError, type CommandModule } from '../../../../framework/command.ts'
+import { ApiHistory } from './api-history.ts'
+import { kubectlTransport } from './api-transports.ts'
 import type { onNode } from './history-command.ts'
-import { KubectlHistory } from './kubectl-history.ts'
 
 /** kubectl's own flags, which are passed back to it. */
 const kubectlFlags = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as', 'as-group']
@@ -18,6 +19,18 @@ export async function throughKubectl(entry: CommandEntry): Promise<CommandModule
         command.option(`--${flag} <value>`, 'passed to kubectl', (value) => words.push(`--${flag}=${value}`))
     },
     run: (flags, args, context) =>
-      of.run(flags, args, context, new KubectlHistory(words, (text) => context.log.warn(text))),
+      of.run(
+        flags,
+        args,
+        context,
+        new ApiHistory(
+          kubectlTransport(words, (text) => context.log.warn(text)),
+          refuseExport,
+        ),
+      ),
   }
+}
+
+function refuseExport(): never {
+  throw new CommandError('kubectl cannot export the history: as an administrator, run skein log --export DIRECTORY')
 }

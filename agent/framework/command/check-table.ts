@@ -1,4 +1,5 @@
-import type { RequirementResult } from '../../framework/feature.ts'
+import { printable } from '../../../mesh/logger/printable.ts'
+import type { RequirementResult } from '../feature.ts'
 
 const colors = { ok: '\x1b[32m', lack: '\x1b[33m', fail: '\x1b[31m' }
 
@@ -7,8 +8,8 @@ export function resultsTable(findings: readonly RequirementResult[], color: bool
   const width = Math.max(...findings.map(({ item }) => item.length))
   const lines = findings.flatMap(({ item, state, found, cost }) => {
     const word = color ? `${colors[state]}${state.padEnd(4)}\x1b[0m` : state.padEnd(4)
-    const line = `${item.padEnd(width)}  ${word}  ${found}`
-    return cost === '' ? [line] : [line, `${' '.repeat(width + 8)}-> ${cost}`]
+    const line = `${printable(item).padEnd(width)}  ${word}  ${printable(found)}`
+    return cost === '' ? [line] : [line, `${' '.repeat(width + 8)}-> ${printable(cost)}`]
   })
   return lines.join('\n')
 }

@@ -1,0 +1,1 @@
+export { statusOfNode } from './status.ts'

@@ -1,0 +1,170 @@
+/** Every declared call, through a real API server, as each kind of caller. */
+
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { noRevocations } from '../../../api/auth/revocations.ts'
+import { edgeUser } from '../../../api/object/edge-node.ts'
+import type { UserInfo } from '../../../api/object/user.ts'
+import { clusterrolebindings, clusterroles, rolebindings } from '../../../api/schema/generated/resources.ts'
+import type { PolicyRule } from '../../../api/schema/generated/types/rbac-v1.ts'
+import type { AuditEvent } from '../../../api/server/audit/event.ts'
+import { type DeclaredCall, declaredCalls } from '../../../test/checks/declared-calls.ts'
+import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
+import { until } from '../../../test/lab/until.ts'
+import { AdminRegistry, adminCall, handle } from '../admin-rpc.ts'
+import { adminRoute, maxCallsOfUser } from './api-route.ts'
+import { adminGroup, callsPath, encodeRequest } from './wire.ts'
+
+setDefaultTimeout(120_000)
+
+const calls = await declaredCalls()
+const ran: string[] = []
+const events: AuditEvent[] = []
+const revoked = new Set(['rita'])
+const listeners = new Set<() => void>()
+let waiting = 0
+const registry = new AdminRegistry([
+  ...calls.map((call) => handle({ ...call, kind: 'json' }, () => void ran.push(call.name))),
+  handle(adminCall('wait').streams(), async function* (_, signal) {
+    waiting++
+    const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve)).then(() => waiting--)
+    yield 'begun'
+    await aborted
+  }),
+])
+let api: TestServer
+
+beforeAll(async () => {
+  const users = ['ann', 'bob', 'nadia', 'victor', 'rita', 'otto'].map((name): [string, UserInfo] => [
+    name,
+    { name, groups: ['system:authenticated'] },
+  ])
+  api = await startTestServer({
+    delegate: adminRoute({ registry }),
+    tokens: new Map([...users, ['till', edgeUser({ name: 'till', podCidr: '10.42.9.0/24', address: '10.44.0.9' })]]),
+    audit: { write: async (line) => events.push(JSON.parse(line)) > 0 },
+    revocations: {
+      ...noRevocations,
+      revokedAtMs: (name) => (revoked.has(name) ? 1 : undefined),
+      subscribe(listener) {
+        listeners.add(listener)
+        return () => listeners.delete(listener)
+      },
+    },
+  })
+  const role = (name: string, rule: PolicyRule) =>
+    api.client.resource(clusterroles).create({ metadata: { name }, rules: [rule] })
+  await role('all-calls', { apiGroups: [adminGroup], resources: ['*'], verbs: ['*'] })
+  await role('read-all', { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list', 'watch'] })
+  for (const name of ['ann', 'bob', 'rita']) await bind(name, 'cluster-admin')
+  await bind('nadia', 'cluster-admin', api.client.resource(rolebindings, 'default'))
+  await bind('victor', 'system:aggregate-to-view')
+  await bind('otto', 'all-calls')
+})
+afterAll(() => api.stop())
+
+function bind(user: string, name: string, bindings = api.client.resource(clusterrolebindings)) {
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name }
+  return bindings.create({ metadata: { name: `${user}-${name}` }, roleRef, subjects: [{ kind: 'User', name: user }] })
+}
+
+/** Adds the fields that the schema asks for, until it is satisfied. */
+function validRequest(call: DeclaredCall) {
+  const request: Record<string, unknown> = call.name === 'user-record' ? { certificatePem: api.adminTls.cert } : {}
+  for (let tries = 0; tries < 50; tries++) {
+    try {
+      return call.request(request, '')
+    } catch (error) {
+      const [, path = '', type = ''] = /the field (\S+) .*?must be (.*)/.exec(String(error))!
+      const samples: Record<string, unknown> = {
+        'a string': 'x',
+        'a number': 1,
+        'true or false': false,
+        'an array': [],
+        'an object': {},
+        bytes: Buffer.of(1),
+      }
+      const keys = path.split('.')
+      keys.slice(0, -1).reduce((object, key) => object[key] as typeof request, request)[keys.at(-1)!] = samples[
+        type
+      ] ?? { revision: 1 }
+    }
+  }
+  throw new Error(`no valid request was found for ${call.name}`)
+}
+
+function post(user: string | undefined, name: string, request = {}, headers = {}) {
+  return fetch(`https://127.0.0.1:${api.server.ports[0]}${callsPath}${name}`, {
+    method: 'POST',
+    body: encodeRequest(request),
+    headers: { ...(user && { authorization: `Bearer ${user}` }), ...headers },
+    tls: { ca: api.authority.certificatePem },
+  })
+}
+
+async function walk(user?: string) {
+  ran.length = 0
+  const statuses = new Set()
+  for (const call of calls) {
+    const response = await post(user, call.name, validRequest(call))
+    await response.text()
+    statuses.add(response.status)
+  }
+  return { ran: [...ran], statuses: [...statuses].sort() }
+}
+
+const changes = () => calls.filter((call) => !call.policy.isRead?.(validRequest(call) as never)).map(({ name }) => name)
+
+test('an administrator can make every call, and each change is audited under her name', async () => {
+  expect(calls.length).toBeGreaterThan(130)
+  expect(await walk('ann')).toEqual({ ran: calls.map(({ name }) => name), statuses: [200] })
+  const own = events.filter(({ user, stage }) => user.username === 'ann' && stage === 'ResponseComplete')
+  expect(own.map(({ objectRef }) => objectRef?.name)).toEqual(changes())
+})
+
+test.each([
+  ["a namespace's admin", 'nadia', 403],
+  ['a viewer', 'victor', 403],
+  ['an edge node', 'till', 403],
+  ['a revoked administrator', 'rita', 401],
+  ['an anonymous caller', undefined, 403],
+])('%s can make no call', async (_, user, status) => {
+  expect(await walk(user)).toEqual({ ran: [], statuses: [status] })
+})
+
+test('a role that reads all resources changes nothing, and gets no keys, logs or old Secrets', async () => {
+  await bind('victor', 'read-all')
+  const { ran } = await walk('victor')
+  expect(ran).toContain('site-list')
+  expect(
+    ran.filter((name) => changes().includes(name) || /^(history|support|audit|conflicts|node-log)/.test(name)),
+  ).toEqual([])
+})
+
+test('a role with all calls makes only these changes, none of which amounts to root', async () => {
+  const { ran } = await walk('otto')
+  expect(
+    changes()
+      .filter((name) => ran.includes(name))
+      .join(' '),
+  ).toBe(
+    'certificate-add-issuer certificate-remove-issuer node-drain-remove notify-add notify-remove notify-test pool-add pool-remove snapshot-check snapshot-take token-revoke volume-backup volumes-promote volumes-purge warning-acknowledge warning-unacknowledge',
+  )
+  expect((await post('otto', 'volumes-promote', { volume: 'a', force: true })).status).toBe(403)
+  expect((await post('otto', 'call-of-a-later-release?node=other')).status).toBe(403)
+  expect((await post('ann', 'keys-retire', {}, { 'impersonate-user': 'otto' })).status).toBe(403)
+})
+
+test('dryRun is refused, not ignored', async () => {
+  expect((await post('ann', 'keys-retire?dryRun=All')).status).toBe(400)
+})
+
+test("a user's calls are limited, and end when the user is revoked", async () => {
+  const responses = await Promise.all(Array.from({ length: maxCallsOfUser }, () => post('bob', 'wait')))
+  expect([waiting, (await post('bob', 'wait')).status]).toEqual([maxCallsOfUser, 429])
+  revoked.add('bob')
+  for (const listener of [...listeners]) listener()
+  for (const response of responses) expect(await response.text()).not.toContain('isDone')
+  expect(waiting).toBe(0)
+  revoked.delete('bob')
+  await until('the calls are no longer counted', async () => (await post('bob', 'time-show')).ok)
+})
