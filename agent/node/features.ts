@@ -33,6 +33,7 @@ import { siteCertificates } from '../feature/network/site-certificates/feature.t
 import { siteDns } from '../feature/network/site-dns/feature.ts'
 import { traffic } from '../feature/network/traffic/feature.ts'
 import { alerts } from '../feature/operations/alerts/feature.ts'
+import { clusterHealth } from '../feature/operations/cluster-health/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
 import { evidence } from '../feature/operations/evidence/feature.ts'
 import { monitoring } from '../feature/operations/monitoring/feature.ts'
@@ -110,6 +111,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(lock)
   .optional(bandwidth)
   .optional(alerts)
+  .optional(clusterHealth, alerts)
   .optional(usage)
   .optional(evidence)
   .optional(history)

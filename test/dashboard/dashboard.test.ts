@@ -49,7 +49,7 @@ test("the overview shows a node's warning when it appears, and when it is acknow
   await visit.sees('broken.yaml')
   await visit.sees('Correct or remove the file.', '.problem.warn')
   await server.ask('status', '--acknowledge', 'manifest-invalid')
-  await visit.sees('Warning · Acknowledged · Reported by s1', '.problem.quiet')
+  await visit.sees('Warning · Acknowledged', '.problem.quiet')
 })
 
 test('the manifests view shows an applied file', async () => {

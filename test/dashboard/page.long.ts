@@ -336,7 +336,7 @@ test("a node's death is seen, and its return", async () => {
   const [seenMs] = await Promise.all([seen.then(() => performance.now() - startMs), victim.powerOff()])
   console.log(`a node's death was shown after ${Math.round(seenMs)} ms`)
   await visit.go('overview')
-  await visit.sees('s3 has fallen silent')
+  await visit.sees('s3 is down')
   await visit.sees('one more loss stops all writes')
   await victim.start()
   await victim.ready()
