@@ -13,6 +13,10 @@ export interface Release {
 
 /** Set by `scripts/build`. */
 declare const SKEIN_COMMIT: string
+declare const SKEIN_CLIENT: boolean
+
+/** The build for laptops, which cannot run a node or make Linux system calls. */
+export const isClientBuild: boolean = typeof SKEIN_CLIENT === 'boolean' && SKEIN_CLIENT
 
 export const release: Release = {
   version,

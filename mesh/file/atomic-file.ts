@@ -3,6 +3,7 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { KeyedMutex } from '../concurrency/keyed-mutex.ts'
+import { isWindows } from './platform.ts'
 
 export interface AtomicOptions {
   /**
@@ -68,6 +69,8 @@ export function writeAtomicallySync(
 
 /** Makes the creation, renaming and removal of its entries survive a power cut. */
 export async function syncDirectory(path: string): Promise<void> {
+  // Windows cannot sync a directory.
+  if (isWindows) return
   await using directory = await open(path, 'r')
   await directory.sync()
 }

@@ -2,6 +2,7 @@ import { constants } from 'node:fs'
 import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory, writeAtomically } from '../file/atomic-file.ts'
+import { isWindows } from '../file/platform.ts'
 
 /** The file is there but may not be trusted: another user owns it or may read or write it. */
 export class UnsafeFileError extends Error {
@@ -18,6 +19,7 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
     throw error
   }
   try {
+    if (isWindows) return await handle.readFile('utf8')
     const { uid, mode } = await handle.stat()
     if (uid !== process.getuid!()) {
       throw new UnsafeFileError(
@@ -52,6 +54,7 @@ export async function removeDurably(path: string): Promise<void> {
  */
 export async function createPrivateDirectory(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 })
+  if (isWindows) return
   const { uid, mode } = await stat(path)
   if (uid !== process.getuid!()) {
     throw new UnsafeFileError(`${path} belongs to user ${uid}, not to ${process.getuid!()}: choose another directory`)

@@ -1,4 +1,5 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
+import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import { Server as BlindRelay } from 'blind-relay'
 import HyperDHT, { type Address, type Socket } from 'hyperdht'
 import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
@@ -76,6 +77,11 @@ export class Rendezvous {
   /** Pairs of peers whose traffic goes by this relay just now, and who is connected to it. */
   status(): { relayedPairs: number; clients: number } {
     return { relayedPairs: this.#relay?.stats.pairings.active ?? 0, clients: this.#clientCount }
+  }
+
+  /** Connects to a peer of this DHT. A peer behind NAT is reached too, because this host is public. */
+  dial(peer: Buffer, keyPair: NoiseKeyPair): NoiseSecretStream {
+    return this.#nodes[0]!.connect(peer, { keyPair, relayThrough: null, localConnection: false })
   }
 
   async close(): Promise<void> {

@@ -3,6 +3,7 @@ import { parseEndpoint, resolveEndpoints } from '../../../mesh/swarm/endpoint.ts
 import { globalAddress } from '../../../mesh/swarm/open-node.ts'
 import { Rendezvous } from '../../../mesh/swarm/rendezvous.ts'
 import { raisePriority } from '../../../mesh/thread/priority.ts'
+import { loadRelay, relayPortOf } from '../../feature/network/connect/index.ts'
 import { openForRendezvous, parseClusterAllowance } from '../../feature/network/publish/index.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
@@ -30,7 +31,7 @@ export const command: CommandModule<RendezvousFlags> = {
     command
       .option(
         '--listen <host:port>',
-        'UDP address to listen on; the next three ports are used too',
+        'UDP address to listen on; the next three ports are used too, and the next TCP port for laptops',
         `0.0.0.0:${defaultPort}`,
       )
       .option('--address <host>', 'public address of this host, if it is behind a port forward')
@@ -50,8 +51,10 @@ export const command: CommandModule<RendezvousFlags> = {
     const rendezvous = await open(flags, context)
     try {
       const entrance = allowed && (await openForRendezvous(endpoint(flags.listen), allowed, context.log))
+      const relay = await openRelay(rendezvous, flags, context)
       await ended
       context.log.info('stopping')
+      await relay?.stop(true)
       await entrance?.close()
     } finally {
       await rendezvous.close()
@@ -76,6 +79,23 @@ async function open(flags: RendezvousFlags, { log }: CommandContext): Promise<Re
     return rendezvous
   } catch (error) {
     throw new CommandError((error as Error).message)
+  }
+}
+
+/** Nodes do not need the relay for laptops, so a port that is taken does not stop the server. */
+async function openRelay(
+  rendezvous: Rendezvous,
+  flags: RendezvousFlags,
+  { log }: CommandContext,
+): Promise<Pick<Bun.Server<unknown>, 'stop'> | undefined> {
+  const listen = endpoint(flags.listen)
+  try {
+    return (await loadRelay()).serveRelay(rendezvous, listen)
+  } catch (error) {
+    log.warn(`laptops cannot connect by WebSocket: free TCP port ${relayPortOf(listen.port)} and restart`, {
+      error: (error as Error).message,
+    })
+    return undefined
   }
 }
 

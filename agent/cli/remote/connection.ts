@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { OutboundError } from '../../../mesh/outbound/failure.ts'
 import type { ClusterConnection } from '../../framework/command/cluster-connection.ts'
 import { CommandError } from '../../framework/command.ts'
@@ -8,6 +8,7 @@ import { credentialsOf } from './credentials.ts'
 import { endpointOf } from './endpoint.ts'
 import { selectContext } from './kubeconfig.ts'
 import { type Environment, kubeconfigFiles } from './kubeconfig-files.ts'
+import { profileTunnel } from './profile.ts'
 
 /**
  * Reaches the Kubernetes API as kubectl would. Each request has its own TLS connection, so none is lost on a stale one.
@@ -23,9 +24,10 @@ export async function connectToCluster(
   const context = selectContext(files, selection.context)
   const endpoint = endpointOf(context.cluster, env)
   const { url } = endpoint
-  const name = `${context.name} (${url.origin})`
   const renew = () => credentialsOf(context.user, context.cluster, env)
   let latest = Promise.resolve(await renew())
+  const tunnel = await profileTunnel(context, await latest, env)
+  const name = `${context.name} (${tunnel ? `the profile ${context.userFile.file}` : url.origin})`
   const closed = new AbortController()
   return {
     name,
@@ -35,9 +37,9 @@ export async function connectToCluster(
       const credentials = await latest
       const signal = AbortSignal.any([closed.signal, init.signal ?? []].flat())
       const deadline = AbortSignal.any([signal, AbortSignal.timeout(connectTimeoutMs)])
-      let socket: Socket | undefined
+      let socket: Duplex | undefined
       try {
-        socket = await endpoint.dial(deadline)
+        socket = await (tunnel ?? endpoint).dial(deadline)
         socket = await endpoint.secure(socket, credentials, deadline)
       } catch (error) {
         socket?.destroy()
@@ -71,6 +73,7 @@ export async function connectToCluster(
     },
     async close() {
       closed.abort(new CommandError(`the connection to ${name} is closed`))
+      await tunnel?.close()
     },
   }
 }

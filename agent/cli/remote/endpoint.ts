@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { isIP, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { checkServerIdentity, connect } from 'node:tls'
 import { tunnel } from '../../../mesh/outbound/connect.ts'
 import { dial } from '../../../mesh/outbound/dial.ts'
@@ -14,7 +15,7 @@ export interface Endpoint {
   url: URL
   dial(signal: AbortSignal): Promise<Socket>
   /** Starts TLS, unless the URL is plain HTTP, as with `kubectl proxy`. */
-  secure(socket: Socket, credentials: Credentials, signal: AbortSignal): Promise<Socket>
+  secure(socket: Duplex, credentials: Credentials, signal: AbortSignal): Promise<Duplex>
 }
 
 /** A response has no deadline, so TCP keepalives must notice a server that is gone. */

@@ -12,12 +12,15 @@ import type { ConnectReport } from './shared/report.ts'
 
 const dateOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10)
 
-const up: Subcommand<{ exclude?: string; dns: boolean; dashboardPort?: string; cacheDir: string }> = {
+const up: Subcommand<{ exclude?: string; dns: boolean; dashboardPort?: string; cacheDir?: string }> = {
   name: 'up',
   summary: 'connect this machine to a cluster, until Ctrl-C',
   description:
-    'It needs root, and reconnects automatically. Its routes and DNS rules disappear when it exits or is killed.',
-  examples: { 'sudo skein connect up alice.kubeconfig': "Reach the API, the dashboard and alice's Services." },
+    'It serves the API and the dashboard on loopback, and reconnects automatically. As root on Linux it also reaches Services; its routes and DNS rules disappear when it exits or is killed.',
+  examples: {
+    'skein connect up alice.kubeconfig': 'Reach the API and the dashboard.',
+    'sudo skein connect up alice.kubeconfig': "Reach the API, the dashboard and alice's Services.",
+  },
   isServer: true,
   declare(command) {
     command
@@ -25,7 +28,10 @@ const up: Subcommand<{ exclude?: string; dns: boolean; dashboardPort?: string; c
       .option('--exclude <ranges>', "address ranges that stay in this machine's own networks, separated by commas")
       .option('--no-dns', "do not resolve the cluster's names")
       .option('--dashboard-port <port>', 'local port of the dashboard (default: 6480, or a free port)')
-      .option('--cache-dir <directory>', "where the list of the cluster's nodes is kept", '/var/cache/skein-connect')
+      .option(
+        '--cache-dir <directory>',
+        "where the list of the cluster's nodes is kept (default: the user's cache, or /var/cache/skein-connect for root)",
+      )
   },
   async run(flags, [file = ''], context) {
     const port = flags.dashboardPort === undefined ? undefined : Number(flags.dashboardPort)
@@ -70,7 +76,7 @@ const add: Subcommand<RunningNodeFlags & { out: string; group?: string[]; days: 
     const lines = [
       `Created the profile ${shortId(id)} for ${user}, valid until ${dateOf(expiresMs)}.`,
       `${out} holds private keys. Copy it to the user's machine, and run there:`,
-      `  sudo skein connect up ${basename(out)}`,
+      `  skein connect up ${basename(out)}`,
     ]
     return printResult(context, { id, user, expiresMs, file: out }, lines.join('\n'))
   },

@@ -1,6 +1,6 @@
 import { defineFeature } from '../../../framework/feature.ts'
 
-/** Gives a user's Linux machine the cluster's API, dashboard, Services and DNS names, through any NAT. */
+/** Gives a user's machine the cluster's API, dashboard, Services and DNS names, through any NAT. */
 export const connect = defineFeature({
   name: 'connect',
   state: () => import('./server/state.ts'),

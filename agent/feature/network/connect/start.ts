@@ -14,12 +14,12 @@ export async function start(node: Needs): Promise<Started> {
   const profiles = await Profiles.open(cluster.store, assignment.nodeName, log)
   let service: ConnectService | undefined
   mesh.userGuests = {
-    isAllowed: (key) => profiles.byKey.has(key.toString('hex')),
+    isAllowed: (key) => [profiles.byKey, profiles.byRelayKey].some((map) => map.has(key.toString('hex'))),
     async accept(stream, host) {
       const { startService } = await import('./server/service.ts')
       if (mesh.userGuests === undefined) return closeQuietly(stream)
       service ??= startService({ ...node, log }, profiles)
-      service.sessions.accept(stream, host)
+      await service.accept(stream, host)
     },
   }
   const ownSessions = async () => service?.sessions.summaries() ?? []

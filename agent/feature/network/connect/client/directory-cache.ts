@@ -1,8 +1,12 @@
 import { join } from 'node:path'
+import { userCacheDirectory } from '../../../../../mesh/file/platform.ts'
 import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../../../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Directory } from '../protocol/messages.ts'
 import { isDirectory, type Profile } from './profile.ts'
+
+export const defaultCacheDirectory = (env: NodeJS.ProcessEnv): string =>
+  process.geteuid?.() === 0 ? '/var/cache/skein-connect' : join(userCacheDirectory(env), 'connect')
 
 /** Keeps the latest list of nodes, so that a profile outlives the nodes in it, and removed nodes are no longer trusted. */
 export class DirectoryCache {
@@ -30,7 +34,10 @@ export class DirectoryCache {
   save(directory: Directory): void {
     this.#saved = this.#saved
       .then(() => createPrivateDirectory(this.folder))
-      .then(() => writePrivateFile(this.#path, JSON.stringify(directory)))
+      .then(() => this.read())
+      .then((known) =>
+        Bun.deepEquals(known, directory) ? undefined : writePrivateFile(this.#path, JSON.stringify(directory)),
+      )
       .catch((error: Error) => this.log.warn('the list of nodes was not saved', { error: error.message }))
   }
 

@@ -42,9 +42,9 @@ export class Listeners {
     return [await listen('IPv4', '127.0.0.1'), await listen('IPv6', '::1').catch(() => [])].flat()
   }
 
-  /** Returns the port. */
-  listenForDashboard(port: number): Promise<number> {
-    return this.#listenTcp('127.0.0.1', port, () => ({ type: 'dashboard' }))
+  /** Forwards a port of 127.0.0.1 to one destination, and returns the port. */
+  listenFor(request: StreamRequest, port: number): Promise<number> {
+    return this.#listenTcp('127.0.0.1', port, () => request)
   }
 
   /** To be called while the redirect is still in place, so that the resets reach the programs. */

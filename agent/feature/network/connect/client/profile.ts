@@ -4,6 +4,7 @@ import { keyPair } from 'hypercore-crypto'
 import { parse } from 'yaml'
 import { CommandError } from '../../../../framework/command.ts'
 import { credentialsIn } from '../../../operations/dashboard/index.ts'
+import { apiAddressOf } from '../protocol/api-address.ts'
 import { type Directory, extensionName, type ProfileExtension } from '../protocol/messages.ts'
 
 export interface Profile {
@@ -26,28 +27,48 @@ export function isDirectory(value: unknown): value is Directory {
   )
 }
 
-/** Errors never quote the file, which holds private keys. */
-export async function readProfile(path: string): Promise<Profile> {
-  const bytes = await readFile(path).catch((error: Error) => {
-    throw new CommandError(`the profile cannot be read: ${error.message}`)
-  })
-  const invalid = (problem: string) =>
-    new CommandError(`${path} ${problem}: create a profile with skein connect add on a node`)
-  const credentials = credentialsIn(bytes)
-  // Windows PowerShell redirects output as UTF-16.
-  const extension = extensionIn(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'))
-  if (typeof credentials === 'string' || !('keyPem' in credentials) || !extension) throw invalid('is not a profile')
-  const { format, seed, directory } = extension
+/** What a kubeconfig contributes to a profile. The extension is not validated yet. */
+export interface ProfileParts extends Pick<Profile, 'certificate' | 'keyPem'> {
+  path: string
+  extension: ProfileExtension
+}
+
+export interface NamedCluster {
+  name: string
+  cluster: { server: string }
+}
+
+const invalid = (path: string, problem: string) =>
+  new CommandError(`${path} ${problem}: create a profile with skein connect add on a node`)
+
+export function profileOf({ path, extension: { format, seed, directory }, ...credentials }: ProfileParts): Profile {
   if (format > 1) throw new CommandError(`${path} was created by a later release: upgrade skein on this machine`)
-  if (!isKey(seed) || !isDirectory(directory)) throw invalid('is damaged')
+  if (!isKey(seed) || !isDirectory(directory)) throw invalid(path, 'is damaged')
   return { ...credentials, keyPair: keyPair(Buffer.from(seed, 'hex')), directory }
 }
 
-function extensionIn(text: string): ProfileExtension | undefined {
+/** Errors never quote the file, which holds private keys. */
+export async function readProfile(path: string): Promise<Profile & { apis: NamedCluster[] }> {
+  const bytes = await readFile(path).catch((error: Error) => {
+    throw new CommandError(`the profile cannot be read: ${error.message}`)
+  })
+  const credentials = credentialsIn(bytes)
+  // Windows PowerShell redirects output as UTF-16.
+  const { extension, apis = [] } = sectionsIn(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'))
+  if (typeof credentials === 'string' || !('keyPem' in credentials) || !extension)
+    throw invalid(path, 'is not a profile')
+  return { ...profileOf({ ...credentials, path, extension }), apis }
+}
+
+function sectionsIn(text: string): { extension?: ProfileExtension; apis?: NamedCluster[] } {
   try {
-    return parse(text).extensions.find(({ name }: { name: string }) => name === extensionName).extension
+    const { extensions, clusters } = parse(text)
+    return {
+      extension: extensions.find(({ name }: { name: string }) => name === extensionName).extension,
+      apis: clusters?.filter(({ cluster }: NamedCluster) => apiAddressOf(cluster.server)),
+    }
   } catch {
     // The caller reports it.
-    return undefined
+    return {}
   }
 }

@@ -69,10 +69,15 @@ export class Uplink {
     this.#connected.notify()
   }
 
-  networkChanged(): void {
+  /** Ends the pause between two attempts. */
+  retryNow(): void {
     this.#backoff.reset()
-    this.#attempt.abort(new Error("this machine's network has changed"))
     this.#retry.notify()
+  }
+
+  networkChanged(): void {
+    this.#attempt.abort(new Error("this machine's network has changed"))
+    this.retryNow()
     this.#current?.probe()
   }
 
@@ -88,7 +93,7 @@ export class Uplink {
         if (!channel?.isClosed) throw error
       }
     }
-    throw new Error('there is no connection to the cluster')
+    throw this.#failure ?? new Error('there is no connection to the cluster')
   }
 
   /** Returns the reason why it ended. */

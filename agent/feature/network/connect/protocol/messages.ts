@@ -17,6 +17,8 @@ export interface ProfileExtension {
   format: 1
   /** The secret seed of the client's Noise key, in hex. */
   seed: string
+  /** The SHA-256 fingerprint of the user's certificate. Absent in profiles of 0.3.0. */
+  fingerprint?: string
   directory: Directory
 }
 

@@ -6,6 +6,7 @@ import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
 import { createKubeconfig } from '../../../../cluster/certificate/kubeconfig.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { recordIssued, shortId } from '../../../access/users/index.ts'
+import { apiPorts } from '../protocol/api-address.ts'
 import { extensionName, type ProfileExtension } from '../protocol/messages.ts'
 import type { AddedProfile, ProfileRequest } from '../protocol/rpc.ts'
 import { directoryOf } from './directory.ts'
@@ -32,6 +33,7 @@ export async function addProfile(
   if (directory.rendezvous.length === 0 && !directory.usesPublicDht)
     notes.push("the cluster has no rendezvous, so this profile works only where a node's address is directly reachable")
   const { authority, clusterName } = node.liveKeyring.current
+  const urlAt = (port: number) => `https://${formatEndpoint({ host: node.addresses.apiService, port })}`
   let id = ''
   const text = await createKubeconfig({
     authority,
@@ -40,10 +42,13 @@ export async function addProfile(
     groups,
     nowMs,
     lifetimeMs,
-    server: `https://${formatEndpoint({ host: node.addresses.apiService, port: 443 })}`,
+    server: urlAt(apiPorts.main),
+    siteServer: urlAt(apiPorts.site),
     extensions: [{ name: extensionName, extension }],
     async record(pem) {
-      id = clientCertificateOf(new X509Certificate(pem).toLegacyObject())!.id
+      const certificate = new X509Certificate(pem)
+      extension.fingerprint = certificate.fingerprint256
+      id = clientCertificateOf(certificate.toLegacyObject())!.id
       await profiles.add(keyPair(seed).publicKey.toString('hex'), { id, user, expiresMs }, lifetimeMs)
       await recordIssued(node.directory, pem, nowMs, { warn: (note) => void notes.push(note) })
     },

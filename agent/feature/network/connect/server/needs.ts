@@ -3,6 +3,7 @@ import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { PodStreams } from '../../../../../api/server/pod/pod-streams.ts'
 import type { ApiServer } from '../../../../../api/server/server.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
+import type { NodeKey } from '../../../../../mesh/identity/node-key.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { ClusterAddresses } from '../../../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
@@ -14,6 +15,8 @@ import type { UserCertificates } from '../../../access/users/index.ts'
 import type { LoopbackDashboard } from '../../../operations/dashboard/index.ts'
 
 export interface Needs {
+  options: { listen: readonly { host: string }[]; sitePort?: number }
+  nodeKey: NodeKey
   directory: DataDirectory
   assignment: NodeAssignment
   addresses: ClusterAddresses
@@ -22,7 +25,7 @@ export interface Needs {
   mesh: Mesh
   cluster: OpenCluster
   localApi: LocalApi
-  apiServers: { main: Pick<ApiServer, 'gateway' | 'authorizer'> }
+  apiServers: { main: Pick<ApiServer, 'gateway' | 'authorizer'>; hints: { branchView?: unknown } }
   apiEndpoint: { host: string; port: number }
   podStreams: PodStreams
   revocations: Revocations

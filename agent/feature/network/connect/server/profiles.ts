@@ -1,8 +1,10 @@
+import { keyPair } from 'hypercore-crypto'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { PrefixMirror } from '../../../../../mesh/store/prefix-mirror.ts'
 import { type Change, type Store, StoreError } from '../../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { followKeys, type KeyWriter, keyWriter } from '../../../../framework/state/store-keys.ts'
+import { ticketOf } from '../protocol/relay.ts'
 import { profileKeys } from './state.ts'
 
 /** Stored as JSON under the client's public Noise key. Fields may be added. */
@@ -21,6 +23,8 @@ const retentionMs = 30 * 24 * 3600_000
 /** The keys whose handshakes the nodes answer. */
 export class Profiles {
   readonly byKey = new Map<string, ProfileRecord>()
+  /** Each profile's key, by the key with which a rendezvous dials for it. */
+  readonly byRelayKey = new Map<string, string>()
   #mirror: PrefixMirror | undefined
 
   private constructor(private readonly write: KeyWriter) {}
@@ -28,7 +32,7 @@ export class Profiles {
   static async open(store: Store, nodeName: string, log: Logger): Promise<Profiles> {
     const profiles = new Profiles(keyWriter(profileKeys, store, nodeName))
     profiles.#mirror = await followKeys(prefix, { store, log }, (changes, isAll) => {
-      if (isAll) profiles.byKey.clear()
+      if (isAll) for (const map of [profiles.byKey, profiles.byRelayKey]) map.clear()
       profiles.#apply(changes)
     })
     return profiles
@@ -64,8 +68,15 @@ export class Profiles {
 
   #apply(changes: readonly { key: string; value?: Uint8Array | null }[]): void {
     for (const { key, value } of changes) {
-      if (value) this.byKey.set(key.slice(prefix.length), JSON.parse(Buffer.from(value).toString()))
-      else this.byKey.delete(key.slice(prefix.length))
+      const own = key.slice(prefix.length)
+      const relayKey = keyPair(ticketOf(Buffer.from(own, 'hex'))).publicKey.toString('hex')
+      if (value) {
+        this.byKey.set(own, JSON.parse(Buffer.from(value).toString()))
+        this.byRelayKey.set(relayKey, own)
+      } else {
+        this.byKey.delete(own)
+        this.byRelayKey.delete(relayKey)
+      }
     }
   }
 }

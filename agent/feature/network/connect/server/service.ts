@@ -1,6 +1,9 @@
+import type NoiseSecretStream from '@hyperswarm/secret-stream'
+import { keyPair } from 'hypercore-crypto'
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import { servicecidrs } from '../../../../../api/schema/generated/resources.ts'
 import { clientCas } from '../../../../cluster/certificate/trust.ts'
+import { RelayedHandshakes } from '../relay/relayed-handshakes.ts'
 import { directoryOf, networkOf } from './directory.ts'
 import type { Needs } from './needs.ts'
 import type { Profiles } from './profiles.ts'
@@ -11,6 +14,8 @@ import { Usage } from './usage.ts'
 export interface ConnectService {
   sessions: Sessions
   usage: Usage
+  /** Takes the connection of a client, or of a rendezvous that relays for a client. */
+  accept(stream: NoiseSecretStream, host: () => string | undefined): Promise<void>
   stop(): Promise<void>
 }
 
@@ -41,10 +46,20 @@ export function startService(node: Needs, profiles: Profiles): ConnectService {
     node.cluster.membership.onChange(announce),
     node.ranges.onChange(announce),
   ]
+  const handshakes = new RelayedHandshakes(keyPair(Buffer.from(node.nodeKey.seed, 'hex')))
+  let isStopped = false
+  const accept: ConnectService['accept'] = async (stream, host) => {
+    const relayedKey = profiles.byRelayKey.get(stream.remotePublicKey.toString('hex'))
+    if (relayedKey === undefined) return sessions.accept(stream, host)
+    const inner = await handshakes.accept(stream, relayedKey)
+    if (isStopped) inner?.destroy()
+    else if (inner) sessions.accept(inner, () => undefined)
+  }
   const stop = async () => {
+    isStopped = true
     for (const unsubscribe of subscriptions) unsubscribe()
     sessions.disconnect('the node is stopping')
     await streams.release()
   }
-  return { sessions, usage, stop }
+  return { sessions, usage, accept, stop }
 }

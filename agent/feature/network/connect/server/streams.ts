@@ -11,6 +11,7 @@ import { isRefusal, rcodes, readQuery } from '../../../../network/dns/wire.ts'
 import { socketSettings, splice } from '../../../../network/splice.ts'
 import { shortId } from '../../../access/users/index.ts'
 import type { LoopbackDashboard } from '../../../operations/dashboard/index.ts'
+import { apiPorts } from '../protocol/api-address.ts'
 import type { StreamRequest } from '../protocol/messages.ts'
 import type { Needs } from './needs.ts'
 import type { Caller, IsAllowed } from './sessions.ts'
@@ -61,10 +62,11 @@ export class Streams {
   ): Promise<IsAllowed | undefined> {
     if (typeof address !== 'string' || isIP(address) === 0 || !Number.isInteger(port))
       throw new Error('invalid destination')
-    const { localApi, apiServers, apiEndpoint } = this.node
+    const { localApi, apiServers } = this.node
     const { id, user } = caller.certificate
     const targets = targetsAt(localApi.registry, address, port, id!)
-    if (targets.some(isApiService) && port === 443) return void passThrough(caller, tunnel, apiEndpoint)
+    if (targets.some(isApiService) && Object.values(apiPorts).includes(port))
+      return void passThrough(caller, tunnel, apiAt(this.node, port))
     // The same error with and without a Service, so that it reveals nothing about other namespaces.
     const forbidden = () => {
       this.usage.refusals.forbidden++
@@ -107,6 +109,13 @@ export class Streams {
     const response = await (await this.#dns).askUdp(Buffer.from(base64, 'base64'), query.question, dnsTimeoutMs)
     return response ?? encodeReply(query, { rcode: rcodes.SERVFAIL })
   }
+}
+
+/** The context `site` leads to the site's branch while this node follows one, and otherwise to the main API. */
+function apiAt({ apiServers, apiEndpoint, options }: Needs, port: number): { host: string; port: number } {
+  const host = options.listen[0]?.host
+  if (port !== apiPorts.site || !apiServers.hints.branchView || !host || !options.sitePort) return apiEndpoint
+  return { host: { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host, port: options.sitePort }
 }
 
 /** The destination authenticates the user itself. The source address follows from the profile, for limits per address. */

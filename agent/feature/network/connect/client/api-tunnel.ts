@@ -1,0 +1,74 @@
+import { addAbortListener } from 'node:events'
+import { Duplex } from 'node:stream'
+import { silentLogger } from '../../../../../mesh/logger/logger.ts'
+import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
+import { CommandError } from '../../../../framework/command.ts'
+import type { ApiAddress } from '../protocol/api-address.ts'
+import { createDialler } from './dialler.ts'
+import { DirectoryCache, defaultCacheDirectory } from './directory-cache.ts'
+import { type ProfileParts, profileOf } from './profile.ts'
+import { Uplink } from './uplink.ts'
+
+/** Connections to the API for a single command, which need neither root nor `skein connect up`. */
+export interface ApiTunnel {
+  /** Rejects with CommandError. */
+  dial(signal: AbortSignal): Promise<Duplex>
+  close(): Promise<void>
+}
+
+/** Keeps a session with one node from the first `dial`, and finds a node again when that session ends. */
+export async function openApiTunnel(parts: ProfileParts, api: ApiAddress, env: NodeJS.ProcessEnv): Promise<ApiTunnel> {
+  const profile = profileOf(parts)
+  const cache = new DirectoryCache(defaultCacheDirectory(env), profile, silentLogger)
+  let problem: string | undefined = 'no node responds'
+  const uplink = new Uplink({
+    profile: { ...profile, directory: await cache.read() },
+    createDialler: (known) => createDialler(profile.keyPair, known, silentLogger),
+    updated: ({ directory }) => cache.save(directory),
+    connected() {
+      problem = undefined
+    },
+    disconnected(reason) {
+      problem = reason
+    },
+  })
+  let running: Promise<void> | undefined
+  return {
+    async dial(signal) {
+      // `open` reports a refusal too.
+      running ??= uplink.run().catch(() => {})
+      uplink.retryNow()
+      const opening = uplink.open({ type: 'tcp', ...api })
+      const aborted = Promise.withResolvers<never>()
+      using _ = addAbortListener(signal, () => aborted.reject(signal.reason))
+      try {
+        return duplexOf(await Promise.race([opening, aborted.promise]))
+      } catch (error) {
+        void Promise.allSettled([opening.then((late) => late.destroy())])
+        if (error instanceof CommandError) throw error
+        const advice = 'check the network, and that skein connect list on a node shows this profile'
+        throw new CommandError(problem ? `${problem}: ${advice}` : (error as Error).message)
+      }
+    },
+    async close() {
+      uplink.stop()
+      await Promise.all([running, cache.flush()])
+    },
+  }
+}
+
+/** node:tls does not take the streams of streamx. */
+function duplexOf(tunnel: Tunnel): Duplex {
+  const duplex = new Duplex({
+    read: () => void tunnel.resume(),
+    write: (bytes, _encoding, done) => void (tunnel.write(bytes) ? done() : tunnel.once('drain', () => done())),
+    destroy(error, done) {
+      tunnel.destroy()
+      done(error)
+    },
+  })
+  tunnel.on('data', (bytes) => duplex.push(bytes) || tunnel.pause())
+  // HTTP notices a truncated response.
+  for (const event of ['end', 'close'] as const) tunnel.on(event, () => duplex.push(null))
+  return duplex
+}

@@ -1,0 +1,9 @@
+export type { ApiTunnel } from './client/api-tunnel.ts'
+export { apiAddressOf } from './protocol/api-address.ts'
+export { extensionName, type ProfileExtension } from './protocol/messages.ts'
+export { relayPortOf } from './protocol/relay.ts'
+
+// These load native code, which a command with an ordinary kubeconfig does not need.
+export const loadApiTunnel = (): Promise<typeof import('./client/api-tunnel.ts')> => import('./client/api-tunnel.ts')
+export const loadRelay = (): Promise<typeof import('./relay/websocket-relay.ts')> =>
+  import('./relay/websocket-relay.ts')
