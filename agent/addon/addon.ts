@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { writeAtomicallySync } from '../../mesh/file/atomic-file.ts'
+import { isWindows, userCacheDirectory } from '../../mesh/file/platform.ts'
 import { openPrivateDirectory } from '../payload/private-directory.ts'
 import { embeddedAddons } from './embedded.ts'
 
@@ -19,7 +20,7 @@ export function loadAddon(bindingFile: string): unknown {
   const embedded = embeddedAddons[name]
   if (!embedded) throw new Error(`the native addon ${name} is not part of this executable`)
   const failures: string[] = []
-  for (const directory of addonDirectories(process.geteuid!(), process.env)) {
+  for (const directory of addonDirectories(process.geteuid?.(), process.env)) {
     try {
       return open(placeAddon(directory, name, embedded))
     } catch (error) {
@@ -30,8 +31,9 @@ export function loadAddon(bindingFile: string): unknown {
 }
 
 /** Where the copies may lie, best first: some places are read-only or mounted noexec on some machines. */
-export function addonDirectories(uid: number, env: NodeJS.ProcessEnv): string[] {
+export function addonDirectories(uid: number | undefined, env: NodeJS.ProcessEnv): string[] {
   if (env.SKEIN_ADDON_DIRECTORY) return [env.SKEIN_ADDON_DIRECTORY]
+  if (process.platform !== 'linux' && uid !== 0) return [join(userCacheDirectory(env), 'addons')]
   if (uid === 0) return ['/var/lib/skein/addons', '/run/skein/addons', '/dev/shm/skein-addons']
   const directories = [`/dev/shm/skein-addons-${uid}`]
   if (env.XDG_RUNTIME_DIR) directories.unshift(join(env.XDG_RUNTIME_DIR, 'skein-addons'))
@@ -42,7 +44,8 @@ export function addonDirectories(uid: number, env: NodeJS.ProcessEnv): string[] 
 
 /** The path of a copy in `directory` that is equal, byte by byte, to the embedded addon. */
 export function placeAddon(directory: string, name: string, embedded: { path: string; sha256: string }): string {
-  openPrivateDirectory(directory)
+  if (isWindows) mkdirSync(directory, { recursive: true })
+  else openPrivateDirectory(directory)
   const file = join(directory, `${name}-${embedded.sha256.slice(0, 16)}.node`)
   const bytes = readFileSync(embedded.path)
   if (createHash('sha256').update(bytes).digest('hex') !== embedded.sha256) {
@@ -51,7 +54,8 @@ export function placeAddon(directory: string, name: string, embedded: { path: st
   if (existsSync(file) && readFileSync(file).equals(bytes)) return file
   // A damaged copy fails the comparison above.
   writeAtomicallySync(file, bytes, { sync: 'none', temporary: `${file}.${process.pid}` })
-  removeOlder(directory, name, file)
+  // Windows cannot remove a library that another process has loaded.
+  if (!isWindows) removeOlder(directory, name, file)
   return file
 }
 

@@ -12,9 +12,9 @@ export const maxManifestBytes = 64 * 1024
 export interface ReleaseFile {
   /** A file name without a directory. */
   name: string
-  /** `executable`, `deb`, `sbom`, `installer` or `inputs`. Later releases may add kinds. */
+  /** `executable`, `client`, `deb`, `sbom`, `installer` or `inputs`. Later releases may add kinds. */
   kind: string
-  /** `linux-x64` or `linux-arm64`. Absent if the file suits every architecture. */
+  /** Such as `linux-x64` or `darwin-arm64`. Absent if the file suits every architecture. */
   target?: string
   sizeBytes: number
   sha256: string

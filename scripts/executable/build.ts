@@ -20,6 +20,7 @@ import { archivePath, distributePayload, fetchPackages } from '../payload/pack.t
 import { debianNames, hostTarget, type Target } from '../payload/packages.ts'
 import { createSbom, recordPackages, sbomSuffix } from '../releasing/sbom.ts'
 import { readSigningKey, signRelease } from '../releasing/sign.ts'
+import { type ClientTarget, clientName, clientTargets, withoutLibcPlugin } from './client.ts'
 import { readCommit } from './commit.ts'
 import { addCpuCheck } from './cpu-check.ts'
 import { type EmbedOptions, embedPlugin } from './embed.ts'
@@ -30,7 +31,9 @@ const dist = join(root, 'dist')
 const commit = readCommit()
 
 interface BuildOrder {
-  target: Target
+  target: ClientTarget
+  /** The same target, or undefined for a client. */
+  nodeTarget: Target | undefined
   updatePackages: boolean
   isExact: boolean
   /** Where to save the build's inputs. */
@@ -48,12 +51,13 @@ function refuse(message: string): never {
 
 function readOrder(): BuildOrder {
   const usage =
-    'usage: scripts/build [--target linux-x64|linux-arm64] [--package deb] [--outfile FILE] [--sbom] [--sign KEY] [--update-packages] [--exact] [--save-inputs FILE] [--inputs FILE]'
+    'usage: scripts/build [--target linux-x64|linux-arm64] [--client] [--package deb] [--outfile FILE] [--sbom] [--sign KEY] [--update-packages] [--exact] [--save-inputs FILE] [--inputs FILE]'
   try {
     const { values } = parseArgs({
       options: {
         target: { type: 'string', default: `linux-${process.arch}` },
         'update-packages': { type: 'boolean', default: false },
+        client: { type: 'boolean', default: false },
         exact: { type: 'boolean', default: false },
         'save-inputs': { type: 'string' },
         // scripts/toolchain.sh has already used it.
@@ -64,15 +68,19 @@ function readOrder(): BuildOrder {
         sign: { type: 'string' },
       },
     })
-    const target = values.target as Target
-    if (!(target in debianNames)) refuse(`unknown target ${target}; ${usage}`)
+    const target = values.target as ClientTarget
+    if (!clientTargets.includes(target)) refuse(`unknown target ${target}; ${usage}`)
+    if (!values.client && !(target in debianNames)) refuse(`a node needs Linux; add --client to build for ${target}`)
+    if (values.client && (values.package ?? values.sign ?? values['save-inputs']))
+      refuse('--client cannot be used with --package, --sign or --save-inputs; scripts/release signs the clients')
     if (values.package !== undefined && values.package !== 'deb') refuse(`unknown package ${values.package}; ${usage}`)
     if (values.package && !Bun.which('dpkg-deb')) refuse('--package deb needs dpkg-deb; install the package dpkg')
     if (values.inputs && values['update-packages']) refuse('--update-packages cannot be used with --inputs')
     const name = target === `linux-${process.arch}` ? 'skein' : `skein-${target}`
-    const outfile = resolve(values.outfile ?? join(dist, name))
+    const outfile = resolve(values.outfile ?? join(dist, values.client ? clientName(target) : name))
     return {
       target,
+      nodeTarget: values.client ? undefined : (target as Target),
       updatePackages: values['update-packages'],
       isExact: values.exact || values['save-inputs'] !== undefined,
       inputsFile: values['save-inputs'] && resolve(values['save-inputs']),
@@ -88,7 +96,7 @@ function readOrder(): BuildOrder {
 
 /** Writes the SBOM, the package and the signatures that were requested, beside the executable. */
 async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: Set<string>): Promise<void> {
-  const { target, outfile: executable, keyFile } = order
+  const { target, nodeTarget, outfile: executable, keyFile } = order
   const folder = dirname(executable)
   const files = [{ name: basename(executable), kind: 'executable', target }]
   const add = (kind: string, path: string) => {
@@ -96,14 +104,14 @@ async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: 
     console.log(path)
   }
   if (order.hasSbom) {
-    const tools = archives.length > 0 ? fetchLocked(compilerPackages(hostTarget, target)) : []
+    const tools = archives.length > 0 ? fetchLocked(compilerPackages(hostTarget, nodeTarget!)) : []
     const sources = { executable, version, commit, target, npmPackages, archives, tools }
     await Bun.write(executable + sbomSuffix, await createSbom({ ...sources, bunSha256: lockedBun(target).sha256 }))
     add('sbom', executable + sbomSuffix)
   }
   if (order.package === 'deb') {
     const { makeDebianPackage } = await import('../package/debian.ts')
-    add('deb', await makeDebianPackage({ target, executable, folder }))
+    add('deb', await makeDebianPackage({ target: nodeTarget!, executable, folder }))
   }
   if (keyFile !== undefined) {
     const { fingerprint } = await signRelease({ folder, keyFile, version, commit, files })
@@ -114,9 +122,9 @@ async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: 
 /** `archives` are in the order in which they are appended. */
 type Programs = Pick<EmbedOptions, 'payload' | 'clients'> & { archives: Buffer[] }
 
-function readPrograms(target: Target): Programs {
+function readPrograms(target: Target | undefined): Programs {
   const wanted = process.env.SKEIN_PAYLOAD ?? 'debian'
-  if (wanted === 'none') return { payload: undefined, clients: undefined, archives: [] }
+  if (wanted === 'none' || !target) return { payload: undefined, clients: undefined, archives: [] }
   if (!['debian', 'runtime', 'demo'].includes(wanted))
     refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", "runtime", "demo", or unset`)
   const payload = distributePayload(target, fetchPackages(target, wanted === 'demo' ? runtimeGoPins : goPins), dist)
@@ -135,23 +143,27 @@ function entryPoints(): string[] {
 }
 
 async function compile(
-  { target, outfile }: BuildOrder,
+  { target, nodeTarget, outfile }: BuildOrder,
   { payload, clients, archives }: Programs,
   plugins: BunPlugin[],
 ): Promise<void> {
-  const fresh = `${outfile}.new-${process.pid}`
+  const isClient = nodeTarget === undefined
+  // Bun adds .exe to the name of a Windows program.
+  const fresh = `${outfile}.new-${process.pid}${target === 'windows-x64' ? '.exe' : ''}`
   try {
     const result = await Bun.build({
-      entrypoints: entryPoints(),
+      entrypoints: entryPoints().slice(0, isClient ? 1 : undefined),
       root,
       target: 'bun',
       format: 'esm',
       minify: true,
-      bytecode: true,
+      // Bytecode is not known to be portable between operating systems.
+      bytecode: !isClient,
       // What is imported late is not even read before: a command starts in half the time.
       splitting: true,
       define: {
         SKEIN_COMMIT: JSON.stringify(commit),
+        SKEIN_CLIENT: `${isClient}`,
         // Else the bundler writes the paths of this machine into the executable.
         __dirname: '"/skein"',
         __filename: '"/skein/bundle.js"',
@@ -159,7 +171,7 @@ async function compile(
       plugins: [
         ...plugins,
         embedPlugin({ root, dist, target, payload, clients }),
-        await embedPagePlugin(dist, plugins),
+        isClient ? withoutLibcPlugin : await embedPagePlugin(dist, plugins),
       ],
       compile: {
         target: `bun-${target}`,
@@ -193,13 +205,13 @@ try {
   if (order.keyFile !== undefined) readSigningKey(order.keyFile)
   if (order.updatePackages) for (const change of updateLock({ keepsVersions: false })) console.log(change)
   if (order.isExact) beExact()
-  const programs = readPrograms(order.target)
+  const programs = readPrograms(order.nodeTarget)
   const npmPackages = new Set<string>()
   await compile(order, programs, order.hasSbom ? [recordPackages(npmPackages)] : [])
   const megabytes = (statSync(order.outfile).size / 1e6).toFixed(1)
   console.log(`${order.outfile}: ${megabytes} MB, ${order.target}, payload ${programs.payload?.checksum ?? 'none'}`)
   await addArtefacts(order, programs.archives, npmPackages)
-  if (order.inputsFile) saveInputs([order.target], order.inputsFile)
+  if (order.inputsFile) saveInputs([order.nodeTarget!], order.inputsFile)
 } catch (error) {
   console.error(`build: ${(error as Error).message}`)
   process.exit(1)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { BunPlugin } from 'bun'
 import type { ClientFacts } from '../../agent/payload/embedded.ts'
 import type { PayloadFacts } from '../payload/pack.ts'
-import type { Target } from '../payload/packages.ts'
+import { type ClientTarget, npmPlatform } from './client.ts'
 
 /** Packages with a native part that works on Bun. */
 const addonPackages = ['sodium-native', 'quickbit-native', 'simdle-native']
@@ -14,7 +14,7 @@ const addonPackages = ['sodium-native', 'quickbit-native', 'simdle-native']
 export interface EmbedOptions {
   root: string
   dist: string
-  target: Target
+  target: ClientTarget
   /** Undefined for SKEIN_PAYLOAD=none. */
   payload: PayloadFacts | undefined
   /** Undefined for SKEIN_PAYLOAD=none, runtime or demo. */
@@ -31,7 +31,7 @@ function embeddedAddonsModule({ root, dist, target }: EmbedOptions): string {
   const imports: string[] = []
   const entries: string[] = []
   for (const [index, name] of addonPackages.entries()) {
-    const source = join(root, 'node_modules', name, 'prebuilds', target, `${name}.node`)
+    const source = join(root, 'node_modules', name, 'prebuilds', npmPlatform(target), `${name}.node`)
     const copy = join(folder, `${name}.addon`)
     cpSync(source, copy)
     const sha256 = createHash('sha256').update(readFileSync(copy)).digest('hex')

@@ -2,21 +2,26 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostTarget, type Target } from '../payload/packages.ts'
+import { type ClientTarget, npmPlatform } from '../executable/client.ts'
+import { hostTarget } from '../payload/packages.ts'
 import { cacheDirectory, fillOnce, sha256 } from './cache.ts'
 import { type LockedInput, readLock } from './lock-file.ts'
 import { savedInputs } from './mode.ts'
 import { run } from './run.ts'
 
-const packageNames: Record<Target, string> = {
+const packageNames: Record<ClientTarget, string> = {
   'linux-x64': '@oven/bun-linux-x64',
   'linux-arm64': '@oven/bun-linux-aarch64',
+  'darwin-arm64': '@oven/bun-darwin-aarch64',
+  'darwin-x64': '@oven/bun-darwin-x64',
+  'windows-x64': '@oven/bun-windows-x64',
 }
 
-export const bunPathInPackage = (target: Target): string => `${packageNames[target]}/bin/bun`
+export const bunPathInPackage = (target: ClientTarget): string =>
+  `${packageNames[target]}/bin/bun${target === 'windows-x64' ? '.exe' : ''}`
 
 /** The path of the program, without a check against the lock file. */
-export function downloadBun(target: Target, version: string): string {
+export function downloadBun(target: ClientTarget, version: string): string {
   const program = join('node_modules', bunPathInPackage(target))
   // scripts/toolchain.sh puts this machine's Bun here.
   const installed = join(cacheDirectory(`bun-${version}`), program)
@@ -24,17 +29,18 @@ export function downloadBun(target: Target, version: string): string {
   const folder = fillOnce(cacheDirectory(`bun-${version}-${target}`), (fresh) => {
     console.error(`fetching Bun ${version} for ${target}`)
     writeFileSync(join(fresh, 'package.json'), JSON.stringify({ dependencies: { [packageNames[target]]: version } }))
-    run([process.execPath, 'install', '--ignore-scripts', `--cpu=${target.replace('linux-', '')}`], fresh)
+    const [os, cpu] = npmPlatform(target).split('-')
+    run([process.execPath, 'install', '--ignore-scripts', `--os=${os}`, `--cpu=${cpu}`], fresh)
   })
   return join(folder, program)
 }
 
-export function lockedBun(target: Target): LockedInput {
+export function lockedBun(target: ClientTarget): LockedInput {
   return readLock().others.find(({ path }) => path === bunPathInPackage(target))!
 }
 
 /** The path of the locked program. */
-export function bunRuntime(target: Target): string {
+export function bunRuntime(target: ClientTarget): string {
   const locked = lockedBun(target)
   const isLocked = (path: string) => existsSync(path) && sha256(readFileSync(path)) === locked.sha256
   if (target === hostTarget && isLocked(process.execPath)) return process.execPath

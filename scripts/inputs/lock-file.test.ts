@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageManager } from '../../package.json'
+import { clientTargets } from '../executable/client.ts'
 import { clientsPin, goPins } from '../payload/go-pins.ts'
 import { packagePins } from '../payload/packages.ts'
 import { formatLock, lockFile, packageKey, parseLock, readLock } from './lock-file.ts'
@@ -14,7 +15,7 @@ test('the lock file follows the pins, bun.lock and go.sum: run scripts/lock --ke
   expect(lock.debian.map(packageKey).sort()).toEqual(packagesOfAllBuilds().map(packageKey).sort())
   expect(lock.others.filter(({ kind }) => kind !== 'bun')).toEqual(checksumFiles())
   const buns = lock.others.filter(({ kind }) => kind === 'bun')
-  expect(buns.map(({ version }) => `bun@${version}`)).toEqual([packageManager, packageManager])
+  expect(buns.map(({ version }) => `bun@${version}`)).toEqual(clientTargets.map(() => packageManager))
 })
 
 test('NOTICE is generated from it, and names every bundled package: run scripts/lock --keep-versions', () => {

@@ -2,11 +2,12 @@
 
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import type { ClientTarget } from '../executable/client.ts'
 import { clientsPin, goPins } from '../payload/go-pins.ts'
 import { downloadModules } from '../payload/go-programs.ts'
 import { goToolchain } from '../payload/go-toolchain.ts'
-import { debianNames, hostTarget, type Target } from '../payload/packages.ts'
-import { bunRuntime } from './bun-runtime.ts'
+import { hostTarget, type Target } from '../payload/packages.ts'
+import { bunRuntime, lockedBun } from './bun-runtime.ts'
 import { lockFile } from './lock-file.ts'
 import { fetchLocked } from './locked-packages.ts'
 import { savedInputs } from './mode.ts'
@@ -30,7 +31,7 @@ function saveGoModules(targets: readonly Target[], staging: string): void {
 }
 
 /** The archive has the compilers for this machine's architecture, so it can be used only on that architecture. */
-export function saveInputs(targets: readonly Target[], file: string): void {
+export function saveInputs(targets: readonly Target[], file: string, clients: readonly ClientTarget[] = []): void {
   mkdirSync(dirname(file), { recursive: true })
   const staging = mkdtempSync(`${file}.new-`)
   try {
@@ -38,8 +39,8 @@ export function saveInputs(targets: readonly Target[], file: string): void {
     for (const { file: path } of fetchLocked(targets.flatMap((target) => packagesOfBuild(hostTarget, target)))) {
       cpSync(path, join(staging, 'debian', basename(path)))
     }
-    for (const target of new Set([hostTarget, ...targets])) {
-      cpSync(bunRuntime(target), join(staging, 'bun', debianNames[target].architecture, 'bun'))
+    for (const target of new Set([hostTarget, ...targets, ...clients])) {
+      cpSync(bunRuntime(target), join(staging, 'bun', lockedBun(target).architecture, 'bun'))
     }
     saveGoModules(targets, staging)
     const archive = join(staging, 'archive')

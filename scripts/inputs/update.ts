@@ -6,7 +6,8 @@ import { packageManager } from '../../package.json'
 import type { DebianPackage } from '../debian/package.ts'
 import { askMirror } from '../debian/suite.ts'
 import { isOlder } from '../debian/version.ts'
-import { debianNames, targets } from '../payload/packages.ts'
+import { clientTargets } from '../executable/client.ts'
+import { debianNames, type Target } from '../payload/packages.ts'
 import { bunPathInPackage, downloadBun } from './bun-runtime.ts'
 import { sha256 } from './cache.ts'
 import { formatLock, type Lock, type LockedInput, lockFile, packageKey, readLock } from './lock-file.ts'
@@ -15,11 +16,12 @@ import { checksumFiles, packagesOfAllBuilds } from './wanted.ts'
 
 function bunEntries(old: Lock): LockedInput[] {
   const version = packageManager.replace('bun@', '')
-  return targets.map((target) => {
+  return clientTargets.map((target) => {
     const path = bunPathInPackage(target)
     const kept = old.others.find((each) => each.path === path && each.version === version)
     const hash = kept?.sha256 ?? sha256(readFileSync(downloadBun(target, version)))
-    return { kind: 'bun', name: 'bun', version, architecture: debianNames[target].architecture, sha256: hash, path }
+    const architecture = debianNames[target as Target]?.architecture ?? target
+    return { kind: 'bun', name: 'bun', version, architecture, sha256: hash, path }
   })
 }
 

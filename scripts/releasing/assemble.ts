@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { SigningKey } from '../../agent/release/signature.ts'
+import { type ClientTarget, clientName } from '../executable/client.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { sbomSuffix } from './sbom.ts'
 import { readSigningKey, signRelease, type UnsignedRelease } from './sign.ts'
@@ -9,12 +10,20 @@ interface ReleasePlan extends Omit<UnsignedRelease, 'files'> {
   targets: readonly Target[]
   /** Writes the executable, and its Debian package and SBOM beside it. */
   build(target: Target, outfile: string): void
+  /** `build` writes a client, and its SBOM beside it. */
+  clients?: { targets: readonly ClientTarget[]; build(target: ClientTarget, outfile: string): void }
   /** Writes the archive from which the release can be built again without a network. */
-  saveInputs(targets: readonly Target[], file: string): void
+  saveInputs(targets: readonly Target[], file: string, clients?: readonly ClientTarget[]): void
 }
 
 /** Creates the release's directory. It appears only when it is complete and signed. */
-export async function assembleRelease({ targets, build, saveInputs, ...release }: ReleasePlan): Promise<SigningKey> {
+export async function assembleRelease({
+  targets,
+  build,
+  clients,
+  saveInputs,
+  ...release
+}: ReleasePlan): Promise<SigningKey> {
   const { folder, keyFile, version } = release
   const key = readSigningKey(keyFile)
   if (existsSync(folder)) throw new Error(`${folder} already exists; remove it, or choose another directory with --out`)
@@ -33,8 +42,13 @@ export async function assembleRelease({ targets, build, saveInputs, ...release }
         { name: `skein_${version}_${debianNames[target].architecture}.deb`, kind: 'deb', target },
       )
     }
+    for (const target of clients?.targets ?? []) {
+      const name = clientName(target)
+      clients!.build(target, join(staging, name))
+      files.push({ name, kind: 'client', target }, { name: name + sbomSuffix, kind: 'sbom', target })
+    }
     const inputs = `skein-${version}-inputs.tar.gz`
-    saveInputs(targets, join(staging, inputs))
+    saveInputs(targets, join(staging, inputs), clients?.targets)
     files.push({ name: inputs, kind: 'inputs' })
     await signRelease({ ...release, folder: staging, files })
     chmodSync(staging, 0o755)

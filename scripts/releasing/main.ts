@@ -1,8 +1,9 @@
 /** `scripts/release`: parses its flags and runs the builds. */
 
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { version } from '../../package.json'
+import { type ClientTarget, clientTargets } from '../executable/client.ts'
 import { readCommit } from '../executable/commit.ts'
 import { beExact } from '../inputs/mode.ts'
 import { saveInputs } from '../inputs/save.ts'
@@ -31,12 +32,12 @@ function readFlags(): { keyFile: string; folder: string; targets: Target[] } {
   }
 }
 
-function build(target: Target, outfile: string): void {
+function build(target: ClientTarget, outfile: string, kind = ['--package', 'deb']): void {
   const script = join(import.meta.dir, '../executable/build.ts')
-  const flags = ['--target', target, '--outfile', outfile, '--package', 'deb', '--sbom', '--exact']
+  const flags = ['--target', target, '--outfile', outfile, ...kind, '--sbom', '--exact']
   const { success } = Bun.spawnSync([process.execPath, script, ...flags], { stdout: 'ignore', stderr: 'inherit' })
   if (!success) throw new Error(`the build for ${target} failed`)
-  console.log(`built ${target}`)
+  console.log(`built ${basename(outfile)}`)
 }
 
 const flags = readFlags()
@@ -46,7 +47,11 @@ try {
   if ((process.env.SKEIN_PAYLOAD ?? 'debian') !== 'debian')
     throw new Error('a release needs the container runtime, kubectl and Helm; unset SKEIN_PAYLOAD')
   beExact()
-  const { fingerprint } = await assembleRelease({ ...flags, version, commit, build, saveInputs })
+  const clients = {
+    targets: flags.targets.length === 1 ? flags.targets : clientTargets,
+    build: (target: ClientTarget, outfile: string) => build(target, outfile, ['--client']),
+  }
+  const { fingerprint } = await assembleRelease({ ...flags, version, commit, build, clients, saveInputs })
   console.log(`${flags.folder}: skein ${version}, commit ${commit}, signed by ${fingerprint}`)
 } catch (error) {
   console.error(`release: ${(error as Error).message}`)
