@@ -6,6 +6,8 @@ import { type DeclaredCommand, isTargetFlag } from '../framework/command/command
 import type { RemoteTarget } from '../framework/command/remote-call.ts'
 import { CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { dataDirectoryAt, isLocked } from '../framework/data-directory.ts'
+import { isClientBuild } from '../framework/release.ts'
+import { refuseOnClient } from './remote/client-commands.ts'
 import { kubeconfigFiles } from './remote/kubeconfig-files.ts'
 
 type Environment = Record<string, string | undefined>
@@ -23,6 +25,7 @@ export function applyTarget(
   flags: Record<string, unknown>,
   env: Environment,
 ): AsyncDisposable | undefined {
+  if (isClientBuild) refuseOnClient(command)
   const given = command.options.filter(isTargetFlag).map((flag) => [flag.name(), flags[flag.name()]])
   if (given.length === 0) return undefined
   const empty = given.find(([, value]) => value === '')
@@ -36,7 +39,8 @@ export function applyTarget(
       "--data-dir names this machine's node: leave it out with --kubeconfig and --context",
       usageStatus,
     )
-  const usesApi = isChosen || (source === 'default' && !hasNode(dataDir) && kubeconfigFiles(env).length > 0)
+  const usesApi =
+    isClientBuild || isChosen || (source === 'default' && !hasNode(dataDir) && kubeconfigFiles(env).length > 0)
   if (!usesApi && node === undefined) return undefined
   if (module.needsNode && flags.node === undefined)
     throw new CommandError(`skein ${command.path} acts on one node: name it with --node`, usageStatus)

@@ -2,8 +2,9 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import type { ConnectReport } from '../../agent/feature/network/connect/shared/report.ts'
-import { Lab } from '../lab/lab.ts'
-import { type Client, Laptop } from '../lab/laptop.ts'
+import type { Host } from '../lab/host.ts'
+import { builtExecutable, Lab } from '../lab/lab.ts'
+import { builtClient, type Client, Laptop } from '../lab/laptop.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -13,6 +14,7 @@ const web = 'http://web.shop.svc.cluster.local'
 let lab: Lab
 let server: Server
 let laptop: Laptop
+let router: Host
 let client: Client
 let profile: string
 let untouched: string
@@ -27,8 +29,9 @@ beforeAll(async () => {
   await lab.rendezvous('meet', 10, 49737)
   const flags = ['--rendezvous', '51.10.0.10:49737', '--dht', 'none']
   ;({ server } = await lab.siteServer('s1', 1, 'random', { flags, images: ['busybox'] }))
-  const { host } = await (await lab.segment()).site('laptop', 2, 'random')
-  laptop = await Laptop.open(host, join(server.directory, 'laptop'), '192.168.2.1')
+  const site = await (await lab.segment()).site('laptop', 2, 'random')
+  router = site.router
+  laptop = await Laptop.open(site.host, join(server.directory, 'laptop'), '192.168.2.1')
   await server.up()
   const script = 'echo hello >/tmp/index.html; httpd -h /tmp; exec nc -ll -p 7 -e cat'
   for (const name of ['shop', 'bank']) {
@@ -109,4 +112,36 @@ test('revoking the user ends the open connection and the session, and refuses th
   expect(await refusalOf(profile)).toContain('the access of alice was revoked')
   await server.ask('connect', 'remove', (await report()).profiles[0]!.id)
   await until('the profile is gone', async () => (await report()).profiles.length === 0)
+})
+
+test('an unprivileged user administers the cluster, also with the client for laptops and without UDP', async () => {
+  const file = join(laptop.directory, 'bob')
+  await server.ask('connect', 'add', 'bob', '--out', file)
+  await kubectl('create clusterrolebinding bob --clusterrole=cluster-admin --user=bob')
+  const [own, full, small] = await Promise.all([
+    laptop.giveToUser(file),
+    laptop.giveToUser(builtExecutable),
+    laptop.giveToUser(builtClient),
+  ])
+  const run = (program: string, line: string, kubeconfig = own) =>
+    laptop.run(laptop.asUser(`KUBECONFIG=${kubeconfig}`, program, ...line.split(' ')))
+  const printed = (text: string) => ({ exitCode: 0, stderr: '', stdout: expect.stringContaining(text) })
+  expect(await run(full, `node list --kubeconfig ${own}`)).toMatchObject(printed('s1'))
+
+  await (await lab.segment()).blockUdp(router)
+  expect(await run(small, 'connect add carol --out carol')).toMatchObject(printed('Created'))
+  expect(await server.ask('audit', '--user', 'bob', '--output', 'json')).toContain('connect-add')
+  // This loads every command.
+  expect(await run(small, 'completion bash')).toMatchObject(printed('connect'))
+  expect((await run(small, 'rendezvous')).stderr).toContain('is not part of this client')
+
+  const { child, events } = await laptop.connectWith(laptop.asUser(small, 'connect', 'up', own))
+  const { kubeconfig } = events.at(-1)!
+  expect(
+    await run(await laptop.giveToUser(Bun.which('kubectl')!), '--context site auth whoami', kubeconfig),
+  ).toMatchObject(printed('bob'))
+  expect(await laptop.status('http://127.0.0.1:6480')).toBe(200)
+  await server.ask('user', 'revoke', 'bob')
+  expect(await child.exited).toBe(1)
+  expect((await run(small, 'node list', kubeconfig)).stderr).toContain('the access of bob was revoked')
 })

@@ -1,5 +1,5 @@
-import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { chown, copyFile, mkdir } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import type { Subprocess } from 'bun'
@@ -8,10 +8,13 @@ import type { Host } from './host.ts'
 import { builtExecutable } from './lab.ts'
 import { until } from './until.ts'
 
+export const builtClient = `${builtExecutable}-client-linux-${process.arch}`
+const nobody = 65534
+
 export interface Client {
   child: Subprocess
   /** What it has printed with `--output json`. */
-  events: { event: string; node?: string; path?: string; ranges?: string[] }[]
+  events: { event: string; node?: string; path?: string; ranges?: string[]; kubeconfig?: string }[]
   /** Resolves when it has exited. */
   stderr: Promise<string>
 }
@@ -43,6 +46,21 @@ export class Laptop {
     return run(this.command(command))
   }
 
+  /** Copies a file to the home of an unprivileged user, and returns its path there. */
+  async giveToUser(file: string): Promise<string> {
+    const home = join(this.directory, 'run/home')
+    await mkdir(home, { recursive: true })
+    await copyFile(file, join(home, basename(file)))
+    for (const path of [home, join(home, basename(file))]) await chown(path, nobody, nobody)
+    return join('/run/home', basename(file))
+  }
+
+  /** The command as that user. It may start with variables, as in `NAME=value`. */
+  asUser(...command: string[]): string[] {
+    const user = ['setpriv', `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups']
+    return [...user, 'env', '-i', '-C', '/run/home', 'HOME=/run/home', `PATH=${process.env.PATH}`, ...command]
+  }
+
   /** The HTTP status, or 0 if there was no response. */
   async status(url: string): Promise<number> {
     return Number(
@@ -66,9 +84,13 @@ export class Laptop {
   }
 
   /** Runs `skein connect up` until it is connected. Throws with its error if it exits before. */
-  async connect(profile: string, ...flags: string[]): Promise<Client> {
+  connect(profile: string, ...flags: string[]): Promise<Client> {
     const cache = ['--cache-dir', join(this.directory, 'cache')]
-    const child = this.spawn([builtExecutable, 'connect', 'up', profile, '--output', 'json', ...cache, ...flags])
+    return this.connectWith([builtExecutable, 'connect', 'up', profile, ...cache, ...flags])
+  }
+
+  async connectWith(command: string[]): Promise<Client> {
+    const child = this.spawn([...command, '--output', 'json'])
     const client: Client = { child, events: [], stderr: child.stderr.text() }
     createInterface(Readable.from(child.stdout)).on('line', (line) => client.events.push(JSON.parse(line)))
     await until('the laptop is connected', async () => {
