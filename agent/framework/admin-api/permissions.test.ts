@@ -56,13 +56,14 @@ beforeAll(async () => {
   await role('all-calls', { apiGroups: [adminGroup], resources: ['*'], verbs: ['*'] })
   await role('read-all', { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list', 'watch'] })
   for (const name of ['ann', 'bob', 'rita']) await bind(name, 'cluster-admin')
-  await bind('nadia', 'cluster-admin', api.client.resource(rolebindings, 'default'))
+  await bind('nadia', 'cluster-admin', 'default')
   await bind('victor', 'system:aggregate-to-view')
   await bind('otto', 'all-calls')
 })
 afterAll(() => api.stop())
 
-function bind(user: string, name: string, bindings = api.client.resource(clusterrolebindings)) {
+function bind(user: string, name: string, namespace?: string) {
+  const bindings = namespace ? api.client.resource(rolebindings, namespace) : api.client.resource(clusterrolebindings)
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name }
   return bindings.create({ metadata: { name: `${user}-${name}` }, roleRef, subjects: [{ kind: 'User', name: user }] })
 }
