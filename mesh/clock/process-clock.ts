@@ -14,7 +14,10 @@ function monotonicMs(): number {
   return Number(time[0]) * 1000 + Number(time[1]) / 1e6
 }
 
-const beforeThreadMs = monotonicMs() - performance.now()
+let beforeThreadMs: number | undefined
 
 /** Monotonic milliseconds that are comparable between threads, even if the wall clock was set between their starts. */
-export const processClockMs = (): number => beforeThreadMs + performance.now()
+export function processClockMs(): number {
+  beforeThreadMs ??= monotonicMs() - performance.now()
+  return beforeThreadMs + performance.now()
+}

@@ -12,20 +12,20 @@ export const clientName = (target: ClientTarget): string =>
 export const npmPlatform = (target: ClientTarget): string => target.replace('windows', 'win32')
 
 /**
- * Many modules open glibc and locate errno when they are imported. In the client that succeeds, and other calls
+ * Many modules open glibc and look up addresses when they are imported. In the client that succeeds, and other calls
  * fail. The Linux client is built in the same way, so that its tests find what would break on other systems.
  */
 export const withoutLibcPlugin: BunPlugin = {
   name: 'skein-without-libc',
   setup(build) {
     const replacement = `((..._) => ({ close() {}, symbols: new Proxy({}, { get: (_, name) => () => {
-      if (name === '__errno_location') return 0
+      if (name === '__errno_location' || name === 'dlsym') return 0
       throw new Error('this needs the full skein executable on Linux (' + name + ')')
     } }) }))(`
     build.onLoad({ filter: /\/(agent|mesh)\/.*\.ts$/ }, async ({ path }) => {
       const source = await Bun.file(path).text()
       if (!source.includes("from 'bun:ffi'")) return undefined
-      return { contents: source.replaceAll(/(?<![.\w])dlopen\(/g, replacement), loader: 'ts' }
+      return { contents: source.replaceAll(/(?<![.\w])(dlopen|linkSymbols)\(/g, replacement), loader: 'ts' }
     })
   },
 }

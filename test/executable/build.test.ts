@@ -57,7 +57,8 @@ describe('scripts/build', () => {
   }, 300_000)
 
   test.each([
-    [{}, ['--target', 'windows-x64'], 'unknown target windows-x64'],
+    [{}, ['--target', 'windows-x64'], 'add --client'],
+    [{}, ['--target', 'linux-mips'], 'unknown target linux-mips'],
     [{}, ['--tarjet', 'linux-x64'], '--tarjet'],
     [{}, ['--package', 'rpm'], 'unknown package rpm'],
     [{ SKEIN_PAYLOAD: 'nope' }, [], 'SKEIN_PAYLOAD=nope'],
