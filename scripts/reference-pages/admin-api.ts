@@ -35,6 +35,12 @@ policy says, and on an edge node in the agent's log. The annotations \`admin.ske
 
 \`skein log\` shows each change under its caller's name. Calls that alter nothing, such as a backup, and calls without quorum are only in the audit log.
 
+## Uploads
+
+\`skein upgrade\` and \`skein images add\` send local files to one node in compressed chunks, and the node verifies their SHA-256. The command waits for a
+broken connection for 10 minutes. If you repeat it with the same node, the upload continues. An upload must leave 512 MiB free in the data directory.
+The node deletes the file after use, or after 24 hours without progress. Only \`upload-begin\` is audited. Bandwidth limits do not apply.
+
 ## Requests
 
 \`\`\`sh

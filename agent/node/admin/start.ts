@@ -6,13 +6,15 @@ import type { ClusterView } from '../../cluster/cluster.ts'
 import type { NodeMesh } from '../../cluster/node-mesh.ts'
 import type { AdminNode } from '../../framework/admin-api/dispatch.ts'
 import { forwardCall, serveForwardedCalls } from '../../framework/admin-api/forward.ts'
-import { needsFullPeer } from '../../framework/admin-rpc.ts'
+import { handle, needsFullPeer } from '../../framework/admin-rpc.ts'
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import { runAs } from '../../framework/author/command-author.ts'
+import { nodeNameCall } from '../../framework/command/rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { keyWriter } from '../../framework/state/store-keys.ts'
+import { UploadReceiver, uploadsIn } from '../../framework/upload/receive.ts'
 import { auditRootCall } from './root-audit.ts'
 import { adminKeys } from './state.ts'
 
@@ -46,7 +48,16 @@ export async function start(node: Needs): Promise<Started<{ adminNode: AdminNode
   }
   const { stop } = serveAdmin(node.directory.adminSocket, running.admin, adminNode)
   serveForwardedCalls(mesh.tunnels, adminNode)
-  return { gives: { adminNode }, stop }
+  const uploads = new UploadReceiver(uploadsIn(node.directory.run), log)
+  await uploads.sweep()
+  return {
+    gives: { adminNode },
+    admin: [handle(nodeNameCall, () => node.assignment.nodeName), ...uploads.handlers],
+    stop() {
+      uploads.stop()
+      return stop()
+    },
+  }
 }
 
 function unknownReason({ running, role }: Needs): string | undefined {

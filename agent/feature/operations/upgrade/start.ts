@@ -81,7 +81,7 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
     metrics: () => service?.metrics() ?? [],
     admin: [
       handle(startUpgradeCall, (request) =>
-        serve((admin, { context }) => admin.startUpgrade(context, directory.upgrade, request)),
+        serve((admin, { context }) => admin.startUpgrade(context, directory, request)),
       ),
       handle(upgradeStatusCall, () =>
         serve(async (admin, { context, upgrade }) => ({ upgrade: upgrade && admin.overviewOf(context, upgrade) })),

@@ -1,9 +1,11 @@
+import { pinned } from '../../../../framework/command/long-command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import type { CommandGroup, Subcommand } from '../../../../framework/command.ts'
 import { parseSigningKey } from '../../../../release/signature.ts'
 import { type Action, startUpgradeCall, steerUpgradeCall, trustCall, upgradeStatusCall } from '../model/rpc.ts'
 import { defaultDurations, type UpgradeSpec } from '../shared/kind.ts'
 import { follow, nodeTable, printOverview } from './progress.ts'
+import { startRemotely } from './remote-start.ts'
 import { readRelease, readText } from './source.ts'
 
 const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boolean; detach?: boolean }> = {
@@ -17,7 +19,7 @@ const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boo
   },
   declare(command) {
     command
-      .argument('<file>', "the release's directory, a file in it, or its URL")
+      .argument('<file>', "the release's directory on this machine, a file in it, or its URL")
       .option('--dry-run', 'verify the release and show the order, but change nothing')
       .option('--detach', 'do not wait for the rollout')
       .option('--canary <node>', 'the node to upgrade first')
@@ -34,8 +36,10 @@ const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boo
     const { directory, ...release } = await readRelease(source)
     const { canary, ignoreWindows, confirmAfter, healthTimeout, minHealthy, dryRun, detach } = flags
     const spec = { ...release, canary, ignoreWindows, confirmAfter, healthTimeout, minHealthy }
-    const upgrade = await askNode(flags, startUpgradeCall, { spec, directory, isDryRun: dryRun })
-    if (!dryRun && !detach) return follow(flags, context)
+    const request = { spec, directory, isDryRun: dryRun }
+    const remote = flags.remote && (await pinned(flags))
+    const upgrade = await (remote ? startRemotely(remote, request, context) : askNode(flags, startUpgradeCall, request))
+    if (!dryRun && !detach) return follow(remote ?? flags, context, remote && upgrade)
     if (!dryRun || context.output === 'json') printOverview(upgrade, context)
     else
       context.print(

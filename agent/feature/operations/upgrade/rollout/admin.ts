@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { isReason } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { release } from '../../../../framework/release.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
+import { uploadedPath, uploadsIn } from '../../../../framework/upload/receive.ts'
 import { executableFor, parseManifest, verifyFile } from '../../../../release/manifest.ts'
 import { parseSigningKey } from '../../../../release/signature.ts'
 import type { Overview, startUpgradeCall, trustCall } from '../model/rpc.ts'
@@ -14,7 +16,8 @@ import { settingsName, specProblems, trustedKeysIn, upgradeSchema } from '../mod
 import { durationOf, isConfirmed, isRollback, releaseIdOf } from '../plan/goal.ts'
 import { rolloutOrder } from '../plan/order.ts'
 import { type Upgrade, type UpgradeSpec, upgradeName, upgrades } from '../shared/kind.ts'
-import { storeCopy } from '../switch/executables.ts'
+import { rollbackPrefix } from '../shared/title.ts'
+import { isStored, storeCopy } from '../switch/executables.ts'
 import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound } from './context.ts'
 import { ensureCrd } from './leader.ts'
 import { findOldNodes, oldNodeReport } from './old-nodes.ts'
@@ -28,13 +31,17 @@ export function overviewOf(context: Context, upgrade: Upgrade): Overview {
   const isOpen = openSites(context)
   const nodes = rolloutOrder(nodeFacts(context, upgrade), spec.canary).map((node) => ({
     ...node,
+    version: upgrade.status?.nodes?.[node.name]?.version,
     isWindowOpen: isOpen(node.site),
   }))
   const oldLeader = nodes.find(({ role, message }) => role === 'leader' && message === oldNodeReport.message)
   return {
     version: parseManifest(spec.manifest).version,
+    isRollback: isRollback(upgrade) || undefined,
     phase,
-    message: oldLeader ? `upgrade the leader ${oldLeader.name} by hand: ${oldLeader.message}` : message,
+    message: oldLeader
+      ? `upgrade the leader ${oldLeader.name} by hand: ${oldLeader.message}`
+      : message.replace(rollbackPrefix, ''),
     snapshot,
     upgradedAt,
     confirmedAt,
@@ -57,8 +64,8 @@ async function retried<T>(write: () => Promise<T>): Promise<T> {
 
 export async function startUpgrade(
   context: Context,
-  folder: string,
-  { spec, directory, isDryRun }: RequestOf<typeof startUpgradeCall>,
+  { upgrade: folder, run }: DataDirectory,
+  { spec, directory, isUploaded, isDryRun }: RequestOf<typeof startUpgradeCall>,
 ): Promise<Overview> {
   const { client, view } = context
   const [problem] = specProblems(spec, trustedKeysIn(view))
@@ -66,7 +73,7 @@ export async function startUpgrade(
   const manifest = parseManifest(spec.manifest)
   if (Bun.semver.order(manifest.version, release.version) < 0) {
     throw new AdminRefusal(
-      `${manifest.version} is older than this node's ${release.version}; to go back, use skein upgrade rollback`,
+      `${manifest.version} is older than ${release.version}, which ${context.self} runs; to go back, use skein upgrade rollback`,
     )
   }
   const nodes = nodeFacts(context)
@@ -94,13 +101,13 @@ export async function startUpgrade(
   }
   await replaceable()
   for (const file of new Set(nodes.map(({ target }) => executableFor(manifest, target)))) {
-    if (directory === undefined) continue
-    const path = join(directory, file.name)
+    if (directory === undefined && (!isUploaded || isDryRun || isStored(folder, file))) continue
+    const path = directory === undefined ? uploadedPath(uploadsIn(run), file) : join(directory, file.name)
     if (!existsSync(path)) throw new AdminRefusal(`${path} is missing, and the cluster has nodes of that architecture`)
     await verifyFile(path, file)
     if (isDryRun) continue
     await storeCopy(folder, path, file).catch((error: Error) => {
-      throw new AdminRefusal(`the release cannot be stored on this node: ${error.message}`)
+      throw new AdminRefusal(`the release cannot be stored on ${context.self}: ${error.message}`)
     })
   }
   const fresh = {
@@ -113,6 +120,7 @@ export async function startUpgrade(
     const overview = overviewOf(context, fresh)
     for (const node of overview.nodes)
       if (old.some(({ name }) => name === node.name)) Object.assign(node, oldNodeReport)
+    if (isUploaded) overview.storedFiles = manifest.files.flatMap((file) => (isStored(folder, file) ? file.name : []))
     return { ...overview, message: 'dry run' }
   }
   await ensureCrd(context)

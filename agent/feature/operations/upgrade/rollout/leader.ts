@@ -7,6 +7,7 @@ import { configMapIn, rebootLockName, trustedKeysIn, upgradeCrds } from '../mode
 import { goalOf, isConfirmed, isRollback, releaseIdOf } from '../plan/goal.ts'
 import { planRollout } from '../plan/plan.ts'
 import { type Progress, type Upgrade, upgradeName, upgrades } from '../shared/kind.ts'
+import { rollbackPrefix } from '../shared/title.ts'
 import { type Context, nodeFacts, openSites, upgradeIn, writeReport } from './context.ts'
 import { findOldNodes, oldNodeReport } from './old-nodes.ts'
 
@@ -89,6 +90,7 @@ async function write(
   const names = new Set(members().map(({ name }) => name))
   const status = {
     ...progress,
+    message: (isRollback(upgrade) && progress.phase !== 'RolledBack' ? rollbackPrefix : '') + progress.message,
     observedGeneration: metadata.generation,
     logGeneration,
     release: releaseIdOf(spec),

@@ -6,14 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSigningKey, signRelease } from '../../../../../test/fixtures/signed-release.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
+import { dataDirectoryAt } from '../../../../framework/data-directory.ts'
 import { readRelease } from '../command/source.ts'
 import { upgradeName, upgrades } from '../shared/kind.ts'
+import { titleOf } from '../shared/title.ts'
 import { readState } from '../switch/state.ts'
 import { runTrial } from '../switch/supervisor.ts'
 import { simulatedContext } from '../test/simulated-context.ts'
 import { script, standIn } from '../test/stand-in.ts'
 import { FileServer } from '../transfer/delta.ts'
-import { changeTrust, startUpgrade, steerUpgrade } from './admin.ts'
+import { changeTrust, overviewOf, startUpgrade, steerUpgrade } from './admin.ts'
 import { type Context, upgradeIn } from './context.ts'
 import { leadRollout } from './leader.ts'
 import { Upgrader, type UpgraderOptions } from './upgrader.ts'
@@ -55,7 +57,7 @@ async function sign(text: string, { version = '99.0.0', target = 'linux-x64', so
 
 async function start(...args: Parameters<typeof sign>): Promise<void> {
   const { directory, ...spec } = await sign(...args)
-  await startUpgrade(context, at(2, 'upgrade'), { spec, directory })
+  await startUpgrade(context, dataDirectoryAt(at(2)), { spec, directory })
 }
 
 function upgraderOf(index: number, changes?: Partial<UpgraderOptions>): Upgrader {
@@ -97,7 +99,11 @@ test('an upgrade can be rolled back until it is confirmed', async () => {
   await expect(steerUpgrade(context, 'confirm')).rejects.toThrow('only a finished')
   expect([await run(), installed(), events.join(' ')]).toEqual(['Upgraded', 'new new new', 'snapshot 0 1 2'])
   await steerUpgrade(context, 'rollback')
-  expect([await run(), installed()]).toEqual(['RolledBack', 'old old old'])
+  await run(1)
+  const title = () => titleOf(overviewOf(context, upgradeIn(context.view)!))
+  expect(title()).toBe('Rolling back from 99.0.0')
+  expect(upgradeIn(context.view)!.status!.message).toStartWith('rolling back: ')
+  expect([await run(), installed(), title()]).toEqual(['RolledBack', 'old old old', 'Rollback to 1.0.0 from 99.0.0'])
   await start(next)
   await run()
   expect(events.filter((event) => event === 'snapshot')).toHaveLength(2)
@@ -223,7 +229,7 @@ test('an Upgrade that is deleted and created again can be rolled back', async ()
 
 test('a repeated command does not repeat a failed trial', async () => {
   const { directory, ...spec } = await sign(script('exits'))
-  const command = () => startUpgrade(context, at(2, 'upgrade'), { spec, directory })
+  const command = () => startUpgrade(context, dataDirectoryAt(at(2)), { spec, directory })
   await Promise.all([command(), command()])
   while (!events.includes('0')) await run(1)
   await command()

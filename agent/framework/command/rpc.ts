@@ -1,0 +1,3 @@
+import { adminCall } from '../admin-rpc.ts'
+
+export const nodeNameCall = adminCall('node-name').reads().delegable().returns<string>()
