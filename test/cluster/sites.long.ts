@@ -72,7 +72,7 @@ test('a cut-off site is shown, can still list the sites, and can be given up', a
   }
   await using browser = await openBrowser(office.host)
   const visit = await Visit.open(browser, await pageLink(office))
-  await visit.sees('the site shop is cut off')
+  await visit.sees('the site shop (n3, n4) is cut off')
   await visit.go('servers')
   await visit.sees('Cut off', '.map')
   await office.ask('site', 'lost', 'shop')

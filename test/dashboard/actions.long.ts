@@ -84,7 +84,7 @@ test('a server joins with a downloaded token, and another token is revoked', asy
   await visit.confirm('Done')
   chmodSync(await download.path(), 0o600)
   await s2.up(['--join', await download.path()])
-  await visit.sees('Ready', row('s2'))
+  await visit.sees(/^Up$/, row('s2'))
   await s1.token()
   await visit.click('Refresh')
   await visit.click('Revoke')

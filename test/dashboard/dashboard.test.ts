@@ -140,6 +140,8 @@ test("the page Backups shows a volume's last backup", async () => {
 })
 
 test('the page Volumes shows a user only the volumes of their namespace', async () => {
+  await visit.go('sites')
+  await visit.sees('default/stock', '.card:has(h2) table')
   await visit.go('volumes')
   await visit.sees('default/stock', 'table')
   await server.kubectl(['create', 'rolebinding', 'ann', '--clusterrole=view', '--user=ann', '-n', 'kube-public'])

@@ -348,7 +348,7 @@ test('without a majority somebody can still sign in, and see what there is', asy
   const others = cluster.servers.slice(1)
   await Promise.all(others.map((other) => other.end('SIGKILL')))
   const own = await Visit.open(browser, await pageLink(server))
-  await own.sees('writes fail until quorum is restored')
+  await own.sees('s1 has no quorum')
   await own.go('workloads')
   await own.sees('nginx:1')
   await own.close()

@@ -67,7 +67,9 @@ function shopNode(shop: number, letter: string): object {
 
 /** Adds 49 shops with two Nodes each, and a rollback. The real Node arrives through the watch. */
 export async function showFleet({ page }: Visit): Promise<void> {
-  const status = { phase: 'Progressing', version: '9.0.0', goal: 'a/b/back/0', message: 's1 is restarting' }
+  const goal = 'a/b/back/0'
+  const nodes = { s1: { goal, phase: 'Trial', version: '8.0.0', message: 'checking its health' } }
+  const status = { phase: 'Progressing', version: '9.0.0', goal, nodes, message: 's1 is restarting' }
   const lists = {
     'api/v1/nodes': Array.from({ length: 49 }, (_, at) => [shopNode(at + 1, 'a'), shopNode(at + 1, 'b')]).flat(),
     'apis/skein.local/v1/upgrades': [{ metadata: { name: 'cluster' }, status }],
@@ -75,7 +77,7 @@ export async function showFleet({ page }: Visit): Promise<void> {
   for (const [path, items] of Object.entries(lists)) {
     await page.route(
       ({ pathname }) => pathname === `/kubernetes/${path}`,
-      (route) => route.fulfill({ json: { metadata: {}, items } }),
+      (route) => route.fulfill({ json: { metadata: { resourceVersion: '0' }, items } }),
     )
   }
   await page.reload()

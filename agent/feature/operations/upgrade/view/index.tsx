@@ -45,7 +45,8 @@ function summaryOf({ status = {} }: Upgrade): string {
   return `${direction} ${status.version}: ${status.phase}; ${status.message}`
 }
 
-function Progress({ object }: Pick<Subject, 'object'>) {
+/** With `isBrief`, only the nodes that are busy or need attention are listed. */
+function Progress({ object, isBrief }: Pick<Subject, 'object'> & { isBrief?: boolean }) {
   const { status } = object as unknown as Upgrade
   // A node that has been offline since the start is not in the status.
   const names = useCollection(nodeKind, {}).rows.map((row) => row.object.metadata.name!)
@@ -55,15 +56,20 @@ function Progress({ object }: Pick<Subject, 'object'>) {
     if (report && report.goal === status.goal) return { ...report, key }
     return { key, phase: 'Pending', version: report?.version ?? '', message: 'has not reported yet' }
   })
+  const counts = [...Map.groupBy(rows, ({ phase }) => phase)].map(([phase, own]) => `${own.length} ${phase}`)
+  const shown = rows.filter(({ phase }) => !isBrief || !['Pending', 'Staged', 'Done'].includes(phase))
   return (
     <>
       <p>{summaryOf(object as unknown as Upgrade)}</p>
-      <Table<Row>
-        label="Nodes"
-        items={rows}
-        columns={columns}
-        link={({ key }) => linkToObject('nodes', { name: key })}
-      />
+      <p>Nodes: {counts.join(', ')}</p>
+      {shown.length > 0 && (
+        <Table<Row>
+          label="Nodes"
+          items={shown}
+          columns={columns}
+          link={({ key }) => linkToObject('nodes', { name: key })}
+        />
+      )}
     </>
   )
 }
@@ -76,8 +82,8 @@ function CurrentUpgrade() {
   if (phase === 'Upgraded' || phase === 'RolledBack')
     return <p class="note quiet">{summaryOf(object as unknown as Upgrade)}</p>
   return (
-    <Card title="Upgrade">
-      <Progress object={object} />
+    <Card title="Upgrade" actions={<a href={linkToObject(upgradeKind.id, object.metadata, 'upgrade')}>All nodes</a>}>
+      <Progress object={object} isBrief />
     </Card>
   )
 }

@@ -16,10 +16,10 @@ export function Features() {
           .toSorted((a, b) => a.title.localeCompare(b.title))
           .map(({ name, title, icon, optional }) => (
             <a key={name} class="card tile" href={linkTo(name)}>
-              <h2 class="row">
+              <header>
+                <h2>{title}</h2>
                 <PathIcon path={icon} />
-                {title}
-              </h2>
+              </header>
               <span class="muted">{optional!.purpose}</span>
             </a>
           ))}

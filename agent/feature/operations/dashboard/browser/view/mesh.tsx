@@ -1,9 +1,7 @@
 import { useState } from 'preact/hooks'
-import { siteOf, verdictOf } from '../../../../../../api/object/site.ts'
 import { mapPlaces } from '../../model/map-places.ts'
 import type { MeshLink, MeshNode, MeshView } from '../../model/protocol.ts'
-import { useCollection } from '../cluster/collection.ts'
-import { nodes as nodeKind } from '../cluster/kinds.ts'
+import type { Server } from '../../model/server.ts'
 import { linkToObject } from '../state/route.ts'
 import { numberText } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
@@ -22,11 +20,11 @@ const latency = ({ roundTripMs }: MeshLink) => (roundTripMs === undefined ? '' :
 const loss = (link: MeshLink) => (link.loss === undefined ? '' : `${numberText(link.loss * 100)} %`)
 const Way = ({ way }: Pick<MeshLink, 'way'>) => <span class={`way ${way}`}>{words.ways[way]}</span>
 
-function MeshMap({ nodes, links }: MeshView) {
+function MeshMap({ nodes, links, servers }: Pick<MeshView, 'nodes' | 'links'> & { servers: Server[] }) {
   const [pointed, point] = useState('')
-  const objects = new Map(useCollection(nodeKind, {}).rows.map(({ object }) => [object.metadata.name, object]))
+  const byName = new Map(servers.map((server) => [server.key, server]))
   const names = nodes.map(({ name }) => name)
-  const sites = [...Map.groupBy(names, (name) => siteOf(objects.get(name)) ?? `node ${name}`).values()]
+  const sites = [...Map.groupBy(names, (name) => byName.get(name)!.site || `node ${name}`).values()]
   const places = mapPlaces(sites)
   const band = (site: string[]) => {
     const points = site.map((name) => `${places.get(name)!.x},${places.get(name)!.y}`)
@@ -54,18 +52,18 @@ function MeshMap({ nodes, links }: MeshView) {
   }
   const member = ({ name, role, answers }: MeshNode) => {
     const [enter, leave] = [() => point(name), () => point('')]
-    const [site, verdict] = [siteOf(objects.get(name)), verdictOf(objects.get(name))]
+    const { site, state } = byName.get(name)!
     return (
       <a
         key={name}
-        class={`member ${answers ? role : `silent ${verdict ?? ''}`}`}
+        class={`member ${answers ? role : 'silent'}`}
         title={site && `${words.site}: ${site}`}
         href={linkToObject('nodes', { name })}
         style={at(places.get(name)!)}
         {...{ onMouseEnter: enter, onFocus: enter, onMouseLeave: leave, onBlur: leave }}
       >
         {site && <small class="site">{site}</small>} <b>{name}</b>{' '}
-        <small>{answers ? words.roles[role] : words.states[verdict ?? 'silent']}</small>
+        <small>{answers ? words.roles[role] : words.states[state]}</small>
       </a>
     )
   }
@@ -107,14 +105,15 @@ export function LinkTable({ links, empty }: { links: MeshLink[]; empty?: string 
 }
 
 /** The map of these nodes, and all their links. */
-export function Mesh({ view, names }: { view: MeshView; names: string[] }) {
+export function Mesh({ view, servers }: { view: MeshView; servers: Server[] }) {
+  const names = servers.map(({ key }) => key)
   const nodes = view.nodes.filter(({ name }) => names.includes(name))
   const links = view.links.filter(({ from, to }) => names.includes(from) || names.includes(to))
   const drawn = links.filter(({ from, to }) => names.includes(from) && names.includes(to))
   if (view.nodes.length < 2 || nodes.length === 0) return null
   return (
     <Card title={words.title}>
-      {nodes.length > maxDrawn ? <p>{words.tooMany(maxDrawn)}</p> : <MeshMap {...view} nodes={nodes} links={drawn} />}
+      {nodes.length > maxDrawn ? <p>{words.tooMany(maxDrawn)}</p> : <MeshMap {...{ nodes, servers }} links={drawn} />}
       <p class="legend">
         {(Object.keys(words.ways) as MeshLink['way'][]).map((way) => (
           <Way key={way} way={way} />

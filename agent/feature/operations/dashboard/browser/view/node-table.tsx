@@ -1,6 +1,7 @@
+import type { Server } from '../../model/server.ts'
 import { sumOf } from '../../model/workload.ts'
 import { nodes } from '../cluster/kinds.ts'
-import { type Server, useServers } from '../cluster/servers.ts'
+import { useServers } from '../cluster/servers.ts'
 import { useUsage } from '../cluster/usage.ts'
 import { linkTo, linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
@@ -9,27 +10,18 @@ import { Card } from '../widget/layout.tsx'
 import { type Column, Table } from '../widget/table.tsx'
 
 const words = texts.mesh
-const tones = {
-  silent: 'bad',
-  notReady: 'bad',
-  cordoned: 'warn',
-  ready: 'good',
-  dead: 'bad',
-  'cut-off': 'warn',
-  lost: 'bad',
-} as const
+const tones = { up: 'good', down: 'bad', 'cut-off': 'bad', notReady: 'bad', cordoned: 'warn' } as const
 
 interface Props {
   title?: string
-  /** Default: all servers. */
-  servers?: Server[]
-  /** A second line under the name. */
-  detailOf?(server: Server): string | undefined
+  servers: Server[]
+  isLoading?: boolean
   lastColumn?: Column<Server>
 }
 
-export function NodeTable({ title, servers, detailOf, lastColumn }: Props) {
-  const { servers: all, isLoading } = useServers()
+export const NodeTable = () => <ServerList {...useServers()} />
+
+export function ServerList({ title, servers, isLoading, lastColumn }: Props) {
   const usage = useUsage(nodes, {})
   const used = (name: 'cpu' | 'memory'): Column<Server> => ({
     title: texts.common[name],
@@ -45,7 +37,7 @@ export function NodeTable({ title, servers, detailOf, lastColumn }: Props) {
       value: ({ key }) => key,
       show: (server) => (
         <>
-          {server.key} <small title={detailOf?.(server)}>{detailOf?.(server)}</small>
+          {server.key} <small title={server.address}>{server.address}</small>
         </>
       ),
     },
@@ -83,7 +75,7 @@ export function NodeTable({ title, servers, detailOf, lastColumn }: Props) {
     <Card title={title}>
       <Table
         label={texts.views.servers}
-        items={servers ?? all}
+        items={servers}
         empty={texts.common.noMatch}
         {...{ columns, link, isLoading }}
       />

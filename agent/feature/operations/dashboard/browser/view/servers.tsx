@@ -1,10 +1,8 @@
 import { useState } from 'preact/hooks'
+import type { Server } from '../../model/server.ts'
 import { byName } from '../../model/site.ts'
-import { useAdmin } from '../cluster/admin.ts'
-import { useCollection } from '../cluster/collection.ts'
-import { nodes } from '../cluster/kinds.ts'
 import { useMesh } from '../cluster/mesh.ts'
-import { type Server, useServers } from '../cluster/servers.ts'
+import { useServers } from '../cluster/servers.ts'
 import { featureViews } from '../extension/installed.ts'
 import { matcher } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
@@ -12,13 +10,15 @@ import { actionColumn } from '../widget/action.tsx'
 import { Search } from '../widget/controls.tsx'
 import { Failure, Heading } from '../widget/layout.tsx'
 import { Mesh, quorumText } from './mesh.tsx'
-import { NodeTable } from './node-table.tsx'
+import { ServerList } from './node-table.tsx'
 import { TrafficTable } from './traffic-table.tsx'
 
-/** An item of `node-list`. */
-type Member = { name: string; state: string; addresses: string[] }
-
 const parts = featureViews.flatMap(({ name, servers }) => (servers ? { ...servers, name } : []))
+const actions = actionColumn<Server>(
+  14,
+  ({ key, isOtherMember }) =>
+    isOtherMember && parts.map(({ name, RowAction }) => RowAction && <RowAction key={name} name={key} />),
+)
 
 function versionsText(servers: Server[]): string {
   const groups = [...Map.groupBy(servers, ({ version = texts.servers.unknownVersion }) => version)]
@@ -28,20 +28,12 @@ function versionsText(servers: Server[]): string {
 export function Servers() {
   const [filter, setFilter] = useState('')
   const { view, error: meshError } = useMesh()
-  // The call is local, so it can be repeated whenever a Node changes.
-  const listed = useAdmin<Member[]>('node-list', {}, { version: useCollection(nodes, {}).rows })
-  const members = new Map(listed.value?.map((member) => [member.name, member]))
-  const { servers, error } = useServers([...members.keys()])
-  const detailOf = ({ key }: Server): string | undefined => members.get(key)?.addresses.join(', ')
+  const { servers, isLoading, error } = useServers()
   const fits = matcher(filter)
   const shown = servers.filter((one) =>
     fits([one.key, one.site, texts.mesh.states[one.state], one.role, one.version].join(' ')),
   )
   const names = shown.map(({ key }) => key)
-  const actions = actionColumn<Server>(14, ({ key }) => {
-    const isOther = members.has(key) && members.get(key)!.state !== 'this node'
-    return isOther && parts.map(({ name, RowAction }) => RowAction && <RowAction key={name} name={key} />)
-  })
   return (
     <>
       <Heading title={texts.views.servers}>
@@ -49,10 +41,14 @@ export function Servers() {
         {parts.map(({ name, Action }) => Action && <Action key={name} />)}
       </Heading>
       <p role="status">{view && servers.length > 0 && `${quorumText(view.nodes)} ${versionsText(servers)}`}</p>
-      <Failure error={error ?? meshError ?? listed.error} />
+      <Failure error={error ?? meshError} />
       {parts.map(({ name, Above }) => Above && <Above key={name} />)}
-      <NodeTable servers={shown} detailOf={detailOf} lastColumn={members.size > 1 ? actions : undefined} />
-      {view && <Mesh {...{ view, names }} />}
+      <ServerList
+        servers={shown}
+        isLoading={isLoading}
+        lastColumn={servers.some((one) => one.isOtherMember) ? actions : undefined}
+      />
+      {view && <Mesh view={view} servers={shown} />}
       {view && <TrafficTable nodes={view.nodes.filter(({ name }) => names.includes(name))} />}
       {parts.map(({ name, Below }) => Below && <Below key={name} />)}
     </>

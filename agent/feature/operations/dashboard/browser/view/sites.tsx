@@ -1,77 +1,116 @@
 import { useState } from 'preact/hooks'
-import { byName, uplinksOf } from '../../model/site.ts'
+import type { ClusterHealth, Incident } from '../../../cluster-health/shared/health.ts'
+import { isUp } from '../../model/server.ts'
+import { uplinksOf } from '../../model/site.ts'
+import type { AdminResponse } from '../cluster/admin.ts'
 import { useMesh } from '../cluster/mesh.ts'
-import { type Server, useServers } from '../cluster/servers.ts'
+import { useServers } from '../cluster/servers.ts'
+import { useWorkloads } from '../cluster/workloads.ts'
 import { featureViews } from '../extension/installed.ts'
 import { useLive } from '../state/live.ts'
-import { linkTo, route } from '../state/route.ts'
+import { chosenNamespace, linkTo, route } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
 import { Search } from '../widget/controls.tsx'
-import { Meter } from '../widget/indicators.tsx'
-import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
+import { IncidentList, incidentTone, useHealth } from '../widget/incidents.tsx'
+import { Badge } from '../widget/indicators.tsx'
+import { Card, Empty, Failure, Heading, Notes } from '../widget/layout.tsx'
 import { LinkTable } from './mesh.tsx'
-import { NodeTable } from './node-table.tsx'
+import { ServerList } from './node-table.tsx'
+import { isHealthy, type Site, sitesOf, siteTones } from './site-state.ts'
 import { TrafficTable } from './traffic-table.tsx'
 import { SiteWorkloads } from './workloads.tsx'
 
-interface Site {
-  /** Empty for the servers whose site is not known yet. */
-  name: string
-  servers: Server[]
+interface HealthProps {
+  health: AdminResponse<ClusterHealth>
 }
 
 const words = texts.sites
-const readyCount = ({ servers }: Site): number =>
-  servers.filter(({ state }) => ['ready', 'cordoned'].includes(state)).length
-const readyShare = (site: Site): number => readyCount(site) / site.servers.length
+const incidentsAtFirst = 3
 
-function SiteTile(site: Site) {
-  const share = readyShare(site)
+function StateBadge({ site: { state }, health }: HealthProps & { site: Site }) {
+  const isChecking = state === 'unknown' && health.isLoading
+  return <Badge tone={siteTones[state]}>{isChecking ? texts.overview.looking : words.states[state]}</Badge>
+}
+
+/** Says what could not be checked. */
+function Doubts({ health: { value, error, isLoading } }: HealthProps) {
+  const lines = value?.unknown.map(texts.overview.notKnown) ?? [error?.message ?? words.notChecked]
+  return isLoading ? null : <Notes tone="quiet" lines={lines} />
+}
+
+function Incidents({ title, incidents = [] }: { title: string; incidents?: Incident[] }) {
+  const rest = incidents.slice(incidentsAtFirst)
+  return incidents.length === 0 ? null : (
+    <Card title={title}>
+      <IncidentList incidents={incidents.slice(0, incidentsAtFirst)} />
+      {rest.length > 0 && (
+        <details>
+          <summary>{texts.common.more(rest.length)}</summary>
+          <IncidentList incidents={rest} />
+        </details>
+      )}
+    </Card>
+  )
+}
+
+function SiteTile({ site, health }: HealthProps & { site: Site }) {
+  const { name, servers, workloads, state } = site
   return (
-    <a class="card tile" href={linkTo('sites', site.name)}>
+    <a class={`card tile site-${siteTones[state]}`} href={linkTo('sites', name)}>
       <header>
-        <h2>{site.name || words.unnamed}</h2>
+        <h2>{name || words.unnamed}</h2>
+        <StateBadge {...{ site, health }} />
       </header>
-      <Meter share={share} tone={share === 1 ? 'good' : 'warn'}>
-        {words.ready(readyCount(site), site.servers.length)}
-      </Meter>
+      <div class="muted">
+        <p>{words.up(servers.filter(isUp).length, servers.length)}</p>
+        {workloads.length > 0 && state !== 'cut-off' && (
+          <p>{words.healthy(workloads.filter(isHealthy).length, workloads.length)}</p>
+        )}
+      </div>
     </a>
   )
 }
 
-function SiteList({ sites }: { sites: Site[] }) {
+function SiteList({ sites, health }: HealthProps & { sites: Site[] }) {
   const [filter, setFilter] = useState('')
   const fits = matcher(filter)
-  const shown = sites
-    .filter(({ name, servers }) => fits([name, ...servers.map(({ key }) => key)].join(' ')))
-    .sort((a, b) => readyShare(a) - readyShare(b) || byName(a.name, b.name))
+  const shown = sites.filter(({ name, servers }) => fits([name, ...servers.map(({ key }) => key)].join(' ')))
+  const incidents = Map.groupBy(filter ? [] : (health.value?.incidents ?? []), incidentTone)
   return (
     <>
       <Heading title={texts.views.sites}>
         <Search label={texts.common.filter} value={filter} set={setFilter} />
       </Heading>
+      <Doubts health={health} />
+      <Incidents title={words.incidents} incidents={incidents.get('bad')} />
       <div class="gallery">
         {shown.map((site) => (
-          <SiteTile key={site.name} {...site} />
+          <SiteTile key={site.name} {...{ site, health }} />
         ))}
       </div>
       {shown.length === 0 && <Empty>{texts.common.noMatch}</Empty>}
+      <Incidents title={words.warnings} incidents={incidents.get('warn')} />
     </>
   )
 }
 
-function SitePage({ site, isOnly }: { site: Site; isOnly: boolean }) {
+function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: boolean }) {
   const { view } = useMesh()
   const scope = { site: site.name, nodes: site.servers.map(({ key }) => key) }
+  const incidents = health.value?.incidents.filter(({ sites }) => isOnly || sites.includes(site.name))
   return (
     <>
       <Heading
         title={site.name || words.unnamed}
         above={isOnly ? words.only : <a href={linkTo('sites')}>{texts.views.sites}</a>}
-      />
-      <NodeTable title={texts.views.servers} servers={site.servers} />
-      <SiteWorkloads {...scope} />
+      >
+        <StateBadge {...{ site, health }} />
+      </Heading>
+      <Doubts health={health} />
+      <Incidents title={words.incidents} incidents={incidents} />
+      <ServerList title={texts.views.servers} servers={site.servers} />
+      <SiteWorkloads workloads={site.workloads} />
       {featureViews.map(({ name, SiteCard }) => SiteCard && <SiteCard key={name} {...scope} />)}
       {view && !isOnly && (
         <Card title={words.uplink}>
@@ -87,11 +126,13 @@ function SitePage({ site, isOnly }: { site: Site; isOnly: boolean }) {
 export function Sites() {
   const [view, id] = useLive(route)
   const { servers, isLoading, error } = useServers()
-  const sites = [...Map.groupBy(servers, ({ site }) => site)].map(([name, own]): Site => ({ name, servers: own }))
+  const { workloads } = useWorkloads(useLive(chosenNamespace))
+  const health = useHealth(servers.map(({ site, state }) => site + state).join())
+  const sites = sitesOf(servers, workloads, health.value)
   const wanted = view === 'sites' ? id : undefined
-  if (wanted === undefined && sites.length > 1) return <SiteList sites={sites} />
+  if (wanted === undefined && sites.length > 1) return <SiteList {...{ sites, health }} />
   const site = sites.find(({ name }) => name === (wanted ?? name))
-  if (site) return <SitePage site={site} isOnly={sites.length === 1} />
+  if (site) return <SitePage {...{ site, health }} isOnly={sites.length === 1} />
   return (
     <>
       <Heading title={wanted || texts.views.sites} />

@@ -1,11 +1,8 @@
 import { useMemo, useState } from 'preact/hooks'
-import { siteLabel } from '../../../../../../api/object/site.ts'
-import { rolloutInSite } from '../../model/site.ts'
 import { type Amounts, podSpecOf, requestsOf, sumOf } from '../../model/workload.ts'
 import { pods } from '../cluster/kinds.ts'
 import { useUsage } from '../cluster/usage.ts'
 import { restartsOf, useWorkloads, type Workload } from '../cluster/workloads.ts'
-import type { SiteScope } from '../extension/feature-view.ts'
 import { useLive } from '../state/live.ts'
 import { chosenNamespace, linkToObject } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
@@ -74,22 +71,10 @@ const columns = [...stateColumns, usedColumn('cpu'), usedColumn('memory')]
 
 const link = ({ kind, object }: Line): string => linkToObject(kind.id, object.metadata)
 
-/** The workloads that have pods in the site, or that can run only there. */
-export function SiteWorkloads({ site, nodes }: SiteScope) {
+export function SiteWorkloads({ workloads }: { workloads: Workload[] }) {
   const namespace = useLive(chosenNamespace)
-  const { workloads, podList, isLoading, error } = useWorkloads(namespace)
-  const items = workloads.flatMap((workload) => {
-    const own = workload.pods.filter(({ cells }) => nodes.includes(cells.Node ?? '') && cells.Status !== 'Completed')
-    const isPinned = podSpecOf(workload.object)?.nodeSelector?.[siteLabel] === site
-    if (!isPinned && own.length === 0) return []
-    const rollout = isPinned
-      ? workload.rollout
-      : rolloutInSite(
-          workload.rollout,
-          own.map(({ cells }) => cells),
-        )
-    return summed({ ...workload, pods: own, rollout }, new Map())
-  })
+  const { podList, isLoading, error } = useWorkloads(namespace)
+  const items = workloads.map((workload) => summed(workload, new Map()))
   return (
     <Card title={texts.sites.workloads(namespace)}>
       {error ? (
