@@ -107,7 +107,7 @@ test("a feature's view is in the navigation and the palette, with its styles", a
   await visit.go('overview')
   const listed = await visit.navigation()
   expect(listed).toEqual(expect.arrayContaining(['overview', 'history', 'kinds', 'manifests', 'import']))
-  const unused = ['bgp', 'compose', 'helm', 'ingress', 'site-certificates', 'site-dns']
+  const unused = ['bgp', 'compose', 'connect', 'helm', 'ingress', 'site-certificates', 'site-dns']
   expect(unused.filter((route) => listed.includes(route))).toEqual([])
   await visit.keys('Control+k')
   await visit.page.locator('dialog input').fill('history')

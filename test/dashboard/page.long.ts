@@ -335,9 +335,14 @@ test("a node's death is seen, and its return", async () => {
   const seen = visit.drawn('.member.silent')
   const [seenMs] = await Promise.all([seen.then(() => performance.now() - startMs), victim.powerOff()])
   console.log(`a node's death was shown after ${Math.round(seenMs)} ms`)
-  await visit.go('overview')
-  await visit.sees('s3 is down')
-  await visit.sees('one more loss stops all writes')
+  expect(await visit.inspect('servers-down')).toEqual([])
+  for (const route of ['overview', 'sites', 'sites/site-s3']) {
+    await visit.go(route)
+    await visit.errors()
+    await visit.sees('s3 is down', '.problem')
+    await visit.sees('one more loss stops all writes')
+    expect(await visit.inspect(`${route.split('/').at(-1)}-down`)).toEqual([])
+  }
   await victim.start()
   await victim.ready()
   await visit.go('servers')

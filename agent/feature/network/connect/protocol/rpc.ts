@@ -24,5 +24,7 @@ export const addCall = adminCall('connect-add', {
   .logs('user', 'groups')
   .returns<AddedProfile>()
 export const listCall = adminCall('connect-list').reads().delegable().returns<ConnectReport>()
+/** The number of profiles. Unlike the list, it contacts no other node. */
+export const countCall = adminCall('connect-count').reads().delegable().returns<number>()
 /** Deletes the record of the profile with this complete ID. The caller has revoked its certificate. */
 export const removeCall = adminCall('connect-remove', { id: field.string }).logs('id').returns<void>()

@@ -12,7 +12,7 @@ import { chosenNamespace, linkTo, route } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
 import { Search } from '../widget/controls.tsx'
-import { IncidentList, incidentTone, useHealth } from '../widget/incidents.tsx'
+import { IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Badge } from '../widget/indicators.tsx'
 import { Card, Empty, Failure, Heading, Notes } from '../widget/layout.tsx'
 import { LinkTable } from './mesh.tsx'
@@ -35,7 +35,7 @@ function StateBadge({ site: { state }, health }: HealthProps & { site: Site }) {
 
 /** Says what could not be checked. */
 function Doubts({ health: { value, error, isLoading } }: HealthProps) {
-  const lines = value?.unknown.map(texts.overview.notKnown) ?? [error?.message ?? words.notChecked]
+  const lines = value?.unknown.map(incidentTexts.notKnown) ?? [error?.message ?? words.notChecked]
   return isLoading ? null : <Notes tone="quiet" lines={lines} />
 }
 

@@ -28,7 +28,7 @@ export function ActionButton({
   look,
   children,
 }: Parent<{ call?: CallName; dialog: VNode; look?: Look }>) {
-  return useAllowed(call && callAccess('create', call)) ? (
+  return useAllowed(call ? callAccess('create', call) : undefined) ? (
     <Button look={look} act={() => shown.set(dialog)}>
       {children}
     </Button>
