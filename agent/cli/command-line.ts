@@ -1,16 +1,12 @@
+import { isatty } from 'node:tty'
 import { type Command, CommanderError } from 'commander'
 import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { k3sAdvice } from '../config/k3s-keys.ts'
 import { ConfigError } from '../config/setting.ts'
 import { beginCommand } from '../framework/admin-socket/client.ts'
-import {
-  addCommand,
-  type DeclaredCommand,
-  declareCommand,
-  findCommand,
-  namesOf,
-} from '../framework/command/command-tree.ts'
+import { type DeclaredCommand, declareCommand, findCommand, namesOf } from '../framework/command/command-tree.ts'
+import { qualifyNames } from '../framework/command/standard-flags.ts'
 import type { CommandEntry } from '../framework/command.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { leadsToJournal } from '../framework/logging/journal.ts'
@@ -18,6 +14,7 @@ import { openLogger } from '../framework/logging/logging.ts'
 import { protectArguments } from './clients/arguments.ts'
 import { applyConfiguration } from './configured-flags.ts'
 import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
+import { listCommands } from './help.ts'
 import { declaredProgram } from './program.ts'
 import { type SelectedSubcommand, selectSubcommand, usedInput } from './subcommands.ts'
 import { commandTable } from './table.ts'
@@ -43,6 +40,7 @@ function contextFor(flags: GlobalFlags, terminal: Terminal, isBrief: boolean): C
     output: flags.output,
     configFile: flags.config,
     isTerminal: terminal.isOutTerminal,
+    isInteractive: terminal.isErrTerminal && isatty(0),
     color: mayColor(terminal.isOutTerminal, terminal.env),
     program: declaredProgram,
     get log() {
@@ -68,7 +66,7 @@ const equivalents = new Map(
     init: 'install',
     agent: 'install --join',
     join: 'install --join',
-    backup: 'snapshot or volumes backup',
+    logs: 'kubectl logs, node logs or log',
     'etcd-snapshot': 'snapshot',
     reset: 'uninstall',
     remove: 'node remove or uninstall',
@@ -146,7 +144,7 @@ async function selectCommand(
   table: readonly CommandEntry[],
   argv: readonly string[],
 ): Promise<Selected | undefined> {
-  for (const entry of table) addCommand(program, entry)
+  listCommands(program, table, argv.includes('--all'))
   const { name, words } = splitCommandLine(program, argv)
   const command = findCommand(program, name)
   if (command === undefined) {
@@ -172,10 +170,17 @@ async function runCommand(program: Command, selected: Selected, terminal: Termin
   await applyConfiguration(program, command, module)
   const { flags, args, notes } =
     'foreignFlags' in selected ? usedInput(selected) : { flags: { ...command.opts() }, args: command.args, notes: [] }
+  qualifyNames(command, flags, args)
   for (const note of notes) terminal.err(`skein: warning: ${note}\n`)
   const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
   beginCommand(command.path)
   await using _connection = applyTarget(command, module, flags, terminal.env)
+  if (module.preview && (flags.dryRun || (context.isInteractive && !flags.yes))) {
+    const { confirm, printDryRun } = await import('../framework/command/confirmation.ts')
+    const effects = await module.preview(flags, args, context)
+    if (flags.dryRun) return await printDryRun(flags, effects, context)
+    if (effects.length > 0) await confirm(flags, 'Continue?', effects)
+  }
   return (await module.run(flags, args, context)) ?? 0
 }
 

@@ -107,7 +107,7 @@ function withAddedSubcommands(entry: CommandEntry): CommandEntry {
   return loaders.length === 0 ? entry : { ...entry, load }
 }
 
-/** Every command, in the order of `skein help`. */
+/** Every command, in alphabetical order. help.ts groups them by task. */
 export const commandTable: readonly CommandEntry[] = [
   ...nodeCommands,
   ...nodeFeatures.features.flatMap(({ commands = [] }) => commands),

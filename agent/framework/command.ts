@@ -9,6 +9,8 @@ export interface CommandContext {
   output: 'text' | 'json'
   /** Standard output is a terminal. */
   isTerminal: boolean
+  /** Standard input and standard error are terminals, so a person can be asked. */
+  isInteractive: boolean
   /** Whether colours may be used on standard output. */
   color: boolean
   /** From `--config`. */
@@ -47,6 +49,12 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   /** Declares arguments and flags. */
   declare?(command: Command): void
   /**
+   * Makes it a destructive command: it gets `--dry-run` and `--yes`, and asks on a terminal before `run`. Changes nothing,
+   * and returns what `run` would take, as phrases such as "delete the backup 3f9c1a7b". An empty list skips the question.
+   * It is not called in a script or with `--yes`, so `run` must check its own input.
+   */
+  preview?(flags: Flags, args: string[], context: CommandContext): Promise<string[]>
+  /**
    * Does the work; resolves to the exit status, 0 when undefined. An error that it throws is printed as one line
    * and ends the process with status 1, or that of a CommandError.
    */
@@ -63,7 +71,7 @@ export interface CommandName {
 }
 
 /**
- * One verb of a group, such as `skein token list`. Use `list`, `add` and `remove` wherever that is the meaning.
+ * One verb of a group, such as `skein token list`. docs/reference/commands.md lists the standard verbs and flags.
  * A flag that only another subcommand of the group declares is a usage error, which names that subcommand.
  */
 export interface Subcommand<Flags = Record<string, unknown>> extends CommandName, CommandModule<Flags> {

@@ -14,7 +14,7 @@ export async function cliPage(): Promise<string[]> {
   return [
     '# CLI reference',
     'This page lists every `skein` command with its arguments, flags and examples. `skein help COMMAND` and `man skein` show the same text.\n' +
-      'The [command overview](commands.md) groups the commands by task and explains the exit status.',
+      'The [conventions](commands.md) explain the common verbs and flags, confirmations and the exit status.',
     commandList(subcommandsOf(program)),
     '## Global flags',
     flagTable(program.options),

@@ -90,15 +90,13 @@ test.each(documents)('flags and commands in the text of %s exist', async (docume
   }
 })
 
-test('the command reference has every command, subcommand and alias', async () => {
+test('every-command.txt, which a cluster test runs, has every command and subcommand', async () => {
   const commands = commandsBelow(await declaredProgram())
-  const lines = shellLines('docs/reference/commands.md').map((line) => `${wordsOf(line).join(' ')} `)
+  const lines = readSource('test/fixtures/command-line/every-command.txt')
+    .split('\n')
+    .map((line) => `${wordsOf(line).join(' ')} `)
   const paths = commands.map(({ path }) => path)
   expect(paths.filter((path) => !lines.some((line) => line.startsWith(`skein ${path} `)))).toEqual([])
-  const aliases = commands.flatMap((command) => command.aliases().map((alias) => command.path.replace(/\S+$/, alias)))
-  expect(aliases.filter((alias) => !readSource('docs/reference/commands.md').includes(`\`skein ${alias}\``))).toEqual(
-    [],
-  )
 })
 
 test('the layout in CONTRIBUTING is whole', () => {

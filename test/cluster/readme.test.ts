@@ -76,7 +76,7 @@ describe('the commands of README and docs', () => {
   }, 300_000)
 
   test('every command', async () => {
-    const lines = (await blocksOf('docs/reference/commands.md')).flatMap(linesOf)
+    const lines = linesOf((await readFile(join(root, 'test/fixtures/command-line/every-command.txt'), 'utf8')).trim())
     const first = servers[0]!
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
@@ -125,7 +125,7 @@ describe('the commands of README and docs', () => {
       'skein import apply move': 'holds no saved cluster',
       'skein images remove app:1': 'no such image',
       'skein token remove 3f9a1c0b7d2e': 'no token',
-      'skein volumes describe shop/data': 'there is no volume',
+      'skein volumes show shop/data': 'there is no volume',
       'skein volumes promote shop/data': 'there is no volume',
       'skein volumes undelete shop/data': 'is not in the trash',
       'skein volumes purge shop/data': 'is not in the trash',

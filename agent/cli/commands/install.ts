@@ -22,13 +22,16 @@ import { changeText, type PlannedChange, planChange } from '../../config/plan-ch
 import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
 import { isSameValue, type SettingValue, settingsOf } from '../../config/setting.ts'
 import { StoredRoster } from '../../feature/sites/edge/index.ts'
+import { parseDuration } from '../../framework/command/duration.ts'
+import { declareWait } from '../../framework/command/standard-flags.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { nearestKey } from '../../framework/nearest-key.ts'
 import { linkClients } from '../../host/systemd/client-links.ts'
-import { assertSystemdRuns, installUnit } from '../../host/systemd/install.ts'
+import { assertSystemdRuns, installUnit, restartUnit } from '../../host/systemd/install.ts'
 import { otherWriters } from '../../host/systemd/other-writers.ts'
 import { saveProxy } from '../../host/systemd/proxy-file.ts'
+import { untilReady } from '../../host/systemd/readiness.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { embeddedClients } from '../../payload/embedded.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
@@ -42,7 +45,7 @@ import {
   withAbsolutePaths,
 } from '../flags/node-settings.ts'
 
-type InstallFlags = NodeFlags & { unset?: string[] }
+type InstallFlags = NodeFlags & { unset?: string[]; wait?: boolean; timeout: string }
 
 export const command: CommandModule<InstallFlags> = {
   description:
@@ -56,6 +59,8 @@ export const command: CommandModule<InstallFlags> = {
   declare(command) {
     declareStartFlags(command)
     command.option('--unset <key...>', 'remove settings from the configuration file, such as snapshots')
+    declareWait(command, 'the node is ready', 'on a terminal')
+    command.option('--timeout <duration>', 'how long to wait', '5m')
   },
   /**
    * The flags are those of `skein start`, and are merged into the configuration file. Everything is checked before that
@@ -63,6 +68,7 @@ export const command: CommandModule<InstallFlags> = {
    */
   async run(flags, _args, context) {
     if (process.getuid!() !== 0) throw new CommandError('skein install writes a systemd unit: run it as root')
+    const timeoutMs = parseDuration('--timeout', flags.timeout)
     assertSystemdRuns()
     if (hasOwnConfigDirectory()) {
       throw new CommandError(
@@ -120,17 +126,22 @@ export const command: CommandModule<InstallFlags> = {
       flags: unitFlags,
       dataDirectory: directory.root,
     })
+    const invocation = await restartUnit()
     if (embeddedClients()) linkClients(process.execPath, log)
     if (unit?.isDropIn) {
       log.warn(`${unit.file} replaces the unit's command, and its flags override ${file}: remove its ExecStart lines`)
     }
     const answer = { configFile: file, unitFile, dataDirectory: directory.root, entry, changes: plan.changes }
     const news = { creates: `creating a new cluster in ${directory.root}\n`, joins: '', resumes: '' }[entry]
-    context.print(
-      context.output === 'json'
-        ? JSON.stringify(answer)
-        : `${news}the node starts now and at every boot (${unitFile}): follow its progress with skein status --watch`,
-    )
+    const report = (line: string) => context.output === 'text' && context.print(line)
+    const waits = flags.wait ?? context.isInteractive
+    const advice = waits ? 'Ctrl-C only stops the waiting' : 'follow its progress with skein status --watch'
+    report(`${news}the node starts now and at every boot (${unitFile}): ${advice}`)
+    if (waits) {
+      const { node, cluster } = await untilReady({ directory, previous: invocation, timeoutMs, report })
+      report(`node ${node} of cluster ${cluster} is ready`)
+    }
+    if (context.output === 'json') context.print(JSON.stringify(answer))
     return 0
   },
 }

@@ -4,6 +4,8 @@ import {
   type ListedNode,
   listAwaitedCall,
   listNodesCall,
+  nodeDataCall,
+  removalWarningsCall,
   removeNodeCall,
   type VotersView,
   votersCall,
@@ -47,6 +49,22 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
       .option('--drain', 'evict its pods first, and delete its Node object afterwards')
       .option('--timeout <duration>', 'with --drain: how long to wait for pods and volumes to move (default: 10m)')
       .option('--force', 'remove it even if it has the newest or only data of a volume, or pods that cannot move')
+  },
+  async preview(flags, [name = '']) {
+    const members = [...(await askNode(flags, listNodesCall)), ...(await askNode(flags, listAwaitedCall))]
+    const member = members.find((node) => node.name === name)
+    // With --drain, the command also finishes a removal that was interrupted.
+    if (!member && !flags.drain) throw new CommandError(`no node is named ${name}: see skein node list`)
+    const unknown = (error: Error) => [`unknown (${error.message})`]
+    const data = await askNode(flags, nodeDataCall, { name }).catch(unknown)
+    const warnings = await askNode(flags, removalWarningsCall, { name }).catch(unknown)
+    const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
+    return [
+      ...(flags.drain ? [`evict the pods of ${name}, and delete its Node object`] : []),
+      `permanently remove the node ${name} (${member?.state ?? 'not a member'}) from the cluster`,
+      ...data.map((phrase) => `${fate} this data: ${phrase}`),
+      ...warnings.map((warning) => `affect other nodes: ${warning}`),
+    ]
   },
   async run(flags, [name = ''], context) {
     const { force, drain, timeout } = flags

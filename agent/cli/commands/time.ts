@@ -3,9 +3,10 @@ import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../fram
 import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 
 const show: Subcommand<RunningNodeFlags> = {
-  name: 'show',
+  name: 'status',
+  aliases: ['show'],
   summary: "show cluster time, and the time that the nodes' clocks agree on",
-  examples: { 'skein time show': 'Check whether cluster time is ahead of the clocks.' },
+  examples: { 'skein time status': 'Check whether cluster time is ahead of the clocks.' },
   async run(flags, _args, context) {
     const times = await askNode(flags, showTimeCall)
     const text = `cluster time ${times.cluster}\nthe clocks   ${times.clocks}`

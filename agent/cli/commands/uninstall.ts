@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { sizeText } from '../../../api/schema/size-text.ts'
 import { countUnmergedRecords } from '../../../mesh/branch/adapter/file-disk.ts'
@@ -6,10 +7,12 @@ import { isMember } from '../../cluster/first-start.ts'
 import { changeText, planChange } from '../../config/plan-change.ts'
 import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
 import { type SettingValue, settingsOf } from '../../config/setting.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
+import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, isLocked, lockedReason } from '../../framework/data-directory.ts'
 import { removeUnit } from '../../host/systemd/install.ts'
+import { localVolumes } from '../../host/uninstall/data-removal.ts'
 import { uninstall } from '../../host/uninstall/uninstall.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
 import { diskUsage } from '../../worker/volume/filesystem/disk-usage.ts'
 import { declareUninstallFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
@@ -49,28 +52,28 @@ export const command: CommandModule<Flags> = {
         'with --state or --data: also delete changes of a cut-off site that are not merged yet',
       )
   },
+  async preview(flags, _args, context) {
+    const directory = dataDirectoryAt((await checkedRemoval(flags, context)).options.dataDirectory)
+    const { root, branch } = directory
+    const effects = [`stop all pods on ${hostname()}, and remove the node's service and network setup`]
+    if (isLocked(root))
+      return flags.volumes
+        ? [...effects, `delete the encrypted ${root} unread, with all volumes and snapshots`]
+        : effects
+    if (flags.state || flags.data)
+      effects.push(`delete the keys and the cluster state in ${root}; the cluster is lost if this is its last node`)
+    if (flags.data) effects.push('delete the images and the audit log')
+    const unmerged = flags.discardUnmerged && existsSync(branch) ? await countUnmergedRecords(branch) : 0
+    if (unmerged > 0) effects.push(`delete the site's unmerged changes (${unmerged})`)
+    for (const path of flags.volumes ? localVolumes(directory) : [])
+      effects.push(`delete the volume ${path} (${await sizeOf(path)})`)
+    return effects
+  },
   async run(flags, _args, context) {
     const { state = false, data = false, volumes = false } = flags
-    if (volumes && !data) throw new CommandError('--volumes requires --data', usageStatus)
-    if (state && data) throw new CommandError('--data already includes --state: give only one of them', usageStatus)
-    if (flags.discardUnmerged && !state && !data)
-      throw new CommandError('--discard-unmerged requires --state or --data', usageStatus)
-    const configuration = readConfiguration(context.configFile, unitSettings(), context.configFile !== undefined)
-    const { entries, settings, unit } = configuration
-    // Without `--data-dir`, the configured node is uninstalled.
-    const isConfigured =
-      flags.dataDir === undefined || isSameDirectory(resolve(flags.dataDir), dataDirectoryOf(settings))
-    const given = new Map([...(isConfigured ? (unit?.settings ?? []) : []), ...settingsOf(flags, settingKeys)])
-    const options = checkedOptions(entries, given)
-    if ((state || data) && isLocked(options.dataDirectory) && !(volumes && flags.discardUnmerged)) {
-      throw new CommandError(
-        `${lockedReason(options.dataDirectory)}. To delete it unread, with all volumes and snapshots, give --data --volumes --discard-unmerged`,
-      )
-    }
-    // Before the service is stopped, because it has to run for the merge.
-    if ((state || data) && !flags.discardUnmerged) await refuseUnmerged(options.dataDirectory)
+    const { configuration, isConfigured, options } = await checkedRemoval(flags, context)
     const kept = isConfigured ? await keepSettings(configuration) : []
-    if (isConfigured && unit !== undefined) await removeUnit()
+    if (isConfigured && configuration.unit !== undefined) await removeUnit()
     const answer = { volumes: [] as string[], volumesDeleted: volumes, stays: [] as string[] }
     const isText = context.output === 'text'
     const listed = async (paths: string[]) => {
@@ -86,6 +89,35 @@ export const command: CommandModule<Flags> = {
     else for (const sentence of answer.stays) context.print(sentence)
     return 0
   },
+}
+
+interface Removal {
+  configuration: Configuration
+  isConfigured: boolean
+  options: NodeOptions
+}
+
+/** Finds the node that the flags refer to. Throws if it must not be removed in this way. */
+async function checkedRemoval(flags: Flags, context: CommandContext): Promise<Removal> {
+  const { state, data, volumes } = flags
+  if (volumes && !data) throw new CommandError('--volumes requires --data', usageStatus)
+  if (state && data) throw new CommandError('--data already includes --state: give only one of them', usageStatus)
+  if (flags.discardUnmerged && !state && !data)
+    throw new CommandError('--discard-unmerged requires --state or --data', usageStatus)
+  const configuration = readConfiguration(context.configFile, unitSettings(), context.configFile !== undefined)
+  const { entries, settings, unit } = configuration
+  // Without `--data-dir`, the configured node is uninstalled.
+  const isConfigured = flags.dataDir === undefined || isSameDirectory(resolve(flags.dataDir), dataDirectoryOf(settings))
+  const given = new Map([...(isConfigured ? (unit?.settings ?? []) : []), ...settingsOf(flags, settingKeys)])
+  const options = checkedOptions(entries, given)
+  if ((state || data) && isLocked(options.dataDirectory) && !(volumes && flags.discardUnmerged)) {
+    throw new CommandError(
+      `${lockedReason(options.dataDirectory)}. To delete it unread, with all volumes and snapshots, give --data --volumes --discard-unmerged`,
+    )
+  }
+  // Before the service is stopped, because it has to run for the merge.
+  if ((state || data) && !flags.discardUnmerged) await refuseUnmerged(options.dataDirectory)
+  return { configuration, isConfigured, options }
 }
 
 async function refuseUnmerged(root: string): Promise<void> {

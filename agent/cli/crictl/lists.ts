@@ -32,7 +32,7 @@ function declareFilters(command: Command): Command {
   return command
     .option('-q, --quiet', 'print only IDs')
     .option('--name <pattern>', 'filter by name, with a regular expression')
-    .option('--namespace <pattern>', 'filter by namespace, with a regular expression')
+    .option('-n, --namespace <pattern>', 'filter by namespace, with a regular expression')
 }
 
 function filterOf(flags: ListFlags): (name?: string, namespace?: string) => boolean {

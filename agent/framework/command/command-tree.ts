@@ -2,6 +2,8 @@
 
 import { Command, Option } from 'commander'
 import type { CommandGroup, CommandModule, CommandName, Examples, Subcommand } from '../command.ts'
+import { otherSpellings } from './spellings.ts'
+import { declareConfirmation, declareNamespaceOfNames } from './standard-flags.ts'
 
 /** A command or subcommand in the tree. */
 export class DeclaredCommand extends Command {
@@ -29,8 +31,10 @@ export function namesOf(command: Command): string[] {
   return [command.name(), ...command.aliases()]
 }
 
-export function findCommand(parent: Command, word: string | undefined): DeclaredCommand | undefined {
-  return subcommandsOf(parent).find((command) => namesOf(command).includes(word ?? ''))
+/** A declared name wins over another spelling: `volumes backup` is not `volumes backups`. */
+export function findCommand(parent: Command, word = ''): DeclaredCommand | undefined {
+  const named = (name: string) => subcommandsOf(parent).filter((command) => namesOf(command).includes(name))
+  return [word, ...otherSpellings(word)].flatMap(named)[0]
 }
 
 /** Adds a command by its name only, which is enough to list it. */
@@ -57,6 +61,8 @@ export function declareCommand(
   if ('subcommands' in module) declareGroup(command, module)
   else {
     module.declare?.(command)
+    declareNamespaceOfNames(command)
+    if (module.preview) declareConfirmation(command)
     group?.declare?.(command)
     if (command.callsNode && !module.isLocal && !group?.isLocal) declareTarget(command, module)
     command.examples = module.examples

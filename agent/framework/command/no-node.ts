@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { startAdvice } from '../admin-socket/client.ts'
 import { dataDirectoryAt, isLocked, lockedReason } from '../data-directory.ts'
 
@@ -14,5 +14,7 @@ export function lastJoinRefusal(root: string): string | undefined {
 
 export function noNodeText(root: string): string {
   if (isLocked(root)) return lockedReason(root)
+  if (!existsSync(root))
+    return `no node is running on ${root}: to manage a cluster from this machine, give --kubeconfig FILE or set KUBECONFIG; to make this machine a node, run skein install`
   return `no node is running on ${root}: ${lastJoinRefusal(root) ?? startAdvice}`
 }

@@ -21,7 +21,7 @@ export interface Installation extends Pick<UnitOptions, 'executable' | 'flags'> 
   dataDirectory: string
 }
 
-/** Starts the node now and at every boot, and returns the unit's path. Lines that a user added to the unit are kept. */
+/** Makes the node start at every boot, and returns the unit's path. Lines that a user added to the unit are kept. */
 export async function installUnit({ dataDirectory, ...command }: Installation): Promise<string> {
   // systemd does not follow links when it looks for the mounts of a path.
   const mounts = [...new Set([dataDirectory, realPathOf(dataDirectory)])]
@@ -33,9 +33,24 @@ export async function installUnit({ dataDirectory, ...command }: Installation): 
   else if (text !== present) await replaceFile(ownUnit, text)
   await systemctl('daemon-reload')
   await systemctl('enable', unitName)
-  // A restart makes a running node use its new settings or executable. Its pods keep running.
-  await systemctl('restart', '--no-block', unitName)
   return isPackaged ? packagedUnit : ownUnit
+}
+
+/** Makes the node use its new settings or executable; its pods keep running. Returns the ID of the invocation that ends. */
+export async function restartUnit(): Promise<string> {
+  const { InvocationID } = await readUnitState()
+  await systemctl('restart', '--no-block', unitName)
+  return InvocationID
+}
+
+const stateProperties = ['InvocationID', 'ActiveState', 'SubState', 'Result', 'Job'] as const
+
+/** See org.freedesktop.systemd1(5). */
+export type UnitState = Record<(typeof stateProperties)[number], string>
+
+export async function readUnitState(): Promise<UnitState> {
+  const text = await systemctl('show', `--property=${stateProperties.join(',')}`, unitName)
+  return Object.fromEntries(text.split('\n').map((line) => line.split('=')))
 }
 
 /** Stops and disables the unit, and removes it unless it belongs to a package. Also removes the links `kubectl` and `helm`. */
@@ -46,8 +61,9 @@ export async function removeUnit(): Promise<void> {
   unlinkClients(process.execPath)
 }
 
-async function systemctl(...args: string[]): Promise<void> {
+async function systemctl(...args: string[]): Promise<string> {
   // systemd applies the unit's own timeouts.
-  const { exitCode, stderr } = await tryProgram(['systemctl', ...args], { timeoutMs: Infinity })
+  const { exitCode, stdout, stderr } = await tryProgram(['systemctl', ...args], { timeoutMs: Infinity })
   if (exitCode !== 0) throw new Error(`systemctl ${args.join(' ')} failed: ${stderr.trim()}`)
+  return stdout
 }

@@ -26,7 +26,7 @@ export const command: CommandModule<AuditFlags> = {
       .option('--since <time>', `only later events: ${sinceForms}`)
       .option('--follow', 'keep printing new events until interrupted')
       .option('--user <name>', 'only requests by this user, including those that impersonate the user')
-      .option('--namespace <name>', 'only requests in this namespace')
+      .option('-n, --namespace <name>', 'only requests in this namespace')
     declareDataDirectory(command)
   },
   async run(flags, _args, context) {

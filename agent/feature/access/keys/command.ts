@@ -10,6 +10,7 @@ import {
   nodeItems,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
+import { declareWait } from '../../../framework/command/standard-flags.ts'
 import { parseTime, timeForms } from '../../../framework/command/time.ts'
 import {
   type CommandContext,
@@ -37,7 +38,7 @@ interface RotateFlags extends RunningNodeFlags {
   since?: string
   retireAfter?: string
   recoveryKeyFile?: string
-  wait: boolean
+  wait?: boolean
 }
 
 const maxRetireAfterMs = 366 * 24 * 3600_000
@@ -68,7 +69,16 @@ const rotate: Subcommand<RotateFlags> = {
         'how long the old keys stay valid; by default 24h, or 2m with --stolen or --exposed',
       )
       .option('--recovery-key-file <file>', 'create a new recovery key, and write it to this new file')
-      .option('--no-wait', 'return as soon as the rotation has started')
+    declareWait(command, 'the new keys are in use', 'yes')
+  },
+  async preview(flags) {
+    await askNode(flags, rotateKeysCall, { ...requestOf(flags), isDryRun: true })
+    const { active } = await askNode(flags, keyStatusCall)
+    return [
+      ...(flags.stolen ?? []).map((name) => `permanently remove the node ${name}, with any data that only it has`),
+      `replace key set ${active}; kubeconfigs and tokens that depend on it stop working when it is retired`,
+      ...(flags.recoveryKeyFile ? ['use a new recovery key for encrypted disks and new snapshots'] : []),
+    ]
   },
   async run(flags, _, context) {
     const request = requestOf(flags)
@@ -89,7 +99,7 @@ const rotate: Subcommand<RotateFlags> = {
         `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new snapshots and all encrypted disks: move it off this server now, and keep any previous key for older snapshots`,
       )
     }
-    if (flags.wait) await follow(flags, context, flags.stolen || flags.exposed ? 'complete' : 'switched')
+    if (flags.wait !== false) await follow(flags, context, flags.stolen || flags.exposed ? 'complete' : 'switched')
     return printStatus(flags, context)
   },
 }
@@ -101,13 +111,18 @@ const status: Subcommand<RunningNodeFlags> = {
   run: (flags, _, context) => printStatus(flags, context),
 }
 
-const retire: Subcommand<RunningNodeFlags> = {
+const retire: Subcommand<RunningNodeFlags & { wait?: boolean }> = {
   name: 'retire',
   summary: 'retire the old keys now, even if clients still use them',
   examples: { 'skein keys retire': 'Finish the running rotation.' },
+  declare: (command) => declareWait(command, 'the old keys are retired', 'yes'),
+  async preview(flags) {
+    const { oldKeyUsers } = await askNode(flags, keyStatusCall)
+    return ['permanently retire the old keys', ...oldKeyUsers.map((user) => `lock out ${user}`)]
+  },
   async run(flags, _, context) {
     await askNode(flags, retireKeysCall)
-    await follow(flags, context, 'complete')
+    if (flags.wait !== false) await follow(flags, context, 'complete')
     return printStatus(flags, context)
   },
 }

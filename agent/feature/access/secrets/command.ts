@@ -1,4 +1,5 @@
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { declareWait } from '../../../framework/command/standard-flags.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { type EncryptionStatus, encryptCall, statusCall } from './rpc.ts'
 import { statusText } from './status-text.ts'
@@ -6,7 +7,7 @@ import { statusText } from './status-text.ts'
 /** The command stops waiting after this long without progress. */
 const patienceMs = 5 * 60_000
 
-const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean }> = {
+const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean; wait?: boolean }> = {
   name: 'encrypt',
   summary: 'encrypt all Secrets, now and from now on',
   examples: {
@@ -15,13 +16,23 @@ const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean }> = {
   },
   declare(command) {
     command.option('--forget-history', 'permanently erase the unencrypted versions of Secrets from the change history')
+    declareWait(command, 'all Secrets are encrypted', 'yes')
+  },
+  async preview(flags) {
+    const { state, secrets } = await askNode(flags, statusCall)
+    return [
+      ...(state === 'disabled'
+        ? [`permanently encrypt all Secrets (${secrets.unencrypted}), which prevents a downgrade`]
+        : []),
+      ...(flags.forgetHistory ? ['erase the unencrypted versions of Secrets from the history of every node'] : []),
+    ]
   },
   async run(flags, _arguments, context) {
     const isJson = context.output === 'json'
     const { snapshot } = await askNode(flags, encryptCall, { forgetsHistory: flags.forgetHistory === true })
     if (snapshot !== undefined && !isJson)
       context.print(`Took snapshot ${snapshot}. Only a restore can now bring back the previous release.`)
-    const status = await finished(flags)
+    const status = await (flags.wait === false ? askNode(flags, statusCall) : finished(flags))
     context.print(isJson ? JSON.stringify({ ...status, snapshot }) : statusText(status))
     return 0
   },

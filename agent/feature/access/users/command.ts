@@ -19,6 +19,7 @@ const list: Subcommand<RunningNodeFlags> = {
 
 const revoke: Subcommand<TargetFlags> = {
   name: 'revoke',
+  aliases: ['remove'],
   summary: 'end the access of a user or of one certificate, including open sessions',
   examples: {
     'skein user revoke alice': "Refuse all of alice's certificates and OIDC tokens.",

@@ -7,7 +7,7 @@ import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { runtimeSocketOf, stateDirectoryOf } from '../../../worker/runtime/state-directory.ts'
-import { downCall, type Progress, targetNodeCall, upCall } from './model/rpc.ts'
+import { downCall, type Progress, projectObjectsCall, targetNodeCall, upCall } from './model/rpc.ts'
 
 interface Needs {
   localApi: LocalApi
@@ -70,6 +70,11 @@ export async function start({
           (await import('./node/up.ts')).up(client, node, request, signal),
         ),
       ),
+      handle(projectObjectsCall, async ({ namespace }, signal) => {
+        const { StoredProject } = await import('./node/stored-project.ts')
+        const objects = await new StoredProject(client, namespace, 0, signal).objects()
+        return objects.map(({ kind, metadata }) => ({ kind: kind!, name: metadata!.name! }))
+      }),
       handle(downCall, (request, signal) =>
         exclusively(request.namespace, async () =>
           (await import('./node/down.ts')).down(client, nodeName, request, signal),

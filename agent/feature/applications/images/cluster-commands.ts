@@ -1,10 +1,12 @@
 /** The forms of `skein images` that can act on other nodes. */
+
 import type { Command } from 'commander'
 import { askNode, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type Subcommand, usageStatus } from '../../../framework/command.ts'
-import { shortId } from '../../../worker/image/listing.ts'
+import { findImage, selectImages, shortId } from '../../../worker/image/listing.ts'
 import { parseReference } from '../../../worker/oci/reference.ts'
+import { listImagesCall } from '../../../worker/rpc.ts'
 import { type ImageTask, imageTaskCall, type NodeResult } from './rpc.ts'
 import { imageHeads, imageRows, removalText } from './text.ts'
 
@@ -70,6 +72,24 @@ export function removeOnNodes(
     ...cancelled.map((name) => `${node}: cancelled the queued pull of ${name}`),
   ]
   return runTask(flags, { remove }, context, (nodes) => nodes.flatMap(lines).join('\n') || 'nothing to remove')
+}
+
+export async function previewRemoval(flags: TargetFlags & { untagged?: boolean }, names: string[]): Promise<string[]> {
+  const { node, site, allNodes, untagged } = flags
+  const nodes: NodeResult[] = hasTargets(flags)
+    ? (await askNode(flags, imageTaskCall, { task: {}, node, site, allNodes })).nodes
+    : [{ node: 'this node', ...(await askNode(flags, listImagesCall)) }]
+  return nodes.flatMap(({ node, images, error }) => {
+    if (error !== undefined) return `also try ${node}, whose images are unknown: ${error}`
+    const chosen = new Set([
+      ...names.flatMap((name) => findImage(images, name) ?? []),
+      ...selectImages(images, [], untagged),
+    ])
+    return [...chosen]
+      .filter(({ inUse }) => !inUse)
+      .flatMap(imageRows)
+      .map(([name, id, size, source]) => `remove ${name} (${id}, ${size}, ${source}) from ${node}`)
+  })
 }
 
 /** Prints what succeeded, and then fails if any node did. */

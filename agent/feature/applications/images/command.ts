@@ -8,7 +8,15 @@ import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, usageStatus } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { importImagesCall, listImagesCall, removeImagesCall } from '../../../worker/rpc.ts'
-import { declareTargets, hasTargets, listOnNodes, pull, removeOnNodes, type TargetFlags } from './cluster-commands.ts'
+import {
+  declareTargets,
+  hasTargets,
+  listOnNodes,
+  previewRemoval,
+  pull,
+  removeOnNodes,
+  type TargetFlags,
+} from './cluster-commands.ts'
 import { imageHeads, imageRows, removalText } from './text.ts'
 
 export const command: CommandGroup = {
@@ -56,6 +64,7 @@ export const command: CommandGroup = {
           .option('--untagged', 'remove all unused images that have no tag')
         declareTargets(command)
       },
+      preview: previewRemoval,
       run: remove,
     },
   ],

@@ -112,6 +112,21 @@ const schedule: Subcommand<ScheduleFlags> = {
       .option('--no-volumes', 'do not back up volumes, and do not warn about that')
       .option('--volume-rate <bytes>', "limit of each node's volume uploads per second, such as 500k, or none")
   },
+  async preview(flags) {
+    if (!flags.prune) return []
+    const keep = flags.keep ?? (await askNode(flags, scheduleCall)).keep
+    const { snapshots, problems } = await askNode(flags, listSnapshotsCall)
+    const places = Map.groupBy(
+      snapshots.flatMap(({ nodes, destinations }) => [...nodes, ...destinations]),
+      String,
+    )
+    return [
+      ...[...places].map(
+        ([place, { length }]) => `prune the snapshots of ${place}: it has ${length}, and keeps up to ${keep}`,
+      ),
+      ...problems.map((problem) => `also prune what could not be listed: ${problem}`),
+    ]
+  },
   async run(flags, _args, context) {
     const { every, keep } = await askNode(flags, scheduleCall, { every: flags.every, keep: flags.keep })
     const volumes = await scheduleVolumes(flags)

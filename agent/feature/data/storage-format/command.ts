@@ -31,6 +31,10 @@ const switchFormat: Subcommand<RunningNodeFlags & { ignoreUnreachable?: boolean 
   declare(command) {
     command.option('--ignore-unreachable', 'do not wait for nodes that are offline; they need this release to return')
   },
+  async preview(flags) {
+    const { nodes } = await askNode(flags, overviewCall)
+    return nodes.map(({ node, state }) => `prevent a downgrade of ${node} (${state})`)
+  },
   async run(flags, _arguments, context) {
     const result = await askNode(flags, switchCall, { ignoresUnreachable: flags.ignoreUnreachable })
     const text = result.snapshot

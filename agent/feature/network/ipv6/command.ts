@@ -1,6 +1,8 @@
 import { defaultRanges } from '../../../cluster/assignment/requested-ranges.ts'
+import { confirm } from '../../../framework/command/confirmation.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { type ConfirmationFlags, declareConfirmation } from '../../../framework/command/standard-flags.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { familyOfText } from '../../../network/address/address.ts'
@@ -9,7 +11,7 @@ import { enableCall, type Ipv6Status, statusCall } from './rpc.ts'
 
 const [patienceMs, pollMs] = [60_000, 1000]
 
-const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & { dryRun?: boolean }> = {
+const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & ConfirmationFlags> = {
   name: 'enable',
   summary: 'check all nodes, then add IPv6 to the running cluster; this cannot be undone',
   examples: {
@@ -23,10 +25,15 @@ const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & { dryRun?: b
       .option('--cluster-cidr <cidr>', `IPv6 range for pods (default: ${clusterCidr})`)
       .option('--service-cidr <cidr>', `IPv6 range for Services (default: ${serviceCidr})`)
       .option('--node-cidr <cidr>', `IPv6 range for the nodes' overlay addresses (default: ${nodeCidr})`)
-      .option('--dry-run', 'only run the checks')
+    declareConfirmation(command)
   },
   async run(flags, _arguments, context) {
     const { clusterCidr, serviceCidr, nodeCidr, dryRun: isDryRun } = flags
+    if (context.isInteractive && !isDryRun && !flags.yes) {
+      const plan = await askNode(flags, enableCall, { clusterCidr, serviceCidr, nodeCidr, isDryRun: true })
+      const effect = `permanently add the ranges ${plan.ranges.clusterCidr}, ${plan.ranges.serviceCidr} and ${plan.ranges.nodeCidr}`
+      if (!plan.wasEnabled) await confirm(flags, 'Continue?', [effect])
+    }
     const { ranges, wasEnabled, snapshot } = await askNode(flags, enableCall, {
       clusterCidr,
       serviceCidr,

@@ -84,6 +84,13 @@ const lost: Subcommand<RunningNodeFlags> = {
   description: 'If the site is still running, its pods run twice until it is reachable again.',
   examples: { 'skein site lost shop': 'Stop waiting for this site.' },
   declare: (command) => void command.argument('<name>', 'name of the site'),
+  async preview(flags, [name = '']) {
+    const { nodes } = await askNode(flags, showSiteCall, { name })
+    return [
+      `give up the site ${name}`,
+      ...nodes.map((node) => `replace the pods of ${node.name}, even if they still run there`),
+    ]
+  },
   async run(flags, [name = ''], context) {
     await askNode(flags, markLostCall, { name })
     return printResult(context, { lost: name }, `the site ${name} counts as lost until it is reachable again`)

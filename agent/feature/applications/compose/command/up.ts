@@ -3,6 +3,7 @@ import { stringify } from 'yaml'
 import { maxRequestBytes } from '../../../../framework/admin-api/wire.ts'
 import { parseDuration } from '../../../../framework/command/duration.ts'
 import { askNode, nodeItems } from '../../../../framework/command/running-node.ts'
+import { declareWait } from '../../../../framework/command/standard-flags.ts'
 import { CommandError, type CommandModule } from '../../../../framework/command.ts'
 import { convert, manifestsOf } from '../convert/convert.ts'
 import { loadProject } from '../file/project.ts'
@@ -38,8 +39,8 @@ export const command: CommandModule<Flags> = {
       .option('--allow-unsupported', 'start the project without the settings that are listed as unsupported')
       .option('--remove-orphans', 'remove services that are no longer in the files')
       .option('--force-recreate', 'also recreate the services that have not changed')
-      .option('--wait', 'wait until all health checks pass')
       .option('-d, --detach', 'has no effect: services always run in the background')
+    declareWait(command, 'all health checks pass', 'no')
   },
   async run(flags, args, context) {
     const timeoutMs = parseDuration('--timeout', flags.timeout)

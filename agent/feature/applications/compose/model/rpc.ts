@@ -35,6 +35,11 @@ export const upCall = adminCall('compose-up', {
   .logsAs(({ plan }) => ({ namespace: plan.namespace }))
   .streams<Progress>()
 
+export const projectObjectsCall = adminCall('compose-objects', { namespace: field.string })
+  .reads()
+  .logs('namespace')
+  .returns<{ kind: string; name: string }[]>()
+
 export const downCall = adminCall('compose-down', {
   namespace: field.string,
   /** Absent if the user named the project. */

@@ -1,7 +1,9 @@
 /** The work of the subcommands. It is loaded apart from their declarations, which help and completion need. */
+
 import { mkdir } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
+import { confirm } from '../../../../framework/command/confirmation.ts'
 import { printResult } from '../../../../framework/command/print-result.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { type CommandContext, CommandError } from '../../../../framework/command.ts'
@@ -29,6 +31,7 @@ export interface ImportFlags extends RunningNodeFlags, Choices {
   volumeDir?: string
   keepCopies?: boolean
   yes?: boolean
+  dryRun?: boolean
 }
 
 type Action = (flags: ImportFlags, directory: string, context: CommandContext) => Promise<number>
@@ -98,12 +101,13 @@ export const plan: Action = async (flags, directory, context) => {
 }
 
 export const apply: Action = async (flags, directory, context) => {
+  if (flags.dryRun) return plan(flags, directory, context)
   const { run, report, volumeDirectory } = await prepareHere(flags, directory)
   const print = reporter(context)
   print(`${planText(report)}\n`)
-  const canAsk = context.isTerminal && context.output === 'text' && process.stdin.isTTY
-  if (!flags.yes && !(canAsk && /^y(?:es)?$/i.test(prompt('Import? [y/N]') ?? '')))
-    throw new CommandError('nothing was imported: confirm the plan, or add --yes')
+  const canAsk = context.isTerminal && context.output === 'text' && context.isInteractive
+  if (!flags.yes && !canAsk) throw new CommandError('nothing was imported: confirm the plan, or add --yes')
+  if (!flags.yes) await confirm(flags, 'Import?')
   await mkdir(volumeDirectory, { recursive: true, mode: 0o700 })
   using _lock = lock(volumeDirectory)
   if (flags.volumeDir) await markVolumeDirectory(volumeDirectory)

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { declareDataDirectory } from '../../../../framework/command/running-node.ts'
+import { declareConfirmation } from '../../../../framework/command/standard-flags.ts'
 import type { CommandGroup, Subcommand } from '../../../../framework/command.ts'
 import type { ImportFlags } from './actions.ts'
 
@@ -86,7 +87,7 @@ export const command: CommandGroup = {
         'skein import apply /root/move --node old-1=s1 --skip namespace/test --yes':
           'Import to a node with another name, without one namespace.',
       },
-      declare: (command) => withChoices(command).option('--yes', 'do not ask for confirmation'),
+      declare: (command) => declareConfirmation(withChoices(command)),
       run: action('apply'),
     },
     {

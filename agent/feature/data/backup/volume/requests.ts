@@ -11,7 +11,7 @@ import type { Engine } from './engine.ts'
 import { progressCall } from './job/peer-rpc.ts'
 import { claimOf, isRepositoryPath, type Progress } from './model/backup.ts'
 import { agentOf } from './model/placement.ts'
-import type { BackupListing, Update, Verdict, VolumeSchedule } from './model/rpc.ts'
+import type { BackupListing, ForgottenBackup, Update, Verdict, VolumeSchedule } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
 import { nodeFacts } from './node-facts.ts'
 import { backUpStream } from './peer-rpc.ts'
@@ -121,15 +121,27 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
   return { volumes: [...rows.keys()].sort().map(rowOf), backups: [], problems: [...unlisted, ...problems] }
 }
 
-export async function forget({ stores }: Engine, claim: string, keep: number): Promise<{ removed: number }> {
+function assertMayForget({ stores }: Engine, claim: string, keep: number): void {
   assertClaim(claim)
   if (!Number.isInteger(keep) || keep < 0) throw new AdminRefusal('--keep: expected a whole number')
   if (stores.own.length === 0)
     throw new AdminRefusal(
       'only a node with --snapshots or a destination of the cluster can remove backups: run this there',
     )
+}
+
+export async function planForget(engine: Engine, claim: string, keep: number): Promise<ForgottenBackup[]> {
+  assertMayForget(engine, claim, keep)
+  const backups: ForgottenBackup[] = []
+  for (const store of engine.stores.own)
+    for (const id of (await store.planForget(claim, keep)).ids) backups.push({ id, destination: store.name })
+  return backups
+}
+
+export async function forget(engine: Engine, claim: string, keep: number): Promise<{ removed: number }> {
+  assertMayForget(engine, claim, keep)
   let removed = 0
-  for (const store of stores.own) removed += await store.forget(claim, keep)
+  for (const store of engine.stores.own) removed += await store.forget(claim, keep)
   return { removed }
 }
 

@@ -25,6 +25,7 @@ import {
   forgetCall,
   listBackupsCall,
   passwordFilesCall,
+  planForgetCall,
   restoreCall,
   restoreWithOptionsCall,
   unlockCall,
@@ -186,6 +187,7 @@ function adminHandlers(
         : (await requests()).changeSettings(await open(), stored(), changes),
     ),
     handle(listBackupsCall, async ({ claim }) => (await requests()).list(await open(), claim)),
+    handle(planForgetCall, async ({ claim, keep }) => (await requests()).planForget(await open(), claim, keep)),
     handle(forgetCall, async ({ claim, keep }) => (await requests()).forget(await open(), claim, keep)),
     handle(backUpCall, async function* ({ claim }, signal) {
       yield* (await requests()).backUp(await open(), claim, signal)

@@ -17,7 +17,14 @@ import { basename, join } from 'node:path'
 import { configmaps, nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { inventoryOf } from '../../volumes/decision/inventory.ts'
 import { scheduleObject } from '../scheduled/settings.ts'
-import { backUpCall, forgetCall, listBackupsCall, restoreCall, volumeScheduleCall } from './model/rpc.ts'
+import {
+  backUpCall,
+  forgetCall,
+  listBackupsCall,
+  planForgetCall,
+  restoreCall,
+  volumeScheduleCall,
+} from './model/rpc.ts'
 import { backupLab } from './test/backup-lab.ts'
 import { testCgroup } from './test/test-cgroup.ts'
 
@@ -118,6 +125,7 @@ test('a backup after the move continues the same repository', async () => {
 
 test('only the node with the destination removes backups', async () => {
   await expect(s2.admin.call(forgetCall, { claim, keep: 0 })).rejects.toThrow('only a node with --snapshots')
+  expect(await s1.admin.call(planForgetCall, { claim, keep: 0 })).toHaveLength(2)
   expect(await s1.admin.call(forgetCall, { claim, keep: 0 })).toEqual({ removed: 2 })
   expect(await listed()).toEqual([])
 })

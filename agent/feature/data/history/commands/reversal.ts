@@ -1,27 +1,27 @@
-import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
 import { printable } from '../../../../../mesh/logger/printable.ts'
+import { confirm } from '../../../../framework/command/confirmation.ts'
+import type { RemoteTarget } from '../../../../framework/command/remote-call.ts'
+import { type ConfirmationFlags, declareConfirmation } from '../../../../framework/command/standard-flags.ts'
 import { type CommandContext, CommandError } from '../../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
 import { nameText, type ReversalSpec, type ReversalStatus } from '../shared/kinds.ts'
 import { diffText } from './diff.ts'
 
 /** The flags that undo and restore share. */
-export interface ReversalFlags {
+export interface ReversalFlags extends ConfirmationFlags {
+  remote?: RemoteTarget
   namespace?: string
   message?: string
   discardData?: boolean
-  dryRun?: boolean
-  yes?: boolean
 }
 
 export function declareReversalFlags(command: Command): void {
   command
     .option('-m, --message <text>', 'reason to record in the log')
     .option('--discard-data', 'allow deleting the data of volumes and snapshots, and objects with finalizers')
-    .option('--dry-run', 'show what would change, and change nothing')
-    .option('-y, --yes', 'do not ask for confirmation')
+  declareConfirmation(command)
 }
 
 /** Shows the changes and applies them. On a terminal it asks for confirmation first. */
@@ -37,8 +37,7 @@ export async function runReversal(
   let status = await history.reverse(spec, dryRun || isAsked)
   tell(status, context)
   if (isAsked && status.changes.length > 0) {
-    if (!(await agrees(`${printable(status.message)}: change ${countText(status)}? [y/N] `)))
-      throw new CommandError('nothing was changed')
+    await confirm(flags, `${status.message}: change ${countText(status)}?`)
     status = await history.reverse({ ...spec, digest: status.digest }, false)
     if (context.output === 'json' || status.obstacles.length > 0) tell(status, context)
   }
@@ -67,11 +66,4 @@ function outcomeText(status: ReversalStatus): string {
   if (status.revision === undefined) return `${countText(status)} would be changed`
   if (status.unfinished) return `${countText(status)} changed in revision ${status.revision}`
   return `${countText(status)} changed; skein undo ${status.revision} reverts that`
-}
-
-/** The end of the input counts as "no". */
-async function agrees(question: string): Promise<boolean> {
-  process.stderr.write(question)
-  for await (const answer of createInterface({ input: process.stdin })) return /^y(es)?$/i.test(answer.trim())
-  return false
 }

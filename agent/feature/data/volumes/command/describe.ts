@@ -7,9 +7,10 @@ import { copyStateText, periodText, usageText } from '../shared/text.ts'
 import { paragraphs, timeText, titledTable } from './text.ts'
 
 export const describe: Subcommand<RunningNodeFlags> = {
-  name: 'describe',
+  name: 'show',
+  aliases: ['describe'],
   summary: 'show one volume with every place that may hold its data, and its problems',
-  examples: { 'skein volumes describe shop/data': 'See how far each copy is behind.' },
+  examples: { 'skein volumes show shop/data': 'See how far each copy is behind.' },
   declare(command) {
     command.argument('<volume>', 'NAMESPACE/PVC, or the name of a PV')
   },

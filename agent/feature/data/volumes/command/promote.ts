@@ -1,5 +1,6 @@
-import { createInterface } from 'node:readline/promises'
+import { confirm } from '../../../../framework/command/confirmation.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { declareConfirmation } from '../../../../framework/command/standard-flags.ts'
 import { CommandError, type Subcommand } from '../../../../framework/command.ts'
 import { promoteVolumeCall } from '../rpc.ts'
 import { planText, runningPrimaryText } from '../shared/promotion.ts'
@@ -21,8 +22,7 @@ export const promote: Subcommand<Flags> = {
       .argument('<volume>', 'NAMESPACE/PVC, or the name of a PV')
       .option('--to <node>', 'the new primary (default: the node with the newest data)')
       .option('--force', 'continue although the primary is running, or a mirrored volume may lose acknowledged writes')
-      .option('--dry-run', 'only show what would be lost')
-      .option('-y, --yes', 'do not ask for confirmation')
+    declareConfirmation(command)
   },
   async run(flags, [volume = ''], context) {
     const request = { volume, to: flags.to, force: flags.force }
@@ -32,24 +32,12 @@ export const promote: Subcommand<Flags> = {
     if (!flags.dryRun) {
       if (plan.isPrimaryRunning && !flags.force)
         throw new CommandError(`${runningPrimaryText(plan)} To promote anyway, add --force`)
-      if (!flags.yes && (isJson || !(await confirms(`Promote ${plan.to}? [y/N] `))))
-        throw new CommandError('nothing was changed: to promote, answer y or add --yes')
+      if (!flags.yes && isJson) throw new CommandError('nothing was changed: to promote, answer y or add --yes')
+      if (!flags.yes) await confirm(flags, `Promote ${plan.to}?`)
       await askNode(flags, promoteVolumeCall, { ...request, to: plan.to, digest: plan.digest })
     }
     const outcome = flags.dryRun ? 'nothing was changed (dry run)' : `${plan.to} is now the primary`
     context.print(isJson ? JSON.stringify({ ...plan, promoted: !flags.dryRun }) : outcome)
     return 0
   },
-}
-
-async function confirms(prompt: string): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt })
-  try {
-    terminal.prompt()
-    // Unlike `question`, the iterator also finishes at the end of the input.
-    const { value = '' } = await terminal[Symbol.asyncIterator]().next()
-    return /^y(es)?$/i.test(value.trim())
-  } finally {
-    terminal.close()
-  }
 }

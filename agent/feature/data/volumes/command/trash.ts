@@ -1,7 +1,16 @@
 import { type Command, Option } from 'commander'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { CommandError, type Subcommand, usageStatus } from '../../../../framework/command.ts'
-import { purgeDivergedCall, purgeOrphanCall, purgeVolumeCall, undeleteVolumeCall } from '../rpc.ts'
+import {
+  describeVolumeCall,
+  overviewCall,
+  purgeDivergedCall,
+  purgeOrphanCall,
+  purgeVolumeCall,
+  undeleteVolumeCall,
+} from '../rpc.ts'
+import { pvcText } from '../shared/summary.ts'
+import { bytesText } from '../shared/text.ts'
 
 type Flags = RunningNodeFlags & { node?: string }
 
@@ -46,6 +55,12 @@ export const purge: Subcommand<PurgeFlags> = {
       .option('--diverged <version>', 'delete only this diverged version of a volume that is in use')
       .addOption(new Option('--orphan', 'delete the orphaned image of this name on --node').conflicts('diverged'))
   },
+  async preview(flags, [volume = '']) {
+    const found = await purgeCandidates(flags, volume)
+    // The node decides: it refuses an ambiguous name, and may reach a holder that the listing did not.
+    const what = found.join(', or ') || `${volume}, which no responding node lists as deleted`
+    return [`permanently delete ${what}`]
+  },
   async run(flags, [volume = ''], context) {
     const result = await requestPurge(flags, volume)
     const what = `${flags.diverged ? `version ${flags.diverged} of ` : ''}volume ${result.id}`
@@ -55,6 +70,27 @@ export const purge: Subcommand<PurgeFlags> = {
     context.print(context.output === 'json' ? JSON.stringify(result) : text)
     return 0
   },
+}
+
+async function purgeCandidates(flags: PurgeFlags, volume: string): Promise<string[]> {
+  const { node, orphan, diverged } = flags
+  if (diverged !== undefined) {
+    return (await askNode(flags, describeVolumeCall, { volume })).diverged
+      .filter((one) => one.snapshot === diverged && (node ?? one.node) === one.node)
+      .map((one) => `the version ${diverged} of ${volume} on ${one.node}, kept since ${one.keptAt}`)
+  }
+  const { deleted, summaries, orphanImages } = await askNode(flags, overviewCall, { node })
+  if (orphan) {
+    return orphanImages
+      .filter(({ name }) => name === volume)
+      .map((one) => `the image ${volume} on ${one.node} (${bytesText(one.sizeBytes)})`)
+  }
+  const retained = summaries
+    .filter(({ state }) => state === 'retained')
+    .map((one) => ({ ...one, nodes: [one.primary, ...one.copies.map((copy) => copy.node)] }))
+  return [...deleted, ...retained]
+    .filter((one) => one.name === volume || pvcText(one) === volume)
+    .map((one) => `the volume ${one.name} (PVC ${pvcText(one)}) on ${one.nodes.join(' and ')}`)
 }
 
 function requestPurge(flags: PurgeFlags, volume: string) {

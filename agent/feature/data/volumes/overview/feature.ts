@@ -7,7 +7,7 @@ export const volumeOverview = defineFeature({
     {
       name: 'volumes',
       aliases: ['volume'],
-      summary: 'list, back up and restore local-path volumes',
+      summary: 'list, back up, restore and fail over persistent volumes',
       load: () => import('../command/volumes.ts'),
     },
   ],

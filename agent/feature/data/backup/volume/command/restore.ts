@@ -37,6 +37,12 @@ export const restore: Subcommand<RestoreFlags> = {
       .option('--partial', 'restore the intact files of a damaged backup, and list the others')
       .option('--allow-recreated-namespace', 'restore even if the backup is from an earlier namespace of this name')
   },
+  preview: async ({ replace, id, asOf }, [claim]) =>
+    replace && claim
+      ? [
+          `move the present data of ${checked(claim)} to the trash, and restore ${id ? `the backup ${id}` : `the newest backup as of ${asOf ?? 'now'}`}`,
+        ]
+      : [],
   async run(flags, [claim], context) {
     const { to, id, asOf, lost, class: storageClass, size, rate, node, replace, partial } = flags
     if (replace && (lost || to !== undefined)) throw new CommandError('--replace cannot be used with --to or --lost')

@@ -1,6 +1,7 @@
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { askNode, nodeItems, type RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../../../framework/command.ts'
-import { backUpCall, forgetCall, listBackupsCall, type Verdict, verifyCall } from '../model/rpc.ts'
+import { backUpCall, forgetCall, listBackupsCall, planForgetCall, type Verdict, verifyCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
 import { restore } from './restore.ts'
 import { listingText, verdictText } from './text.ts'
@@ -73,6 +74,11 @@ export const verifySubcommand: Subcommand<RunningNodeFlags> = {
   },
 }
 
+function keepOf(flags: { keep: string }): number {
+  if (!/^\d{1,4}$/.test(flags.keep)) throw new CommandError('--keep: expected a whole number, such as 3')
+  return Number(flags.keep)
+}
+
 const forget: Subcommand<RunningNodeFlags & { keep: string }> = {
   name: 'forget',
   summary: "permanently remove backups of a volume from this node's destinations",
@@ -82,9 +88,17 @@ const forget: Subcommand<RunningNodeFlags & { keep: string }> = {
   declare(command) {
     command.argument('<pvc>', claimHelp).requiredOption('--keep <number>', 'number of backups to keep')
   },
+  async preview(flags, [claim = '']) {
+    const surplus = await askNode(flags, planForgetCall, { claim: checked(claim), keep: keepOf(flags) })
+    const { backups } = await askNode(flags, listBackupsCall, { claim })
+    return surplus.map(({ id, destination }) => {
+      const backup = backups.find((one) => one.id === id)
+      const facts = backup ? `${backup.time.slice(0, 19)}Z, ${sizeText(backup.sizeBytes)}` : 'unreadable'
+      return `permanently delete the backup ${id.slice(0, 8)} of ${claim} (${facts}) from ${destination}`
+    })
+  },
   async run(flags, [claim = ''], context) {
-    if (!/^\d{1,4}$/.test(flags.keep)) throw new CommandError('--keep: expected a whole number, such as 3')
-    const result = await askNode(flags, forgetCall, { claim: checked(claim), keep: Number(flags.keep) })
+    const result = await askNode(flags, forgetCall, { claim: checked(claim), keep: keepOf(flags) })
     context.print(context.output === 'json' ? JSON.stringify(result) : `backups of ${claim} removed: ${result.removed}`)
     return 0
   },

@@ -111,6 +111,14 @@ export const forgetCall = adminCall('volume-backup-forget', { claim: field.strin
     removed: number
   }>()
 
+export type ForgottenBackup = Pick<LocatedBackup, 'id' | 'destination'>
+
+/** What `forgetCall` would remove. */
+export const planForgetCall = adminCall('volume-backup-forget-plan', { claim: field.string, keep: field.number })
+  .reads()
+  .logs('claim')
+  .returns<ForgottenBackup[]>()
+
 /** Reads all backups of one PVC, or of all. An item without a verdict is a heartbeat. */
 export const verifyCall = adminCall('volume-backup-verify', { claim: optionalText })
   .withoutHistory()

@@ -28,6 +28,15 @@ export interface LocalStoreOptions {
   log: Logger
 }
 
+interface ForgetPlan {
+  found: Map<string, Backup[]>
+  surplus: Backup[]
+  /** Repositories that are removed unread. */
+  emptied: string[]
+  /** Of all backups that are removed. */
+  ids: string[]
+}
+
 /** A destination of this node. Only this class creates repositories and removes backups. */
 export class LocalStore implements BackupStore {
   readonly name: string
@@ -134,30 +143,37 @@ export class LocalStore implements BackupStore {
 
   /** Keeps the newest `keep` backups of a PVC, counting those of earlier PVCs of its name. Returns how many it removed. */
   forget(claim: string, keep: number): Promise<number> {
-    const { restic, clock, passwords } = this.#options
     return this.#change(claim, async () => {
-      const repositories = await this.repositories(claim)
-      const found = new Map<string, Backup[]>()
-      for (const name of keep === 0 ? [] : repositories.filter((one) => passwords.opens(one))) {
-        const health = await this.health(name)
-        found.set(
-          name,
-          (await listBackups(restic, this.files(name))).map((backup) => withHealth(backup, health)),
-        )
-      }
-      const all = [...found.values()].flat()
-      const surplus = surplusBackups(all, keep, clock.nowMs())
-      let removed = surplus.length
-      for (const name of repositories.filter((one) => !found.has(one))) {
-        const ids = await snapshotIds(this.files(name))
-        const later = all.filter(({ lineage }) => ids.every((id) => lineage?.parents.includes(shortId(id))))
-        if (later.length < keep) continue
-        await this.#empty(name)
-        removed += ids.length
-      }
+      const { found, surplus, emptied, ids } = await this.planForget(claim, keep)
+      for (const name of emptied) await this.#empty(name)
       await this.#remove(found, surplus)
-      return removed
+      return ids.length
     })
+  }
+
+  /** What `forget` would remove. */
+  async planForget(claim: string, keep: number): Promise<ForgetPlan> {
+    const { restic, clock, passwords } = this.#options
+    const repositories = await this.repositories(claim)
+    const found = new Map<string, Backup[]>()
+    for (const name of keep === 0 ? [] : repositories.filter((one) => passwords.opens(one))) {
+      const health = await this.health(name)
+      found.set(
+        name,
+        (await listBackups(restic, this.files(name))).map((backup) => withHealth(backup, health)),
+      )
+    }
+    const all = [...found.values()].flat()
+    const surplus = surplusBackups(all, keep, clock.nowMs())
+    const plan: ForgetPlan = { found, surplus, emptied: [], ids: surplus.map(({ id }) => id) }
+    for (const name of repositories.filter((one) => !found.has(one))) {
+      const ids = await snapshotIds(this.files(name))
+      const later = all.filter(({ lineage }) => ids.every((id) => lineage?.parents.includes(shortId(id))))
+      if (later.length < keep) continue
+      plan.emptied.push(name)
+      plan.ids.push(...ids)
+    }
+    return plan
   }
 
   async #remove(found: Map<string, Backup[]>, surplus: readonly Backup[]): Promise<void> {

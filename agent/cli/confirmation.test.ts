@@ -1,0 +1,92 @@
+/** Runs `skein` as a process, on a real pseudo-terminal, against an admin socket that records what is destroyed. */
+import { afterAll, beforeEach, expect, test } from 'bun:test'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { forgetCall, listBackupsCall, planForgetCall } from '../feature/data/backup/volume/model/rpc.ts'
+import { AdminRegistry, handle } from '../framework/admin-rpc.ts'
+import { serveAdmin } from '../framework/admin-socket/server.ts'
+import { dataDirectoryAt } from '../framework/data-directory.ts'
+import { runCommandLine } from './command-line.ts'
+
+const { root, run, adminSocket } = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-confirm-')))
+mkdirSync(run)
+let forgotten: string[] = []
+const server = await serveAdmin(
+  adminSocket,
+  new AdminRegistry([
+    handle(planForgetCall, () => [{ id: '3f9c1a7be204', destination: '/mnt/usb' }]),
+    handle(listBackupsCall, () => ({ volumes: [], backups: [], problems: [] })),
+    handle(forgetCall, ({ claim }) => ({ removed: forgotten.push(claim) })),
+  ]),
+)
+beforeEach(() => {
+  forgotten = []
+})
+afterAll(async () => {
+  await server.stop()
+  rmSync(root, { recursive: true })
+})
+
+const forget = 'volumes forget shop/data --keep 0'
+const effect = 'permanently delete the backup 3f9c1a7b of shop/data (unreadable) from /mnt/usb'
+const argvOf = (line: string): string[] => [...line.split(' '), '--data-dir', root]
+
+async function onTerminal(line: string, keys: string): Promise<{ status: number; screen: string }> {
+  let screen = ''
+  const child = Bun.spawn([process.execPath, join(import.meta.dir, '../main.ts'), ...argvOf(line)], {
+    terminal: {
+      data(terminal, bytes) {
+        screen += Buffer.from(bytes).toString()
+        if (screen.endsWith('[y/N] ')) terminal.write(keys)
+      },
+    },
+  })
+  const status = await child.exited
+  child.terminal!.close()
+  return { status, screen }
+}
+
+async function inScript(line: string): Promise<string> {
+  const parts: string[] = []
+  const out = (text: string) => void parts.push(text)
+  const terminal = { out, err: out, isOutTerminal: false, isErrTerminal: false, env: {} }
+  return `${await runCommandLine(argvOf(line), terminal)} ${parts.join('')}`
+}
+
+test.each([
+  ['yes', 'y\r', 0, ['shop/data']],
+  ['Enter', '\r', 1, []],
+  ['Ctrl-D', '\x04', 1, []],
+  ['Ctrl-C', '\x03', 130, []],
+])(
+  'a terminal shows the backups and asks: %s',
+  async (_name, keys, status, expected) => {
+    expect(await onTerminal(forget, keys)).toEqual({ status, screen: expect.stringContaining(effect) })
+    expect(forgotten).toEqual(expected)
+  },
+  60_000,
+)
+
+test('--yes and scripts are not asked', async () => {
+  expect((await onTerminal(`${forget} -y`, 'n\r')).status).toBe(0)
+  expect(await inScript(forget)).toBe('0 backups of shop/data removed: 2\n')
+}, 60_000)
+
+test('--dry-run changes nothing, even with --yes', async () => {
+  expect(await inScript(`${forget} --dry-run --yes`)).toBe(
+    `0 This would:\n  - ${effect}\nNothing was changed (dry run).\n`,
+  )
+  expect(JSON.parse((await inScript(`${forget} --dry-run -o json`)).slice(2))).toEqual({
+    dryRun: true,
+    effects: [effect],
+  })
+  expect(forgotten).toEqual([])
+})
+
+test('-n completes a name, and never changes or widens its meaning', async () => {
+  await inScript('volumes -n shop forget data --keep 0')
+  expect(await inScript(`${forget} -n office`)).toStartWith('2 skein: shop/data is not in the namespace office')
+  expect(await inScript('volumes restore --lost -n shop')).toStartWith('2 skein: -n needs a name')
+  expect(forgotten).toEqual(['shop/data'])
+})
