@@ -101,6 +101,12 @@ const remove: Subcommand<RunningNodeFlags> = {
     declareDataDirectory(command)
     command.argument('<id>', 'the ID in skein connect list')
   },
+  async preview(flags, [given]) {
+    const { profiles } = await askNode(flags, listCall)
+    return profiles
+      .filter(({ id }) => id === given || shortId(id) === given)
+      .map(({ id, user, state }) => `revoke and delete the profile ${shortId(id)} of ${user} (${state})`)
+  },
   async run(flags, [given = ''], context) {
     const profile = (await askNode(flags, listCall)).profiles.find(({ id }) => id === given || shortId(id) === given)
     if (!profile) throw new CommandError(`no profile has the ID ${given}: skein connect list shows the IDs`)

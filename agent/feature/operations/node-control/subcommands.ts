@@ -2,6 +2,7 @@ import { printable } from '../../../../mesh/logger/printable.ts'
 import { resultsTable } from '../../../framework/command/check-table.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, atNode, nodeLines, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { declareWait } from '../../../framework/command/standard-flags.ts'
 import { parseTime, timeForms } from '../../../framework/command/time.ts'
 import { CommandError, type Subcommand, usageStatus } from '../../../framework/command.ts'
 import { textLine } from '../../../framework/logging/text.ts'
@@ -71,10 +72,8 @@ const restart: Subcommand<RunningNodeFlags & { force?: boolean; wait?: boolean }
   summary: "restart a node's agent, while its pods keep running",
   examples: { 'skein node restart shop-2': 'Restart the agent, and wait until the node is ready.' },
   declare(command) {
-    command
-      .argument(...nameArgument)
-      .option('--force', 'also if the configuration has changed since the agent started')
-      .option('--no-wait', 'do not wait until the node is ready')
+    command.argument(...nameArgument).option('--force', 'also if the configuration has changed since the agent started')
+    declareWait(command, 'the node is ready', 'yes')
   },
   async run(flags, [name], context) {
     const target = targetOf(flags, name)

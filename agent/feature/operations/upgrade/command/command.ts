@@ -1,5 +1,6 @@
 import { pinned } from '../../../../framework/command/long-command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { declareWait } from '../../../../framework/command/standard-flags.ts'
 import type { CommandGroup, Subcommand } from '../../../../framework/command.ts'
 import { parseSigningKey } from '../../../../release/signature.ts'
 import { type Action, startUpgradeCall, steerUpgradeCall, trustCall, upgradeStatusCall } from '../model/rpc.ts'
@@ -8,7 +9,9 @@ import { follow, nodeTable, printOverview } from './progress.ts'
 import { startRemotely } from './remote-start.ts'
 import { readRelease, readText } from './source.ts'
 
-const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boolean; detach?: boolean }> = {
+const start: Subcommand<
+  RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boolean; detach?: boolean; wait?: boolean }
+> = {
   name: 'start',
   summary: 'roll a signed release out to all nodes',
   description:
@@ -21,7 +24,7 @@ const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boo
     command
       .argument('<file>', "the release's directory on this machine, a file in it, or its URL")
       .option('--dry-run', 'verify the release and show the order, but change nothing')
-      .option('--detach', 'do not wait for the rollout')
+      .option('--detach', 'the same as --no-wait')
       .option('--canary <node>', 'the node to upgrade first')
       .option('--ignore-windows', 'also restart nodes outside their maintenance windows')
       .option('--confirm-after <duration>', 'how long a rollback stays possible', defaultDurations.confirmAfter)
@@ -31,6 +34,7 @@ const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boo
         defaultDurations.healthTimeout,
       )
       .option('--min-healthy <duration>', 'how long a node must stay healthy', defaultDurations.minHealthy)
+    declareWait(command, 'the rollout stops', 'yes')
   },
   async run(flags, [source = ''], context) {
     const { directory, ...release } = await readRelease(source)
@@ -39,7 +43,7 @@ const start: Subcommand<RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boo
     const request = { spec, directory, isDryRun: dryRun }
     const remote = flags.remote && (await pinned(flags))
     const upgrade = await (remote ? startRemotely(remote, request, context) : askNode(flags, startUpgradeCall, request))
-    if (!dryRun && !detach) return follow(remote ?? flags, context, remote && upgrade)
+    if (!dryRun && (flags.wait ?? !detach)) return follow(remote ?? flags, context, remote && upgrade)
     if (!dryRun || context.output === 'json') printOverview(upgrade, context)
     else
       context.print(
@@ -83,13 +87,18 @@ const trust: Subcommand<RunningNodeFlags & { remove?: string }> = {
   },
 }
 
-function steering(action: Action, summary: string, effect: string): Subcommand<RunningNodeFlags> {
+function steering(action: Action, summary: string, effect: string): Subcommand<RunningNodeFlags & { wait?: boolean }> {
   return {
     name: action,
     summary,
     examples: { [`skein upgrade ${action}`]: effect },
-    async run(flags, _args, { print, output }) {
+    declare(command) {
+      if (action === 'resume' || action === 'rollback') declareWait(command, 'the rollout stops', 'no')
+    },
+    async run(flags, _args, context) {
+      const { print, output } = context
       await askNode(flags, steerUpgradeCall, { action })
+      if (flags.wait) return follow(flags, context)
       print(output === 'json' ? JSON.stringify({ action }) : `${effect} See skein upgrade status.`)
       return 0
     },
@@ -110,6 +119,12 @@ export const command: CommandGroup = {
     steering('resume', 'continue after a pause or a failure', 'The rollout continues, and failed nodes try again.'),
     steering('abort', 'end the rollout', 'The rollout ends, and upgraded nodes keep the new release.'),
     steering('rollback', 'return all nodes to their previous executable', 'The nodes go back one at a time.'),
-    steering('confirm', 'give up the rollback and allow new data formats', 'The upgrade becomes permanent.'),
+    {
+      ...steering('confirm', 'give up the rollback and allow new data formats', 'The upgrade becomes permanent.'),
+      async preview(flags) {
+        const { upgrade } = await askNode(flags, upgradeStatusCall)
+        return upgrade ? [`make release ${upgrade.version} permanent: skein upgrade rollback stops working`] : []
+      },
+    },
   ],
 }
