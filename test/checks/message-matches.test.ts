@@ -6,7 +6,7 @@ import { productFiles } from './syntax.ts'
 /** For each file: how many matches it may have, and why a code cannot replace them. */
 const exceptions: Record<string, [count: number, why: string]> = {
   // The one decoder of a format that is stored, or that nodes of earlier releases send.
-  'agent/feature/operations/alerts/legacy-sentences.ts': [
+  'agent/feature/operations/alerts/model/legacy-sentences.ts': [
     1,
     'nodes of earlier releases send their warnings as sentences',
   ],

@@ -5,7 +5,7 @@ import type { QuorumStatus } from '../../../framework/status.ts'
 import { type Acknowledgement, warningKey, warningName } from '../../../framework/warning.ts'
 import { maxAcknowledgements, selects, type WarningSelector } from './acknowledgement.ts'
 import type { AcknowledgementStore } from './acknowledgement-store.ts'
-import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
+import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 
 export interface AcknowledgeSources {
   store: Pick<AcknowledgementStore, 'list' | 'add' | 'remove'>

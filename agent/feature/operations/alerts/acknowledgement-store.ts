@@ -7,7 +7,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { settingsNamespace as namespace } from '../../../framework/settings.ts'
 import { type Acknowledgement, warningKey } from '../../../framework/warning.ts'
 import { acknowledgementsName as name, parseAcknowledgement } from './acknowledgement.ts'
-import { digestOf } from './digest.ts'
+import { digestOf } from './model/digest.ts'
 
 /** For this node's watch to deliver its own write. */
 const watchPatienceMs = 2000

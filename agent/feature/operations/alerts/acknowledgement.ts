@@ -1,7 +1,7 @@
 /** How an acknowledgement is stored, which warnings it is for, and when it ends. Pure. */
 import { field } from '../../../framework/request-schema.ts'
 import { type Acknowledgement, type WarningId, warningKey } from '../../../framework/warning.ts'
-import { type ClusterWarning, mayBeUnlisted } from './report.ts'
+import { type ClusterWarning, mayBeUnlisted } from './model/report.ts'
 
 /** What the user gave: a code, optionally narrowed. */
 export interface WarningSelector {

@@ -10,10 +10,10 @@ import {
   type Observation,
   pastIncidents,
 } from '../cluster-health/index.ts'
-import { type ActiveAlert, alertIdOf } from './alert.ts'
-import { digestOf } from './digest.ts'
-import type { Ledger, LedgerEntry } from './ledger.ts'
-import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
+import { type ActiveAlert, alertIdOf } from './model/alert.ts'
+import { digestOf } from './model/digest.ts'
+import type { Ledger, LedgerEntry } from './model/ledger.ts'
+import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 import type { ReportExchangeOptions } from './report-exchange.ts'
 
 export interface IncidentOptions extends ReportExchangeOptions {
@@ -92,7 +92,12 @@ export class Incidents {
         if (state === 'recovering' || !isEscalation(one, record, nowMs)) covered.add(alertIdOf(one.id))
       const id = alertIdOf(warningId)
       return {
-        ...{ id, code, subject, severity, remedy, since },
+        id,
+        code,
+        subject,
+        severity,
+        remedy,
+        since,
         text: `${title}: ${remedy}`,
         nodes: warningId.node ? [warningId.node] : [],
         title,

@@ -1,5 +1,5 @@
-import { type Alert, publicFields } from './alert.ts'
-import type { AlertChanges } from './debouncer.ts'
+import { type Alert, publicFields } from './model/alert.ts'
+import type { AlertChanges } from './model/debouncer.ts'
 
 /** The JSON that a webhook gets. Fields are only added. */
 export interface Notification {

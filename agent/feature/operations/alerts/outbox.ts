@@ -1,6 +1,6 @@
 import { linkedMembers, type Peer, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import type { AlertChanges, Debouncer } from './debouncer.ts'
+import type { AlertChanges, Debouncer } from './model/debouncer.ts'
 import type { Receiver } from './receiver.ts'
 
 /** The coordinator's state for one receiver. */

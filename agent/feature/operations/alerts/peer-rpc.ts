@@ -1,9 +1,9 @@
 import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
 import { deliveryMs, type Outcome } from './delivery.ts'
-import type { LedgerEntry } from './ledger.ts'
+import type { LedgerEntry } from './model/ledger.ts'
+import type { Report } from './model/report.ts'
 import type { Notification } from './notification.ts'
-import type { Report } from './report.ts'
 
 /** With the node's ledger, if its digest differs from the caller's. */
 export type Answer = Report & { ledger?: LedgerEntry[] }

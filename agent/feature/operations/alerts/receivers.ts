@@ -5,9 +5,9 @@ import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { decodeSecretData } from '../../../framework/settings.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import { receiverInvalid } from './model/warnings.ts'
 import { parseReceiver, type Receiver } from './receiver.ts'
 import { receiverSecrets } from './settings.ts'
-import { receiverInvalid } from './warnings.ts'
 
 const { namespace, type, prefix } = receiverSecrets
 

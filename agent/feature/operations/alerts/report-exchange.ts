@@ -6,9 +6,9 @@ import { linkedMembers, type Peer, type Peers } from '../../../framework/peer-rp
 import type { Warning } from '../../../framework/warning.ts'
 import { blamedNodes } from '../cluster-health/index.ts'
 import { isPublished } from './applications/warnings.ts'
-import type { Ledger, LedgerEntry } from './ledger.ts'
+import type { Ledger, LedgerEntry } from './model/ledger.ts'
+import { type Report, reportOf } from './model/report.ts'
 import { type Answer, changedCall, ledgerCall, reportCall } from './peer-rpc.ts'
-import { type Report, reportOf } from './report.ts'
 
 export interface ReportExchangeOptions {
   nodeName: string

@@ -1,7 +1,7 @@
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { Ledger } from './ledger.ts'
+import { Ledger } from './model/ledger.ts'
 
 /** This node's ledger and its file: `{"format":1,"lines":[...]}`. */
 export class StoredLedger extends Ledger {

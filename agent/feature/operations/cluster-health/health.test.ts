@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import storedLedger from '../../../../test/fixtures/alert-ledger-0.4.json'
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf, warningKey } from '../../../framework/warning.ts'
 import { diskSpaceLow, quorumLost, votersUnreachable } from '../../../node/status/warnings.ts'
@@ -10,7 +11,7 @@ import { type ClusterObjects, impactOf } from './incident/impact.ts'
 import type { Observation } from './incident/observation.ts'
 import { type IncidentRecord, IncidentRecorder, pastIncidents } from './incident/record.ts'
 import { clusterHealth } from './summary.ts'
-import { healthText } from './text.ts'
+import { healthText, pastText } from './text.ts'
 
 const time = '2027-03-01T02:14:00Z'
 const nowMs = Date.parse(time)
@@ -48,7 +49,10 @@ function seen(
 ): Observation {
   const { observer = 'o1' } = fields
   return {
-    ...{ observer, nowMs, hasQuorum: true, acknowledged: new Set() },
+    observer,
+    nowMs,
+    hasQuorum: true,
+    acknowledged: new Set(),
     nodes: names.map((name) => ({
       name,
       site: name.slice(0, -1),
@@ -69,7 +73,10 @@ const silent = (...names: string[]) => names.map((name) => nodeSilent(name))
 
 const stale = volumeCopyStale('shop/x', 'a2', 'incomplete')
 const dead = [
-  ...[nodeSilent('a2'), votersUnreachable(3, ['a2'], true), stale, volumePrimaryDead('shop/db', 'a2', true)],
+  nodeSilent('a2'),
+  votersUnreachable(3, ['a2'], true),
+  stale,
+  volumePrimaryDead('shop/db', 'a2', true),
   ...['shop/x', 'shop/y'].map((pvc) => volumeWithoutCopy(pvc, 0, 1)),
 ]
 const unrelated = [
@@ -137,6 +144,10 @@ test('both sides of a cut name the same incident, and it is listed once afterwar
   expect(pastIncidents(ended, () => false)).toMatchObject([{ kind: 'site-cut-off' }])
 })
 
+test('a server that is down is not recovering when the rest of its site fails too', () => {
+  expect(idsOf(seen(silent('a1', 'a2')), recorded(seen(dead)))).toEqual(['site-cut-off a'])
+})
+
 test('a node that does not report is not healthy', () => {
   expect(clusterHealth('shop', seen([], { uncertain: ['b2'] }), []).state).toBe('unknown')
 })
@@ -147,4 +158,14 @@ test('fifty servers, of which half are down, fit on one screen', () => {
   expect(healthText(health).split('\n').length).toBeLessThanOrEqual(30)
   expect(healthText(health)).toContain('and 17 more: see skein health --all')
   expect(healthText(health, true).match(/CRITICAL/g)).toHaveLength(25)
+})
+
+test('the records that commit 2f4b8b2d stored are still listed', () => {
+  const records = storedLedger.lines.flatMap(({ record }) => record ?? []) as IncidentRecord[]
+  expect(
+    pastText(
+      pastIncidents(records, () => true),
+      true,
+    ),
+  ).toMatch(/2m +critical +n3 is down\n +- the PVC/)
 })

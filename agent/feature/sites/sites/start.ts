@@ -8,11 +8,11 @@ import { gauge } from '../../../framework/metrics.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
 import type { DeclaredState } from '../../../framework/state/declaration.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
-import { homeOutlook } from './voter-advice.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {

@@ -41,7 +41,10 @@ export function describe(cause: Cause, consequences: readonly Symptom[]): Descri
   const place = code === 'site-cut-off' ? `the site ${subject}` : nodes[0]
   return {
     id: warningName(cause.warningId),
-    ...{ kind, code, subject, nodes },
+    kind,
+    code,
+    subject,
+    nodes,
     severity: !isRecovering || consequences.some(isCritical) ? 'critical' : 'warning',
     state: isRecovering ? 'recovering' : 'open',
     title: isRecovering ? `${place} is recovering` : title,
@@ -65,7 +68,10 @@ export function describeAlone(symptom: Symptom): Description {
   return {
     id: warningName(id),
     kind: 'other',
-    ...{ code, subject, severity, remedy },
+    code,
+    subject,
+    severity,
+    remedy,
     state: 'open',
     title: textOf(symptom),
     nodes: node ? [node] : [],

@@ -1,20 +1,11 @@
 /** Groups warnings and facts under their causes. Every warning ends up in exactly one incident. Pure. */
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
-import type { Incident } from '../shared/health.ts'
 import { type Cause, findCauses } from './causes.ts'
 import { describe, describeAlone } from './describe.ts'
 import { explains } from './explains.ts'
 import { beyondCut, isMove } from './impact.ts'
-import type { Observation, Symptom } from './observation.ts'
+import type { Group, Observation, Symptom } from './observation.ts'
 import type { IncidentRecord } from './record.ts'
-
-export interface Group {
-  incident: Incident
-  warningId: WarningId
-  failed: string[]
-  signs: Symptom[]
-  consequences: Symptom[]
-}
 
 /** A consequence may be noticed this long before its cause. An older problem has another cause. */
 const maxLeadMs = 60_000
@@ -24,7 +15,12 @@ const maxRecoveryMs = 10 * 60_000
 /** @param open the records of the incidents that are not resolved */
 export function groupIncidents(seen: Observation, open: readonly IncidentRecord[]): Group[] {
   const { nowMs, hasQuorum, nodes } = seen
-  const records = new Map(open.toSorted((a, b) => b.sinceMs - a.sinceMs).map((one) => [one.incident.id, one]))
+  // Both sides of a cut may have a record. The last one counts: that of the side with quorum, or else the oldest.
+  const records = new Map(
+    open
+      .toSorted((a, b) => Number(a.hadQuorum) - Number(b.hadQuorum) || b.sinceMs - a.sinceMs)
+      .map((one) => [one.incident.id, one]),
+  )
   const recordOf = (id: WarningId) => records.get(warningName(id))
   const active = findCauses(
     seen,
@@ -36,6 +32,7 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
   const allFailed = causes.flatMap(({ kind, failed }) => (kind === 'disk-full' ? [] : failed))
   const left = new Set(seen.symptoms).difference(new Set(active.flatMap(({ signs }) => signs)))
   const isAcknowledged = (id: WarningId) => seen.acknowledged.has(warningKey(id))
+  const listed = new Set(seen.symptoms.map(({ id }) => warningKey(id)))
   const groups = causes.flatMap((cause): Group[] => {
     const { kind, warningId, failed, signs } = cause
     const isRecovering = signs.length === 0
@@ -61,7 +58,8 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
     const facts = (hasQuorum ? impact.facts : [])
       .map((fact) => (isBeyondCut ? beyondCut(fact) : fact))
       .map((warning): Symptom => ({ id: { code: warning.code, subject: warning.subject }, warning, nodes: [] }))
-      .filter((fact) => belongs(fact) && !seen.symptoms.some(({ id }) => warningKey(id) === warningKey(fact.id)))
+      .filter((fact) => belongs(fact) && !listed.has(warningKey(fact.id)))
+    for (const { id } of facts) listed.add(warningKey(id))
     const consequences = [...explained, ...facts]
     if (isRecovering && consequences.every(({ warning }) => isMove(warning))) return []
     return [{ incident: { ...describe(cause, consequences), acknowledged }, warningId, failed, signs, consequences }]
@@ -83,9 +81,12 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
 
 /** Recorded causes that have ended recently. The view of the side that had quorum comes first. */
 function endedCauses(records: IncidentRecord[], active: readonly Cause[], nowMs: number): Cause[] {
+  // A node whose whole site has failed since is not recovering.
+  const isBack = (node: string) => !active.some(({ kind, failed }) => kind !== 'disk-full' && failed.includes(node))
   return records
     .filter(({ incident, clearedMs = nowMs }) => incident.kind !== 'other' && nowMs - clearedMs < maxRecoveryMs)
     .filter(({ incident }) => !active.some(({ warningId }) => warningName(warningId) === incident.id))
     .sort((a, b) => Number(b.hadQuorum) - Number(a.hadQuorum))
-    .map(({ incident, warningId, failed }) => ({ ...incident, warningId, failed, signs: [] }))
+    .map(({ incident, warningId, failed }) => ({ ...incident, warningId, failed: failed.filter(isBack), signs: [] }))
+    .filter(({ failed }) => failed.length > 0)
 }

@@ -1,4 +1,5 @@
 import type { Warning, WarningId } from '../../../../framework/warning.ts'
+import type { Incident } from '../shared/health.ts'
 
 export interface NodeFact {
   name: string
@@ -44,6 +45,15 @@ export interface Observation {
   /** The keys of the acknowledged warnings. */
   acknowledged: ReadonlySet<string>
   impact: ClusterFacts['impact']
+}
+
+/** An incident with the symptoms that it stands for. */
+export interface Group {
+  incident: Incident
+  warningId: WarningId
+  failed: string[]
+  signs: Symptom[]
+  consequences: Symptom[]
 }
 
 export function namesText(names: readonly string[], max = 3): string {

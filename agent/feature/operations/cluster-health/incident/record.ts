@@ -1,8 +1,7 @@
 /** When incidents began and ended. Pure. */
 import { type WarningId, warningKey } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
-import type { Group } from './group.ts'
-import type { Observation, Symptom } from './observation.ts'
+import type { Group, Observation, Symptom } from './observation.ts'
 
 /** One occurrence of an incident. Stored in the alert ledger and sent between nodes: fields are only added. */
 export interface IncidentRecord {

@@ -6,9 +6,9 @@ import type { ValidatingWebhook } from '../../../../../api/schema/generated/type
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
-import { missingServersAdvice } from '../voter-advice.ts'
 import { type CheckedSite, type ClusterFacts, isReported } from './facts.ts'
 import { type Finding, finding } from './finding.ts'
+import { missingServersAdvice } from './voter-advice.ts'
 
 /** The groups of the resources that a cut-off site writes. */
 const writtenResources = { pods: '', configmaps: '', secrets: '', deployments: 'apps', replicasets: 'apps' }

@@ -1,4 +1,4 @@
-import type { IncidentRecord } from '../cluster-health/index.ts'
+import type { IncidentRecord } from '../../cluster-health/index.ts'
 import type { TrackedAlert } from './alert.ts'
 import { digestOf } from './digest.ts'
 

@@ -1,7 +1,7 @@
 /** Turns the nodes' reports into alerts, and recognises the alerts that were already sent. Pure. */
-import { nodeSilent } from '../../../cluster/warnings.ts'
-import { type Severity, type Warning, type WarningId, warningIdOf, warningKey } from '../../../framework/warning.ts'
-import { isPublished } from './applications/warnings.ts'
+import { nodeSilent } from '../../../../cluster/warnings.ts'
+import { type Severity, type Warning, type WarningId, warningIdOf, warningKey } from '../../../../framework/warning.ts'
+import { isPublished } from '../applications/warnings.ts'
 import { digestOf } from './digest.ts'
 import { legacyAlertId, legacyLine } from './legacy-sentences.ts'
 import { isAlertedFromReports, type Report, silentNodes } from './report.ts'

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
-import type { Warning } from '../../../framework/warning.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { receiversOf } from '../receivers.ts'
+import { AlertingCluster, warningOf } from '../test/alerting-cluster.ts'
 import { alertOf } from './alert.ts'
 import { legacyAlertId, legacyFieldsOf } from './legacy-sentences.ts'
-import { receiversOf } from './receivers.ts'
-import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
 
 const manifest = warningOf('manifest-invalid', 'the manifest /m/a.yaml is not run: bad', { subject: '/m/a.yaml' })
 const port = (subject: string) =>

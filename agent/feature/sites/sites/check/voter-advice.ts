@@ -1,7 +1,7 @@
 /** Advice about where the voters are, which must be possible with the servers that exist. Pure. */
-import { isEdgeNode } from '../../../../api/object/edge-node.ts'
-import { siteOf } from '../../../../api/object/site.ts'
-import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 
 const peersBySite = (nodes: readonly Node[]) =>
   Map.groupBy(

@@ -1,4 +1,4 @@
-import { defineWarning } from '../../../framework/warning.ts'
+import { defineWarning } from '../../../../framework/warning.ts'
 
 export const receiverInvalid = defineWarning(
   {

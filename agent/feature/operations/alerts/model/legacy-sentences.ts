@@ -3,7 +3,7 @@
  * the words. This is the only place where words decide anything; it can be deleted when upgrades from those releases are no longer
  * supported. Until then, add to `rewordings` when you reword the start of a warning, or an upgrade repeats its open alert. Pure.
  */
-import type { Warning } from '../../../framework/warning.ts'
+import type { Warning } from '../../../../framework/warning.ts'
 import { digestOf } from './digest.ts'
 
 /** The fields of a report that those releases send and expect. */

@@ -1,9 +1,9 @@
 /** What nodes report to the node that coordinates alerts, and the warnings of the whole cluster that follow from it. Pure. */
 
-import { nodeSilent } from '../../../cluster/warnings.ts'
-import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../framework/warning.ts'
-import { withinShares } from '../../../framework/warning-shares.ts'
-import { componentStarting, featureFailed, moreInNamespace } from '../../../framework/warnings.ts'
+import { nodeSilent } from '../../../../cluster/warnings.ts'
+import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../../framework/warning.ts'
+import { withinShares } from '../../../../framework/warning-shares.ts'
+import { componentStarting, featureFailed, moreInNamespace } from '../../../../framework/warnings.ts'
 import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 

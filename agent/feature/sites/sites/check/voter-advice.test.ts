@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { siteLabel } from '../../../../api/object/site.ts'
+import { siteLabel } from '../../../../../api/object/site.ts'
 import { homeOutlook, missingServersAdvice } from './voter-advice.ts'
 
 const nodesOf = (names: string[]) => names.map((name) => ({ metadata: { name, labels: { [siteLabel]: name[0]! } } }))
