@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { closeSync, createReadStream, fstatSync, openSync, readSync, statSync } from 'node:fs'
 
 /** A packed join token is at the very end of the executable: the text, its length (2 bytes), and this magic string. */
 const mark = Buffer.from('SKEINTK1')
@@ -27,4 +27,10 @@ export function packedToken(executable: string): { text: string; sizeBytes: numb
   } finally {
     closeSync(fd)
   }
+}
+
+/** The bytes of an executable up to its token. */
+export function withoutToken(executable: string): AsyncIterable<Uint8Array> {
+  const sizeBytes = statSync(executable).size - (packedToken(executable)?.sizeBytes ?? 0)
+  return createReadStream(executable, { end: sizeBytes - 1, highWaterMark: 256 * 1024 })
 }

@@ -1,9 +1,15 @@
-import { appendFile, copyFile, type FileHandle } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { outputFile } from '../../framework/command/output-file.ts'
-import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { executableCall } from '../../framework/command/rpc.ts'
+import {
+  askNode,
+  declareDataDirectory,
+  nodeBytes,
+  type RunningNodeFlags,
+} from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
-import { packedToken, tokenTail } from '../../payload/packed-token.ts'
+import { tokenTail, withoutToken } from '../../payload/packed-token.ts'
 import { declareTokenFlags, type TokenFlags, tokenCall, tokenRequest } from './token-flags.ts'
 
 interface Flags extends RunningNodeFlags, TokenFlags {
@@ -11,7 +17,9 @@ interface Flags extends RunningNodeFlags, TokenFlags {
 }
 
 export const command: CommandModule<Flags> = {
-  description: 'The copy contains a new join token. Keep it secret: anyone who has it can join the cluster.',
+  description:
+    'The copy contains a new join token. Keep it secret: anyone who has it can join the cluster. With --node, the executable is downloaded from that node, and has its architecture.',
+  needsNode: true,
   examples: {
     'skein pack --out ./skein-join': 'Create a copy with which 16 servers can join within 24 hours.',
     'skein pack --out ./skein-join --uses 1 --ttl 1h': 'Create a copy for one server and one hour.',
@@ -21,13 +29,19 @@ export const command: CommandModule<Flags> = {
     declareTokenFlags(command, 16)
     declareDataDirectory(command)
   },
-  /** The copy is this executable with a token appended, which the loader ignores. Anyone who has it can join, hence mode 0700. */
+  /** The copy is an executable with a token appended, which the loader ignores. Anyone who has it can join, hence mode 0700. */
   async run(flags, _args, context) {
     const out = outputFile(flags.out)
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
     const { token, warning } = await askNode(flags, tokenCall(flags), tokenRequest(flags))
     if (warning) context.log.warn(warning)
-    await writeAtomically(out, (file, path) => copyWithToken(file, path, token), { sync: 'content' })
+    const fill = async (file: FileHandle): Promise<void> => {
+      if (flags.remote) context.log.info(`downloading the executable of ${flags.remote.node}`)
+      for await (const chunk of flags.remote ? nodeBytes(flags, executableCall) : withoutToken(process.execPath))
+        await file.writeFile(chunk)
+      await file.writeFile(tokenTail(token))
+    }
+    await writeAtomically(out, fill, { sync: 'content', mode: 0o700 })
     context.print(
       context.output === 'json'
         ? JSON.stringify({ file: out })
@@ -35,13 +49,4 @@ export const command: CommandModule<Flags> = {
     )
     return 0
   },
-}
-
-/** A copy of a packed executable gets the new token instead of the old one. */
-async function copyWithToken(file: FileHandle, path: string, token: string): Promise<void> {
-  await copyFile(process.execPath, path)
-  await file.chmod(0o700)
-  const endBytes = (await file.stat()).size - (packedToken(path)?.sizeBytes ?? 0)
-  await file.truncate(endBytes)
-  await appendFile(path, tokenTail(token))
 }

@@ -1,7 +1,7 @@
 import { type DeclaredCommand, isTargetFlag } from '../../framework/command/command-tree.ts'
 import { CommandError, usageStatus } from '../../framework/command.ts'
 
-const needsNoNode = ['completion', 'connect up', 'version']
+const needsNoNode = ['completion', 'connect up', 'version', 'volumes backup-password']
 
 const alternatives: Record<string, string> = {
   kubectl: 'install kubectl itself, and run skein connect up if you use a profile',

@@ -15,6 +15,17 @@ export async function pinned(flags: RunningNodeFlags): Promise<PinnedFlags> {
   return atNode(flags, flags.remote?.node ?? (await askNode(flags, nodeNameCall))) as PinnedFlags
 }
 
+/** For output that is one node's view: says which node responds, unless the user has chosen it. */
+export async function viewpoint(
+  flags: RunningNodeFlags & { node?: string },
+  { log }: CommandContext,
+): Promise<RunningNodeFlags> {
+  if (!flags.remote || flags.node !== undefined) return flags
+  const one = await pinned(flags)
+  log.info(`this is the view of ${one.remote.node}: choose another node with --node`)
+  return one
+}
+
 /** False if the cluster has refused a remote call. */
 export function isTransient(error: unknown): boolean {
   return !(error instanceof RemoteCallError) || error.code >= 500 || error.code === 429

@@ -64,12 +64,18 @@ async function read(file: FileHandle, offset: number, sizeBytes: number): Promis
   return buffer.subarray(0, bytesRead)
 }
 
+/** The whole file, whatever its position. */
+export async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; ; ) {
+    const bytes = await read(file, offset, maxChunkBytes)
+    if (bytes.length === 0) return
+    offset += bytes.length
+    yield bytes
+  }
+}
+
 async function measure(file: FileHandle): Promise<Content> {
   const hash = createHash('sha256')
-  for (let sizeBytes = 0; ; ) {
-    const bytes = await read(file, sizeBytes, maxChunkBytes)
-    if (bytes.length === 0) return { sizeBytes, sha256: hash.digest('hex') }
-    hash.update(bytes)
-    sizeBytes += bytes.length
-  }
+  for await (const bytes of chunksOf(file)) hash.update(bytes)
+  return { sha256: hash.digest('hex'), sizeBytes: (await file.stat()).size }
 }

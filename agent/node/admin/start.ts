@@ -9,12 +9,13 @@ import { forwardCall, serveForwardedCalls } from '../../framework/admin-api/forw
 import { handle, needsFullPeer } from '../../framework/admin-rpc.ts'
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import { runAs } from '../../framework/author/command-author.ts'
-import { nodeNameCall } from '../../framework/command/rpc.ts'
+import { executableCall, nodeNameCall } from '../../framework/command/rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { keyWriter } from '../../framework/state/store-keys.ts'
 import { UploadReceiver, uploadsIn } from '../../framework/upload/receive.ts'
+import { withoutToken } from '../../payload/packed-token.ts'
 import { auditRootCall } from './root-audit.ts'
 import { adminKeys } from './state.ts'
 
@@ -52,7 +53,11 @@ export async function start(node: Needs): Promise<Started<{ adminNode: AdminNode
   await uploads.sweep()
   return {
     gives: { adminNode },
-    admin: [handle(nodeNameCall, () => node.assignment.nodeName), ...uploads.handlers],
+    admin: [
+      handle(nodeNameCall, () => node.assignment.nodeName),
+      handle(executableCall, () => withoutToken('/proc/self/exe')),
+      ...uploads.handlers,
+    ],
     stop() {
       uploads.stop()
       return stop()

@@ -1,3 +1,4 @@
+import { viewpoint } from '../../../framework/command/long-command.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -11,7 +12,7 @@ const status: Subcommand<RunningNodeFlags> = {
     'skein oidc status': 'Check that this node reaches the providers. The exit status is 1 if there is a problem.',
   },
   async run(flags, _args, context) {
-    const result = await askNode(flags, statusCall)
+    const result = await askNode(await viewpoint(flags, context), statusCall)
     printResult(context, result, statusText(result))
     return result.problems.length > 0 || result.issuers.some(({ problem }) => problem) ? 1 : 0
   },

@@ -24,6 +24,12 @@ const targetCount = ({ node, site, allNodes }: TargetFlags): number =>
 
 export const hasTargets = (flags: TargetFlags): boolean => targetCount(flags) > 0
 
+export function assertTargets(flags: TargetFlags): void {
+  if (targetCount(flags) > 1) throw new CommandError('give only one of --node, --site and --all-nodes', usageStatus)
+  if (flags.remote && !hasTargets(flags))
+    throw new CommandError('name the nodes with --node, --site or --all-nodes', usageStatus)
+}
+
 export const pull: Subcommand<TargetFlags & { pullSecret?: string; now?: boolean }> = {
   name: 'pull',
   summary: 'fetch an image before pods need it',
@@ -75,6 +81,7 @@ export function removeOnNodes(
 }
 
 export async function previewRemoval(flags: TargetFlags & { untagged?: boolean }, names: string[]): Promise<string[]> {
+  assertTargets(flags)
   const { node, site, allNodes, untagged } = flags
   const nodes: NodeResult[] = hasTargets(flags)
     ? (await askNode(flags, imageTaskCall, { task: {}, node, site, allNodes })).nodes
@@ -99,7 +106,7 @@ async function runTask(
   context: CommandContext,
   text: (succeeded: NodeResult[]) => string,
 ): Promise<number> {
-  if (targetCount(flags) > 1) throw new CommandError('give only one of --node, --site and --all-nodes', usageStatus)
+  assertTargets(flags)
   const { node, site, allNodes } = flags
   const { nodes } = await askNode(flags, imageTaskCall, { task, node, site, allNodes })
   const succeeded = nodes.filter(({ error }) => error === undefined)

@@ -1,4 +1,5 @@
 import { printable } from '../../../../mesh/logger/printable.ts'
+import { viewpoint } from '../../../framework/command/long-command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
@@ -6,10 +7,11 @@ import { applyManifestCall, listManifestsCall } from './rpc.ts'
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
-  summary: "list this node's manifest files and whether they are applied",
+  summary: "list a node's manifest files and whether they are applied",
   examples: { 'skein manifests list': 'Show the state of each file, and any errors.' },
-  async run(flags, _args, { print, output }) {
-    const { directory, files } = await askNode(flags, listManifestsCall, {})
+  async run(flags, _args, context) {
+    const { print, output } = context
+    const { directory, files } = await askNode(await viewpoint(flags, context), listManifestsCall, {})
     const rows = files.map(({ file, state, node = '-', time = '-' }) => [file, state, node, time])
     const notes = files.flatMap(({ file, reason, orphans = [] }) => [
       ...(reason ? [`${file}: ${reason}`] : []),
@@ -27,10 +29,11 @@ const list: Subcommand<RunningNodeFlags> = {
 
 const apply: Subcommand<RunningNodeFlags> = {
   name: 'apply',
-  summary: "apply this node's version of a file, even if it is unchanged or held",
+  needsNode: true,
+  summary: "apply a node's version of a file, even if it is unchanged or held",
   examples: { 'skein manifests apply shop.yaml': 'Replace the version that another node applied.' },
   declare(command) {
-    command.argument('<file>', 'a file as skein manifests list shows it, or its absolute path')
+    command.argument('<file>', 'a file as skein manifests list shows it, or its absolute path on the node')
   },
   async run(flags, [file = ''], { print, output }) {
     const status = await askNode(flags, applyManifestCall, { file })

@@ -6,9 +6,13 @@ import { sizeText } from '../../../../api/schema/size-text.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
-import { streamAdmin } from '../../../framework/admin-socket/client.ts'
 import { outputFile } from '../../../framework/command/output-file.ts'
-import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import {
+  askNode,
+  declareDataDirectory,
+  nodeBytes,
+  type RunningNodeFlags,
+} from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
@@ -73,6 +77,8 @@ const list: Subcommand<DestinationFlags> = {
       .option(...credentialsFlag)
   },
   async run(flags, [directory], context) {
+    if (directory && flags.remote?.node)
+      throw new CommandError(`${directory} would be read from this machine: leave out either it or --node`)
     return show(directory ? await listIn(directory, flags) : await askNode(flags, listSnapshotsCall), context)
   },
 }
@@ -166,10 +172,10 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
   declare(command) {
     command.argument('<file>', 'file to write').option('--plain', "do not encrypt the cluster's keys")
   },
-  async run({ dataDir, plain = false }, [path = ''], context) {
+  async run(flags, [path = ''], context) {
+    const { plain = false } = flags
     const file = outputFile(path)
-    const { adminSocket } = dataDirectoryAt(resolve(dataDir))
-    const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, saveSnapshotCall, { plain }), file)
+    const sizeBytes = await writeSnapshot(nodeBytes(flags, saveSnapshotCall, { plain }), file)
     const isSealed = !plain
     context.print(
       context.output === 'json'

@@ -1,7 +1,7 @@
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
-import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../framework/command.ts'
 import { addCall, listCall, removeCall, type ZonePlace } from './rpc.ts'
 import { type ZoneReport, zoneState } from './shared/report.ts'
 
@@ -78,6 +78,8 @@ const add: Subcommand<RunningNodeFlags & AddFlags & { check: boolean }> = {
   },
   async run(flags, [zone = ''], context) {
     const { site, server, namespaces, addresses, keyFile } = flags
+    if (flags.remote && (site ?? flags.remote.node) === undefined && !/^local\.?$/i.test(zone))
+      throw new CommandError('this machine belongs to no site: name one with --site', usageStatus)
     const place = await askNode(flags, addCall, {
       zone,
       site,

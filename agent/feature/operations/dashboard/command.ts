@@ -1,3 +1,4 @@
+import { refusalOf } from '../../../framework/command/remote-call.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import {
   type CommandContext,
@@ -17,7 +18,8 @@ interface Flags extends RunningNodeFlags {
 
 const open: Subcommand<Flags> = {
   name: 'open',
-  summary: 'serve the web dashboard on this node, and print a sign-in link',
+  needsNode: true,
+  summary: 'serve the web dashboard on a node, and print a sign-in link',
   description:
     'The link works once, within five minutes. The node keeps serving the dashboard, also after a restart, until skein dashboard close.',
   examples: {
@@ -28,7 +30,7 @@ const open: Subcommand<Flags> = {
   declare(command) {
     command
       .option('--listen <address>', 'address to serve on from now on, such as 0.0.0.0:6480 (initially 127.0.0.1:6480)')
-      .option('--user <name>', 'user that the link signs in (default: admin)')
+      .option('--user <name>', 'user that the link signs in (default: the user of the kubeconfig, or admin on a node)')
       .option('--group <names...>', 'groups of that user (default: system:masters for admin, otherwise none)')
       .option('--close', 'the same as skein dashboard close')
   },
@@ -39,17 +41,21 @@ const open: Subcommand<Flags> = {
       }
       return closeDashboard(flags, context)
     }
-    const { listen, user = 'admin' } = flags
-    const groups = flags.group ?? (user === 'admin' ? ['system:masters'] : [])
+    const caller = flags.user === undefined ? await callerOf(flags) : undefined
+    const { listen, user = caller?.username ?? 'admin' } = flags
+    const groups = flags.group ?? caller?.groups ?? (user === 'admin' ? ['system:masters'] : [])
     const opened = await askNode(flags, openDashboardCall, { listen, user, groups })
-    context.print(context.output === 'json' ? JSON.stringify(opened, undefined, 2) : pageText(opened, user))
+    context.print(
+      context.output === 'json' ? JSON.stringify(opened, undefined, 2) : pageText(opened, user, flags.remote?.node),
+    )
     return 0
   },
 }
 
 const close: Subcommand<RunningNodeFlags> = {
   name: 'close',
-  summary: 'stop serving the web dashboard on this node, and end its sessions',
+  needsNode: true,
+  summary: 'stop serving the web dashboard on a node, and end its sessions',
   examples: { 'skein dashboard close': "Close the dashboard's port." },
   run: (flags, _args, context) => closeDashboard(flags, context),
 }
@@ -60,16 +66,34 @@ export const command: CommandGroup = {
   defaultSubcommand: 'open',
 }
 
+/** The user of the kubeconfig, so that changes in the dashboard are audited under that name too. */
+async function callerOf({ remote }: RunningNodeFlags): Promise<{ username: string; groups: string[] } | undefined> {
+  if (!remote || remote.isSocket) return undefined
+  const connection = await remote.connection()
+  const response = await connection.fetch('/apis/authentication.k8s.io/v1/selfsubjectreviews', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }),
+  })
+  if (!response.ok) throw await refusalOf(response, connection)
+  const { username, groups = [] } = Object(await response.json()).status.userInfo
+  return { username, groups: groups.filter((group: string) => group !== 'system:authenticated') }
+}
+
 async function closeDashboard(flags: RunningNodeFlags, context: CommandContext): Promise<number> {
   await askNode(flags, closeDashboardCall)
-  context.print(context.output === 'json' ? JSON.stringify({ links: [] }) : 'this node no longer serves the dashboard')
+  context.print(
+    context.output === 'json'
+      ? JSON.stringify({ links: [] })
+      : `${flags.remote?.node ?? 'this node'} no longer serves the dashboard`,
+  )
   return 0
 }
 
-function pageText({ links, fingerprint }: OpenedDashboard, user: string): string {
+function pageText({ links, fingerprint }: OpenedDashboard, user: string, node?: string): string {
   const { hostname, port } = new URL(links[0]!)
   const advice = fingerprint
     ? `The certificate is signed by the cluster's CA, so the browser shows a warning. Compare its SHA-256:\n${fingerprint}`
-    : `From another machine: connect with ssh -L ${port || 80}:${hostname}:${port || 80}, or run skein dashboard --listen 0.0.0.0`
+    : `${node ? `This address is only reachable on ${node}. ` : ''}From another machine: connect with ssh -L ${port || 80}:${hostname}:${port || 80}, or run skein dashboard --listen 0.0.0.0`
   return [...links, '', `The link signs you in as ${user}. It works once, within five minutes.`, advice].join('\n')
 }

@@ -6,10 +6,11 @@ import type { DataDirectory } from '../../../framework/data-directory.ts'
 import { release } from '../../../framework/release.ts'
 import { manifestPath } from '../../../payload/manifest.ts'
 import { readAgentSettings } from './agent-settings.ts'
+import { clusterReport } from './cluster-report.ts'
 import { fileTail, journalTail, programOutput } from './host-text.ts'
 import { loadRedactor } from './known-secrets.ts'
 import { type LogLimits, maxLogBytes, type Report } from './report.ts'
-import type { StateReader } from './state-reader.ts'
+import { StateReader } from './state-reader.ts'
 
 export interface Collection extends LogLimits {
   directory: DataDirectory
@@ -52,6 +53,11 @@ export async function collectReport(collection: Collection, state?: StateReader)
     report.notes.push('some Secrets may be unknown to the redaction: containerd.log is omitted; review agent.log')
   }
   return report
+}
+
+export async function collectCluster({ directory, configFile, agentPid }: Collection): Promise<Report> {
+  const state = new StateReader(directory)
+  return clusterReport(state, await loadRedactor(directory, readAgentSettings(configFile, agentPid), state))
 }
 
 const errorText = ({ message }: Error): string => `[${message}]\n`

@@ -9,8 +9,8 @@ import { tableText } from '../../../framework/command/table-text.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { release } from '../../../framework/release.ts'
-import { gather } from './gather.ts'
-import { maxLogBytes, type Report } from './report.ts'
+import { type LogLimits, maxLogBytes, type Report } from './report.ts'
+import { gatherRemotely } from './through-agent.ts'
 
 interface Flags extends RunningNodeFlags {
   out?: string
@@ -41,16 +41,10 @@ export const command: CommandModule<Flags> = {
     const createdAt = new Date().toISOString()
     const folder = `skein-support-${createdAt.replace(/[-:]|\.\d+/g, '')}`
     const file = resolve(flags.out ?? `${folder}.tar.gz`)
-    const directory = dataDirectoryAt(resolve(flags.dataDir))
-    const { logFile } = flags
     // Checked first, so that no metered traffic is wasted.
     if (existsSync(file)) throw new CommandError(`${file} already exists; choose another file with --out`)
     assertAccess(`${dirname(file)}/`, constants.W_OK, 'choose another file with --out')
-    assertAccess(directory.root, constants.R_OK, 'run the command as root on a node, or set --data-dir')
-    if (logFile !== undefined) assertAccess(logFile, constants.R_OK, 'check --log-file')
-
-    const configFile = context.configFile ?? defaultConfigFile()
-    const gathered = await gather({ ...limits, directory, configFile, logFile }, flags.node)
+    const gathered = await collect(flags, limits, context.configFile)
     const nodes = gathered.nodes.map(({ files: _, ...result }) => result)
     const summary = { createdAt, createdBy: release, ...limits, nodes, notes: gathered.cluster.notes }
     const below = (path: string, { files }: Report) =>
@@ -72,6 +66,19 @@ export const command: CommandModule<Flags> = {
     context.print(context.output === 'json' ? JSON.stringify({ file, sizeBytes, ...summary }) : lines.join('\n'))
     return 0
   },
+}
+
+async function collect(flags: Flags, limits: LogLimits, configFile?: string): ReturnType<typeof gatherRemotely> {
+  const { logFile } = flags
+  if (flags.remote) {
+    if (logFile === undefined) return gatherRemotely(flags, limits, flags.node)
+    throw new CommandError('--log-file works only on the node that has the file', usageStatus)
+  }
+  const directory = dataDirectoryAt(resolve(flags.dataDir))
+  assertAccess(directory.root, constants.R_OK, 'run the command as root on a node, or set --data-dir or --kubeconfig')
+  if (logFile !== undefined) assertAccess(logFile, constants.R_OK, 'check --log-file')
+  const { gather } = await import('./gather.ts')
+  return gather({ ...limits, directory, configFile: configFile ?? defaultConfigFile(), logFile }, flags.node)
 }
 
 function parseLogSize(text: string): number {

@@ -10,6 +10,11 @@ export const reportCall = adminCall('support-report', { node: field.string, ...l
   .logs('node')
   .returns<ReportResponse>()
 
+/** The names of all nodes, and the encoded summary of the cluster. */
+export const clusterReportCall = adminCall('support-cluster')
+  .withoutHistory()
+  .returns<{ names: string[]; base64: string }>()
+
 /** The parts of the state that a bundle summarizes, or needs for redaction. */
 export const statePrefixes = [
   'mesh/members/',

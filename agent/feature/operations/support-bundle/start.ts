@@ -14,8 +14,8 @@ import { networkTransportsCall } from '../../../network/rpc.ts'
 import type { Collection } from './collect.ts'
 import { entryPage } from './entry-page.ts'
 import { fetchReport, peerReportCall } from './peer-rpc.ts'
-import { type LogLimits, limitFields } from './report.ts'
-import { entriesCall, flushStoreCall, reportCall } from './rpc.ts'
+import { encodeReport, type LogLimits, limitFields } from './report.ts'
+import { clusterReportCall, entriesCall, flushStoreCall, reportCall } from './rpc.ts'
 
 interface Needs {
   options: { configFile?: string }
@@ -37,11 +37,11 @@ export async function start(node: Needs): Promise<Started> {
     )
   }
   let isCollecting = false
-  const ownReport = async (limits: LogLimits): Promise<Uint8Array> => {
+  const ownReport = async (limits: LogLimits, isCluster = false): Promise<Uint8Array> => {
     if (isCollecting) throw new AdminRefusal('the node is collecting another support bundle; try again in a minute')
     isCollecting = true
     try {
-      return await collectInThread(node, limits)
+      return await collectInThread(node, limits, isCluster)
     } finally {
       isCollecting = false
     }
@@ -54,6 +54,12 @@ export async function start(node: Needs): Promise<Started> {
       handle(entriesCall, ({ prefix, from }) => {
         if (node.cluster.store === undefined) throw new AdminRefusal(needsFullPeer)
         return entryPage(node.cluster.store, prefix, from)
+      }),
+      handle(clusterReportCall, async () => {
+        const report = await ownReport({ sinceMs: 0, logBytes: 0 }, true).catch(({ message }: Error) =>
+          encodeReport({ files: {}, notes: [`the files in cluster/ are missing: ${message}`] }),
+        )
+        return { names: peers.members().map(({ name }) => name), base64: Buffer.from(report).toString('base64') }
       }),
       handle(flushStoreCall, async () => node.cluster.store?.past.flush()),
       handle(reportCall, async ({ node: name, ...limits }, signal) => {
@@ -73,6 +79,7 @@ function valueOrError(value: Promise<unknown>): Promise<unknown> {
 async function collectInThread(
   { directory, options, running, cluster, log }: Needs,
   limits: LogLimits,
+  isCluster: boolean,
 ): Promise<Uint8Array> {
   const [status, network, flushed] = await Promise.all([
     valueOrError(running.status()),
@@ -94,7 +101,7 @@ async function collectInThread(
   )
   try {
     const late = () => new Error('the node did not finish its report within 70 s')
-    return await within(70_000, thread.call<Uint8Array>('collect', collection), late)
+    return await within(70_000, thread.call<Uint8Array>('collect', collection, isCluster), late)
   } finally {
     thread.terminate()
   }

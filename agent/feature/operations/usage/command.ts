@@ -1,3 +1,4 @@
+import { viewpoint } from '../../../framework/command/long-command.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -19,7 +20,10 @@ export const command: CommandModule<RunningNodeFlags & { node?: string; namespac
     const { node, namespace } = flags
     if (node !== undefined && namespace !== undefined)
       throw new CommandError('give either --node or --namespace', usageStatus)
-    const usage = await askNode(flags, usageCall, { node, namespace })
+    const usage = await askNode(namespace === undefined ? await viewpoint(flags, context) : flags, usageCall, {
+      node,
+      namespace,
+    })
     const rows = measures.flatMap((name) => {
       const values = usage.values[name]
       if (!values || name.endsWith('Capacity')) return []

@@ -1,3 +1,4 @@
+import { viewpoint } from '../../../framework/command/long-command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandContext, CommandGroup, Subcommand } from '../../../framework/command.ts'
@@ -14,7 +15,7 @@ const status: Subcommand<RunningNodeFlags> = {
   summary: "show the settings, this node's neighbours, and the nodes that are dead or cut off",
   examples: { 'skein failover status': 'Check that fast failover is enabled and that this node has neighbours.' },
   async run(flags, _args, context) {
-    const result = await askNode(flags, failoverStatusCall)
+    const result = await askNode(await viewpoint(flags, context), failoverStatusCall)
     context.print(context.output === 'json' ? JSON.stringify(result, undefined, 2) : statusText(result))
     return 0
   },

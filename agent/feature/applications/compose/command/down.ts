@@ -14,6 +14,7 @@ type Flags = ProjectFlags & { volumes?: boolean }
 export const command: CommandModule<Flags> = {
   description:
     'It removes all services of the project, in every profile. The namespace, bind-mounted files and objects that you created yourself always stay.',
+  needsNode: true,
   examples: {
     'skein down': 'Remove the project in this directory, and keep its data.',
     'skein down --project-name shop --volumes': 'Remove a project and its volumes. This needs no Compose file.',

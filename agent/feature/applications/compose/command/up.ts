@@ -4,7 +4,7 @@ import { maxRequestBytes } from '../../../../framework/admin-api/wire.ts'
 import { parseDuration } from '../../../../framework/command/duration.ts'
 import { askNode, nodeItems } from '../../../../framework/command/running-node.ts'
 import { declareWait } from '../../../../framework/command/standard-flags.ts'
-import { CommandError, type CommandModule } from '../../../../framework/command.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../../../framework/command.ts'
 import { convert, manifestsOf } from '../convert/convert.ts'
 import { loadProject } from '../file/project.ts'
 import type { Plan, TargetNode } from '../model/plan.ts'
@@ -24,7 +24,7 @@ interface Flags extends ProjectFlags {
 
 export const command: CommandModule<Flags> = {
   description:
-    'The project gets a namespace, and its services run on this node. Settings that Skein cannot honour are listed first. Run the command again to apply changes.',
+    'The project gets a namespace, and its services run on this node, or on --node. Settings that Skein cannot honour are listed first. Run the command again to apply changes.',
   examples: {
     'skein up compose.yaml': 'Start or update the project.',
     'skein up compose.yaml compose.prod.yaml --profile metrics --wait':
@@ -44,12 +44,16 @@ export const command: CommandModule<Flags> = {
   },
   async run(flags, args, context) {
     const timeoutMs = parseDuration('--timeout', flags.timeout)
-    const project = loadProject(projectOptions(flags, args), localHost())
-    const node = await askNode(flags, targetNodeCall).catch((error): TargetNode => {
-      if (!flags.print) throw error
+    const isUnplaced = flags.remote !== undefined && flags.remote.node === undefined
+    if (isUnplaced && !flags.print)
+      throw new CommandError('skein up acts on one node: name it with --node', usageStatus)
+    const project = loadProject(projectOptions(flags, args), { ...localHost(), remoteNode: flags.remote?.node })
+    const withoutNode = (error?: unknown): TargetNode => {
+      if (!flags.print || flags.remote?.node) throw error
       project.findings.add('note', '--print', "no node responded, so each nodeSelector has this machine's host name")
       return { name: hostname().toLowerCase() }
-    })
+    }
+    const node = isUnplaced ? withoutNode() : await askNode(flags, targetNodeCall).catch(withoutNode)
     const { plan, findings } = convert(project, node, flags.profile)
     for (const { level, place, message } of findings) process.stderr.write(`${level}: ${place}: ${message}\n`)
     if (flags.print) {

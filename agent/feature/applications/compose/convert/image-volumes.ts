@@ -1,4 +1,4 @@
-import { resolve } from 'node:path'
+import { resolve } from 'node:path/posix'
 import type { Container } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Plan, ServicePlan } from '../model/plan.ts'
 import { copyPodOf } from './one-off-pods.ts'

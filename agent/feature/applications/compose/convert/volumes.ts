@@ -1,4 +1,5 @@
 import type { Volume, VolumeMount } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Host } from '../file/project.ts'
 import { projectLabel } from '../model/plan.ts'
 import { definitionOf, identityOf, type ServiceContext } from './context.ts'
 import { objectName, shortHash } from './names.ts'
@@ -71,13 +72,16 @@ function mountOf(item: Setting, context: ServiceContext): Mount | undefined {
   return { source, at: { ...at, subPath }, copiesImage: !item.get('volume').get('nocopy').flag() && !subPath }
 }
 
-function bindOf(item: Setting, at: Mount['at'], { project, service }: ServiceContext): Mount | undefined {
+function bindOf(item: Setting, at: Mount['at'], { project, service, plan }: ServiceContext): Mount | undefined {
   const path = item.get('source').text() ?? item.fail('a bind mount needs a source')
   if (path.endsWith('/docker.sock')) return item.unsupported('Skein has no Docker socket, so it is not mounted')
   const options = item.get('bind')
   options.get('selinux').note('the files are not relabelled for SELinux')
-  if (!options.get('create_host_path').flag() && !project.host.kindOf(path))
-    item.fail(`${path} does not exist; create it, or set bind.create_host_path`)
+  checkRemotePath(item.get('source'), path, project.host)
+  if (!options.get('create_host_path').flag()) {
+    if (project.host.remoteNode !== undefined) plan.requiredPaths = [...(plan.requiredPaths ?? []), path]
+    else if (!project.host.kindOf(path)) item.fail(`${path} does not exist; create it, or set bind.create_host_path`)
+  }
   const propagation = options.get('propagation').choice(['private', 'rprivate', 'slave', 'rslave', 'shared', 'rshared'])
   let mountPropagation = propagation && !propagation.endsWith('private') ? 'HostToContainer' : undefined
   if (propagation?.endsWith('shared')) {
@@ -85,6 +89,15 @@ function bindOf(item: Setting, at: Mount['at'], { project, service }: ServiceCon
     else options.get('propagation').unsupported('mounts propagate to the host only with privileged: true')
   }
   return { source: { hostPath: { path } }, at: { ...at, mountPropagation } }
+}
+
+function checkRemotePath(setting: Setting, path: string, { remoteNode }: Host): void {
+  if (remoteNode === undefined) return
+  if (!path.startsWith('/'))
+    setting.fail(
+      `${path} is on this machine, but the service runs on ${remoteNode}; write an absolute path of that node, or use a named volume or configs`,
+    )
+  setting.note(`${path} is mounted from ${remoteNode}, not from this machine`)
 }
 
 function namedVolume(key: string, item: Setting, context: ServiceContext): VolumeSource {
@@ -102,8 +115,10 @@ function namedVolume(key: string, item: Setting, context: ServiceContext): Volum
   const path = options.get('device').text()
   // A bind mount has no file system type, and any other mount is reported below.
   options.get('type').skip()
-  if (path && /^(?:rw,)?r?bind(?:,rw)?$/.test(options.get('o').text() ?? ''))
+  if (path && /^(?:rw,)?r?bind(?:,rw)?$/.test(options.get('o').text() ?? '')) {
+    checkRemotePath(options.get('device'), path, context.project.host)
     return { hostPath: { path, type: 'Directory' } }
+  }
   options.unsupported(advice)
   return claim(name, context)
 }

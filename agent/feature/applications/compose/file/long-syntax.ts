@@ -1,20 +1,20 @@
 /** Rewrites short syntax as long syntax, and relative paths as absolute paths, so that files can be merged. */
-import { resolve } from 'node:path'
+import { resolve } from 'node:path/posix'
 import { ComposeError } from './findings.ts'
 import { listOf, Mapping, mappingOf, type Tree, textOf } from './tree.ts'
 
 type Locate = (path: string) => string
 
-/** Changes `document` in place. */
-export function expandDocument(document: Mapping, locate: Locate): void {
+/** Changes `document` in place. `locate` is for files that the command reads, and `locateMount` for paths on the node. */
+export function expandDocument(document: Mapping, locate: Locate, locateMount: Locate): void {
   for (const [name, service] of mappingOf(document.get('services'), 'services'))
-    expandService(mappingOf(service, `services.${name}`), `services.${name}`, locate)
+    expandService(mappingOf(service, `services.${name}`), `services.${name}`, locate, locateMount)
   for (const section of ['secrets', 'configs'])
     for (const [name, entry] of mappingOf(document.get(section), section))
       rewrite(mappingOf(entry, `${section}.${name}`), 'file', locate)
   for (const [name, entry] of mappingOf(document.get('volumes'), 'volumes')) {
     const options = mappingOf(entry, `volumes.${name}`).get('driver_opts')
-    if (options instanceof Mapping && String(options.get('o')).includes('bind')) rewrite(options, 'device', locate)
+    if (options instanceof Mapping && String(options.get('o')).includes('bind')) rewrite(options, 'device', locateMount)
   }
 }
 
@@ -28,7 +28,7 @@ export function longForm(item: Tree, key: string): Mapping {
   return item instanceof Mapping ? item : new Mapping([[key, item]])
 }
 
-function expandService(service: Mapping, place: string, locate: Locate): void {
+function expandService(service: Mapping, place: string, locate: Locate, locateMount: Locate): void {
   const each = (key: string, expand: (item: Tree, place: string) => Tree) => {
     if (service.has(key))
       service.set(
@@ -61,7 +61,7 @@ function expandService(service: Mapping, place: string, locate: Locate): void {
   each('volumes', (item, at) => {
     const entry = item instanceof Mapping ? item : expandVolume(textOf(item, at), at)
     rewrite(entry, 'target', (target) => (target.startsWith('/') ? resolve(target) : target))
-    return entry.get('type') === 'bind' ? rewrite(entry, 'source', locate) : entry
+    return entry.get('type') === 'bind' ? rewrite(entry, 'source', locateMount) : entry
   })
 }
 

@@ -1,5 +1,5 @@
 /** Finds and combines the files of a project. All I/O goes through `Host`. */
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, posix, resolve } from 'node:path'
 import { parseEnvFile } from './env-file.ts'
 import { ComposeError, Findings } from './findings.ts'
 import { interpolate, type Scope } from './interpolation.ts'
@@ -8,6 +8,8 @@ import { merge } from './merge.ts'
 import { listOf, Mapping, mappingOf, parseTrees, textOf } from './tree.ts'
 
 export interface Host {
+  /** The node that runs the project, if it is not this machine. */
+  remoteNode?: string
   directory: string
   environment: ReadonlyMap<string, string>
   kindOf(path: string): 'file' | 'directory' | undefined
@@ -93,9 +95,22 @@ function overrideOf(file: string, host: Host): string[] {
 function readDocuments(file: string, source: Source): Mapping[] {
   const documents = parseTrees(source.host.text(file), file, (text, place) => interpolate(text, place, source))
   const home = () => source.variable('HOME') ?? '/root'
-  for (const document of documents)
-    expandDocument(document, (path) => resolve(source.directory, path.replace(/^~(?=\/|$)/, home)))
+  const locate = (path: string): string => resolve(source.directory, path.replace(/^~(?=\/|$)/, home))
+  const locateMount = (path: string): string =>
+    source.host.remoteNode === undefined ? locate(path) : remoteMount(path, file, source.host)
+  for (const document of documents) expandDocument(document, locate, locateMount)
   return documents
+}
+
+/** A path that means this machine is not made absolute, so the conversion refuses it unless another file overrides it. */
+function remoteMount(path: string, file: string, host: Host): string {
+  if (!host.text(file).includes(path)) {
+    for (const name of ['PWD', 'HOME']) {
+      const value = host.environment.get(name)
+      if (value && `${path}/`.startsWith(`${value}/`)) return `$${name}${path.slice(value.length)}`
+    }
+  }
+  return path.startsWith('/') ? posix.resolve(path) : path
 }
 
 function loadFiles(files: string[], source: Source, depth: number): Mapping {

@@ -37,6 +37,8 @@ export interface ServicePlan {
 export interface Plan {
   namespace: string
   directory: string
+  /** Sources of bind mounts that must exist, and that a command on another machine cannot check. */
+  requiredPaths?: string[]
   claims: PersistentVolumeClaim[]
   /** Objects that the user must have created. */
   external: { kind: string; name: string; key?: string }[]

@@ -14,6 +14,7 @@ const object = <Kind>() => field.record((value) => value) as Field<Kind>
 const plan: Field<Plan> = field.object({
   namespace: field.string,
   directory: field.string,
+  requiredPaths: field.optional(field.array(field.string)),
   claims: field.array(object<Plan['claims'][number]>()),
   external: field.array(field.object({ kind: field.string, name: field.string, key: field.optional(field.string) })),
   services: field.array(object<Plan['services'][number]>()),

@@ -1,3 +1,4 @@
+import { exists } from 'node:fs/promises'
 import type { Client } from '../../../../../api/client/client.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
@@ -20,6 +21,9 @@ export async function* up(
   signal: AbortSignal,
 ): AsyncGenerator<Progress> {
   const { plan } = request
+  for (const path of plan.requiredPaths ?? [])
+    if (!(await exists(path)))
+      throw new AdminRefusal(`${path} does not exist on ${node.name}; create it, or set bind.create_host_path`)
   const project = new StoredProject(client, plan.namespace, request.timeoutMs, signal)
   const before = await project.objects()
   const origin = { node: node.name, directory: request.isNamed ? undefined : plan.directory }

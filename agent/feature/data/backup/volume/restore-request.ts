@@ -22,6 +22,7 @@ export async function* restore(engine: Engine, request: RestoreRequest, signal: 
   const included = claim ? [] : context.volumes().filter(({ isExcluded }) => !isExcluded)
   const claims = claim ? [claim] : included.filter((volume) => restores.isLost(volume)).map((volume) => volume.claim)
   for (const one of claims) {
+    signal.throwIfAborted()
     const volume = to ? undefined : volumeOf(context, one, 'restore its backup into a new PVC with --to')
     try {
       const name = await placeOf(engine, nodes, { ...request, claim: one }, volume)

@@ -26,8 +26,6 @@ import {
   listBackupsCall,
   passwordFilesCall,
   planForgetCall,
-  restoreCall,
-  restoreWithOptionsCall,
   unlockCall,
   verifyCall,
   volumeScheduleCall,
@@ -36,6 +34,7 @@ import { settingsObject, settingsSchema } from './model/settings.ts'
 import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
 import { backUpStream, restoreJob } from './peer-rpc.ts'
+import { restoreHandlers } from './restore/detached.ts'
 import { backupRounds, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
 import { serveStores } from './store/peer-rpc.ts'
@@ -192,11 +191,9 @@ function adminHandlers(
     handle(backUpCall, async function* ({ claim }, signal) {
       yield* (await requests()).backUp(await open(), claim, signal)
     }),
-    ...[restoreCall, restoreWithOptionsCall].map((call) =>
-      handle(call, async function* (request, signal) {
-        yield* (await restoreRequests()).restore(await open(), request, signal)
-      }),
-    ),
+    ...restoreHandlers(context.log, async function* (request, signal) {
+      yield* (await restoreRequests()).restore(await open(), request, AbortSignal.any([signal, context.signal]))
+    }),
     handle(verifyCall, async function* ({ claim }) {
       yield* (await requests()).verify(await open(), claim)
     }),

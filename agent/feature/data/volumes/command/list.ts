@@ -1,3 +1,4 @@
+import { pinned } from '../../../../framework/command/long-command.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import { CommandError, type Subcommand } from '../../../../framework/command.ts'
@@ -15,8 +16,9 @@ export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
   declare(command) {
     command.option('--node <name>', 'ask only this node (default: all full peers)')
   },
-  async run(flags, _args, context) {
-    const { node } = flags
+  async run(given, _args, context) {
+    const { node } = given
+    const flags = given.remote ? await pinned(given) : given
     const { folders } = await askNode(flags, listVolumesCall)
     // The running node may be of an older release than this command.
     const without =
@@ -32,8 +34,9 @@ export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
       : requests[0])
     const overview = listing && (await requests[1].catch(without('usage and copies')))
     const rows = folders.map((folder) => [folder.path, folder.state, claimText(folder)])
-    const none = overview?.summaries.length ? '' : 'this node has no volume folders'
-    const own = rows.length === 0 ? none : tableText(['FOLDER', 'STATE', 'PVC'], rows)
+    const none = overview?.summaries.length ? '' : `${flags.remote?.node ?? 'this node'} has no volume folders`
+    const title = flags.remote ? `On ${flags.remote.node}:\n` : ''
+    const own = rows.length === 0 ? none : title + tableText(['FOLDER', 'STATE', 'PVC'], rows)
     const text = paragraphs([
       node === undefined || node === listing?.self ? own : '',
       ...(listing ? clusterSections(listing, overview) : []),

@@ -10,6 +10,7 @@ import { purge, undelete } from './trash.ts'
 
 const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
   name: 'manifest',
+  needsNode: true,
   summary: 'print a PV and a PVC that make an orphaned folder usable again',
   examples: {
     'skein volumes manifest pvc-5d41402a | kubectl create -f -': 'Give the folder back to the PVC that had it.',

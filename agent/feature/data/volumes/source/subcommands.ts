@@ -53,6 +53,7 @@ const convert: Subcommand<RunningNodeFlags & { class?: string; size?: string; ca
 
 const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; fromOrphan?: string; class?: string }> = {
   name: 'clone',
+  needsNode: true,
   summary: 'copy a replicated volume, or a diverged version of it, into a new PVC on this node',
   examples: {
     'skein volumes clone shop/data --to data-test': 'Copy the current data.',

@@ -1,5 +1,7 @@
 /** What the subcommands share. */
+
 import type { Command } from 'commander'
+import { pinned } from '../../../../../framework/command/long-command.ts'
 import type { RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
 import { type CommandContext, CommandError } from '../../../../../framework/command.ts'
 import { isRepositoryPath } from '../model/backup.ts'
@@ -17,8 +19,12 @@ export function declareUnlock(command: Command): Command {
   )
 }
 
-export async function unlock(flags: UnlockFlags): Promise<void> {
-  if (flags.recoveryKeyFile) await (await import('./password.ts')).unlockBackups(flags, flags.recoveryKeyFile)
+/** Returns the flags for further calls, because only one node gets the passwords. */
+export async function unlock(flags: UnlockFlags): Promise<RunningNodeFlags> {
+  if (!flags.recoveryKeyFile) return flags
+  const target = flags.remote ? await pinned(flags) : flags
+  await (await import('./password.ts')).unlockBackups(target, flags.recoveryKeyFile)
+  return target
 }
 
 export function checked<Claim extends string | undefined>(claim: Claim): Claim {

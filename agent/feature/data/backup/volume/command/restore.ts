@@ -1,9 +1,11 @@
+import { pinned } from '../../../../../framework/command/long-command.ts'
 import { nodeItems } from '../../../../../framework/command/running-node.ts'
 import { isBareDate, parseTime, timeForms } from '../../../../../framework/command/time.ts'
 import { CommandError, type Subcommand } from '../../../../../framework/command.ts'
 import { isRepositoryPath } from '../model/backup.ts'
 import { restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
+import { restoreRemotely } from './remote-restore.ts'
 
 type RestoreFlags = UnlockFlags &
   Partial<Record<'to' | 'asOf' | 'id' | 'class' | 'size' | 'rate' | 'node', string>> &
@@ -68,9 +70,12 @@ export const restore: Subcommand<RestoreFlags> = {
       allowsRecreatedNamespace: flags.allowRecreatedNamespace,
       asOfMs: asOf === undefined ? undefined : parseAsOf(asOf),
     }
-    await unlock(flags)
+    const target = await unlock(flags)
     const call = (node ?? replace ?? partial) ? restoreWithOptionsCall : restoreCall
-    const outcomes = await follow(nodeItems(flags, call, request), 'restored from', 'no volume is lost', context)
+    const updates = flags.remote
+      ? restoreRemotely(await pinned(target), request, context)
+      : nodeItems(flags, call, request)
+    const outcomes = await follow(updates, 'restored from', 'no volume is lost', context)
     return outcomes.some(({ problem }) => problem) ? 1 : 0
   },
 }

@@ -41,8 +41,7 @@ const backups: Subcommand<UnlockFlags> = {
     declareUnlock(command).argument('[pvc]', claimHelp)
   },
   async run(flags, [claim], context) {
-    await unlock(flags)
-    const listing = await askNode(flags, listBackupsCall, { claim: checked(claim) })
+    const listing = await askNode(await unlock(flags), listBackupsCall, { claim: checked(claim) })
     context.print(context.output === 'json' ? JSON.stringify(listing) : listingText(listing))
     return listing.problems.length === 0 ? 0 : 1
   },
@@ -81,7 +80,8 @@ function keepOf(flags: { keep: string }): number {
 
 const forget: Subcommand<RunningNodeFlags & { keep: string }> = {
   name: 'forget',
-  summary: "permanently remove backups of a volume from this node's destinations",
+  needsNode: true,
+  summary: "permanently remove backups of a volume from a node's destinations",
   examples: {
     'skein volumes forget shop/data --keep 0': 'Remove all backups of this PVC and of earlier PVCs of its name.',
   },
@@ -106,6 +106,7 @@ const forget: Subcommand<RunningNodeFlags & { keep: string }> = {
 
 const password: Subcommand<{ recoveryKeyFile: string; keyId?: string; snapshotsCredentials?: string }> = {
   name: 'backup-password',
+  isLocal: true,
   summary: 'print the password with which plain restic reads the backups',
   examples: {
     'skein volumes backup-password /mnt/usb/skein --recovery-key-file /root/key':

@@ -90,9 +90,11 @@ export const restoreCall = adminCall('volume-restore', {
   /** Restores the intact files of a damaged backup. */
   isPartial: optionalSwitch,
   allowsRecreatedNamespace: optionalSwitch,
+  /** With this ID, the restore outlasts the connection. */
+  job: optionalText,
 })
   .delegableInDashboard('claim', 'to', 'id')
-  .logs('claim', 'to', 'id', 'storageClass', 'size', 'rate', 'node')
+  .logs('claim', 'to', 'id', 'storageClass', 'size', 'rate', 'node', 'job')
   .streams<Update>()
 
 /** The same call under a name that a running agent of release 0.3.0 refuses, because it would ignore the newer fields. */
@@ -101,6 +103,16 @@ export const restoreWithOptionsCall: typeof restoreCall = {
   name: 'volume-restore-with-options',
   policy: { logged: restoreCall.policy.logged },
 }
+
+/** `seen` is the number of outcomes that the caller has. */
+export const followRestoreCall = adminCall('volume-restore-follow', { job: field.string, seen: field.number })
+  .reads()
+  .streams<Update>()
+
+export const cancelRestoreCall = adminCall('volume-restore-cancel', { job: field.string })
+  .withoutHistory()
+  .logs('job')
+  .returns<void>()
 
 export type RestoreRequest = RequestOf<typeof restoreCall>
 
