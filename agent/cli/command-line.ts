@@ -11,6 +11,7 @@ import type { CommandEntry } from '../framework/command.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { leadsToJournal } from '../framework/logging/journal.ts'
 import { openLogger } from '../framework/logging/logging.ts'
+import { isClientBuild } from '../framework/release.ts'
 import { protectArguments } from './clients/arguments.ts'
 import { applyConfiguration } from './configured-flags.ts'
 import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
@@ -97,7 +98,9 @@ function failureLine(error: Error): string {
   const message = error.message.replace(': Was there a typo in the url or port?', '')
   const isDenied = ['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')
   const isOthers = isDenied || error instanceof UnsafeFileError
-  return isOthers && process.getuid!() !== 0 ? `run it as root, for example with sudo (${message})` : message
+  return isOthers && !isClientBuild && process.getuid!() !== 0
+    ? `run it as root, for example with sudo (${message})`
+    : message
 }
 
 /** commander writes its suggestion on a second line, and begins with "error:". */

@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { addCommand } from '../framework/command/command-tree.ts'
 import type { CommandName } from '../framework/command.ts'
+import { isClientBuild } from '../framework/release.ts'
 
 interface Task {
   title: string
@@ -61,6 +62,7 @@ const tasks: readonly Task[] = [
 
 /** With no more commands than this, the first screen lists them all. */
 const fewCommands = 16
+const notOnFirstScreen = isClientBuild ? ['install', 'kubectl'] : []
 
 function entryNamed(table: readonly CommandName[], word: string): CommandName | undefined {
   return table.find(({ name, aliases }) => name === word || aliases?.includes(word))
@@ -83,7 +85,7 @@ export function listCommands(program: Command, table: readonly CommandName[], sh
 function firstScreen(table: readonly CommandName[]): string {
   const rows = tasks.flatMap(({ title, everyday }) =>
     Object.entries(everyday)
-      .filter(([word]) => entryNamed(table, word))
+      .filter(([word]) => entryNamed(table, word) && !notOnFirstScreen.includes(word))
       .map(([word, summary], index) => `${(index === 0 ? title : '').padEnd(14)}${word.padEnd(11)}${summary}`),
   )
   return `Usage: skein <command> [options]

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { createSigningKey } from '../../test/fixtures/signed-release.ts'
 import { output, run } from '../../test/lab/command.ts'
+import { clientTargets } from '../executable/client.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { assembleRelease } from './assemble.ts'
 
@@ -38,7 +39,23 @@ async function release({ version = '1.10.0', key = 'key', targets = both, status
     writeFileSync(`${outfile}.cdx.json`, '{}')
     writeFileSync(join(dirname(outfile), `skein_${version}_${debianNames[target].architecture}.deb`), '')
   }
-  await assembleRelease({ folder, keyFile: join(root, key), version, commit: 'abc', targets, build, saveInputs })
+  // The installer must not take a client for the executable.
+  const clients = {
+    targets: clientTargets,
+    build(_target: string, outfile: string) {
+      for (const suffix of ['', '.cdx.json']) writeFileSync(outfile + suffix, '{}')
+    },
+  }
+  await assembleRelease({
+    folder,
+    keyFile: join(root, key),
+    version,
+    commit: 'abc',
+    targets,
+    build,
+    clients,
+    saveInputs,
+  })
   return { folder, url: `${server.url}${name}` }
 }
 

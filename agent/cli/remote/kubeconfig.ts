@@ -98,7 +98,8 @@ function readKubeconfig(path: string): Section {
     merge: true,
     logLevel: 'error',
   })
-  if (document.errors[0]) throw new CommandError(`${path}:${document.errors[0].linePos?.[0].line}: invalid YAML`)
+  if (document.errors[0])
+    throw new CommandError(`${path}:${document.errors[0].linePos?.[0].line}: invalid YAML (${document.errors[0].code})`)
   let fields: unknown
   try {
     fields = document.toJS() ?? {}
