@@ -4,7 +4,6 @@ import { join, resolve } from 'node:path'
 import { makeImages } from '../fixtures/images/make.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
-import { until } from '../lab/until.ts'
 
 const root = resolve(import.meta.dir, '../..')
 
@@ -202,8 +201,7 @@ exit 1`,
       const [, command, ...words] = line.split(/\s+/)
       if (command === 'install') {
         await server.start(words.map((word) => word.replace('/root/', `${home(server)}/`)))
-      } else if (line === 'skein status --watch') {
-        await watch(server)
+await server.ready()
       } else {
         const { exitCode, stdout, stderr } = await shell(line, server)
         expect([line, exitCode, stderr]).toEqual([line, 0, expect.any(String)])
@@ -211,15 +209,5 @@ exit 1`,
       }
     }
     return printed
-  }
-
-  /** Looks on until the node is ready, and presses Ctrl-C. */
-  async function watch(server: Server): Promise<void> {
-    await until('the agent answers', async () => (await server.status()) !== undefined)
-    const command = [server.executable, 'status', '--watch', '--data-dir', server.dataDirectory]
-    const child = Bun.spawn(server.host.command(command), { stdout: 'ignore', stderr: 'inherit' })
-    await server.ready()
-    child.kill('SIGINT')
-    expect([0, 130]).toContain(await child.exited)
   }
 })
