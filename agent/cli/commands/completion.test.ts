@@ -61,7 +61,7 @@ function describeShell(shell: keyof typeof askers): void {
 
   test.each([
     ['nod', ['node']],
-    ['node ', ['admit', 'list', 'rejoin', 'remove', 'voters']],
+    ['node ', ['admit', 'check', 'list', 'logs', 'rejoin', 'remove', 'restart', 'voters']],
     ['completion ', ['bash', 'fish', 'zsh']],
     ['--output js', ['json']],
     ['status --output ', ['json', 'text']],
