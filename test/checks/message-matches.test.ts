@@ -25,6 +25,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
     2,
     "Kubernetes' decoding errors name the field only in the message",
   ],
+  'agent/feature/operations/evidence/agent-run.ts': [1, "the kernel's log"],
   'agent/feature/data/disk-health/kernel-log.ts': [2, "the kernel's log"],
   'agent/feature/data/history/commands/api-transports.ts': [1, "kubectl's standard error"],
   'agent/feature/network/ingress/haproxy/haproxy.ts': [

@@ -30,7 +30,10 @@ export function logText(lines: string): string {
 
 /** The lines in the last 32 KiB of a CRI log, which hold at least one whole entry. Partial entries are joined. */
 export function lastLogLines(file: string): string[] {
-  const entries = readTail(file, 32 * 1024).matchAll(/^\S+ std(?:out|err) ([FP]) ([^\n]*)/gm)
-  const text = [...entries].map(([, tag, part]) => (tag === 'F' ? `${part}\n` : part)).join('')
+  let text = ''
+  for (const entry of readTail(file, 32 * 1024).split('\n')) {
+    const [, stream, tag, ...words] = entry.split(' ')
+    if (stream === 'stdout' || stream === 'stderr') text += words.join(' ') + (tag === 'F' ? '\n' : '')
+  }
   return text === '' ? [] : Bun.stripANSI(text).trimEnd().split('\n')
 }

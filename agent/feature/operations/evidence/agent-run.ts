@@ -55,12 +55,11 @@ export async function endingOf(
 ): Promise<Ending> {
   if (previous.ending) return previous.ending
   if (previous.bootId !== current.bootId) return { cause: 'power', atMs: nowMs, lines: [] }
-  for (const [line, seconds, pid] of (await readKernelLog()).matchAll(
-    /^\[ *([\d.]+)\].{0,80} Killed process (\d+) .*/gm,
-  )) {
+  for (const line of (await readKernelLog()).split('\n')) {
+    const seconds = Number.parseFloat(line.slice(1))
     // An earlier process may have had the same ID.
-    if (Number(pid) === previous.pid && Number(seconds) >= previous.uptimeSeconds)
-      return { cause: 'oom', atMs: nowMs - (current.uptimeSeconds - Number(seconds)) * 1000, lines: [line] }
+    if (line.includes(`Killed process ${previous.pid} `) && seconds >= previous.uptimeSeconds)
+      return { cause: 'oom', atMs: nowMs - (current.uptimeSeconds - seconds) * 1000, lines: [line] }
   }
   return { cause: 'killed', atMs: nowMs, lines: [] }
 }

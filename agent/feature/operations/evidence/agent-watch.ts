@@ -8,7 +8,7 @@ const sendTimeoutMs = 2000
 
 function linesWith(error: unknown): string[] {
   if (error === undefined) return recentLogLines()
-  const frames = error instanceof Error ? (error.stack?.match(/^ +at .*/gm) ?? []) : []
+  const frames = error instanceof Error ? (error.stack?.split('\n').slice(String(error).split('\n').length) ?? []) : []
   return [...recentLogLines(), String(error), ...frames.slice(0, 8)]
 }
 
