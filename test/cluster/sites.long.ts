@@ -73,6 +73,8 @@ test('a cut-off site is shown, can still list the sites, and can be given up', a
   await using browser = await openBrowser(office.host)
   const visit = await Visit.open(browser, await pageLink(office))
   await visit.sees('the site shop (n3, n4) is cut off')
+  await visit.go('sites/shop')
+  await visit.sees('Unknown', 'tr:has-text("till")')
   await visit.go('servers')
   await visit.sees('Cut off', '.map')
   await office.ask('site', 'lost', 'shop')

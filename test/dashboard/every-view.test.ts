@@ -176,7 +176,7 @@ test('one site is the start page; fifty sites are a list, with the troubled ones
   await visit.sees('No server is in this site.')
   await visit.go('servers')
   await visit.sees('Rollback from 9.0.0: Progressing; s1 is restarting')
-  problems.push(...(await visit.inspect('fifty-servers')))
+  await visit.sees('1 Trial, 98 Pending')
   expect([...problems, ...visit.complaints]).toEqual([])
   await visit.close()
 })

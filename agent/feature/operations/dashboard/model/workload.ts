@@ -18,6 +18,7 @@ export const rolloutTones = {
   stopped: 'quiet',
   done: 'quiet',
   scheduled: 'quiet',
+  unknown: 'quiet',
 } as const satisfies Record<string, Tone>
 
 export interface Rollout {

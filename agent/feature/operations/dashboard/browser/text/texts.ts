@@ -205,6 +205,7 @@ export const texts = {
     stopped: 'Stopped',
     done: 'Done',
     scheduled: 'Scheduled',
+    unknown: 'Unknown',
   },
   kinds: {
     core: 'core',

@@ -38,6 +38,12 @@ function sharesOf(workload: Workload, siteByNode: Map<unknown, string>): (Worklo
   })
 }
 
+/** The pods of a site that is cut off may well be running. */
+const asUnknown = (workload: Workload): Workload => ({
+  ...workload,
+  rollout: { state: 'unknown', wanted: 0, ready: 0, updated: 0 },
+})
+
 /** Servers and workloads are watched, so they can make the last reported state worse. */
 function stateOf(servers: Server[], workloads: Workload[], reported: Site['state'] = 'unknown'): Site['state'] {
   const has = (wanted: Server['state']): boolean => servers.some(({ state }) => state === wanted)
@@ -55,7 +61,8 @@ export function sitesOf(allServers: Server[], allWorkloads: Workload[], health?:
     .map(([name, servers]): Site => {
       const workloads = groups.size === 1 ? allWorkloads : shares.filter(({ site }) => site === name)
       const reported = groups.size === 1 ? health : health?.sites.find((site) => site.name === name)
-      return { name, servers, workloads, state: stateOf(servers, workloads, reported?.state) }
+      const state = stateOf(servers, workloads, reported?.state)
+      return { name, servers, state, workloads: state === 'cut-off' ? workloads.map(asUnknown) : workloads }
     })
     .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
 }

@@ -5,6 +5,7 @@ import { uplinksOf } from '../../model/site.ts'
 import type { AdminResponse } from '../cluster/admin.ts'
 import { useMesh } from '../cluster/mesh.ts'
 import { useServers } from '../cluster/servers.ts'
+import { disconnection } from '../cluster/streams.ts'
 import { useWorkloads } from '../cluster/workloads.ts'
 import { featureViews } from '../extension/installed.ts'
 import { useLive } from '../state/live.ts'
@@ -128,7 +129,7 @@ export function Sites() {
   const { servers, isLoading, error } = useServers()
   const { workloads } = useWorkloads(useLive(chosenNamespace))
   const health = useHealth(servers.map(({ site, state }) => site + state).join())
-  const sites = sitesOf(servers, workloads, health.value)
+  const sites = sitesOf(servers, workloads, useLive(disconnection) ? undefined : health.value)
   const wanted = view === 'sites' ? id : undefined
   if (wanted === undefined && sites.length > 1) return <SiteList {...{ sites, health }} />
   const site = sites.find(({ name }) => name === (wanted ?? name))
