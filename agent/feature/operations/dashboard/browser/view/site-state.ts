@@ -1,6 +1,6 @@
 /** Divides servers and workloads into sites, and judges each site. Pure. */
 import { siteLabel } from '../../../../../../api/object/site.ts'
-import type { ClusterHealth, SiteHealth } from '../../../cluster-health/shared/health.ts'
+import type { ClusterHealth, Incident, SiteHealth } from '../../../cluster-health/shared/health.ts'
 import type { Server } from '../../model/server.ts'
 import { byName, rolloutInSite } from '../../model/site.ts'
 import { podSpecOf } from '../../model/workload.ts'
@@ -65,4 +65,11 @@ export function sitesOf(allServers: Server[], allWorkloads: Workload[], health?:
       return { name, servers, state, workloads: state === 'cut-off' ? workloads.map(asUnknown) : workloads }
     })
     .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
+}
+
+/** An incident about a workload names no site. It affects the sites in which that workload is unhealthy. */
+export function affects({ sites, subject }: Incident, { name, workloads }: Site): boolean {
+  const subjectOf = ({ kind, object: { metadata } }: Workload): string =>
+    `${metadata.namespace}/${kind.kind.toLowerCase()}/${metadata.name}`
+  return sites.includes(name) || workloads.some((one) => !isHealthy(one) && subjectOf(one) === subject)
 }

@@ -18,7 +18,7 @@ import { Badge } from '../widget/indicators.tsx'
 import { Card, Empty, Failure, Heading, Notes } from '../widget/layout.tsx'
 import { LinkTable } from './mesh.tsx'
 import { ServerList } from './node-table.tsx'
-import { isHealthy, type Site, sitesOf, siteTones } from './site-state.ts'
+import { affects, isHealthy, type Site, sitesOf, siteTones } from './site-state.ts'
 import { TrafficTable } from './traffic-table.tsx'
 import { SiteWorkloads } from './workloads.tsx'
 
@@ -99,7 +99,7 @@ function SiteList({ sites, health }: HealthProps & { sites: Site[] }) {
 function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: boolean }) {
   const { view } = useMesh()
   const scope = { site: site.name, nodes: site.servers.map(({ key }) => key) }
-  const incidents = health.value?.incidents.filter(({ sites }) => isOnly || sites.includes(site.name))
+  const incidents = health.value?.incidents.filter((incident) => isOnly || affects(incident, site))
   return (
     <>
       <Heading
