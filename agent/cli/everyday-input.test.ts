@@ -3,6 +3,7 @@ import { closeSync, fchmodSync, fstatSync, mkdirSync, mkdtempSync, openSync, rmS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { timeOf } from '../feature/access/audit/command.ts'
+import { serverUrl } from '../feature/access/users/index.ts'
 import { listSnapshotsCall, takeSnapshotCall } from '../feature/data/backup/rpc.ts'
 import { parseAsOf } from '../feature/data/backup/volume/command/restore.ts'
 import { type AdminHandler, AdminRegistry, handle } from '../framework/admin-rpc.ts'
@@ -10,7 +11,7 @@ import { serveAdmin } from '../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
 import { importImagesCall } from '../worker/rpc.ts'
 import { runCommandLine } from './command-line.ts'
-import { hideFromOthers, serverUrl } from './commands/kubeconfig.ts'
+import { hideFromOthers } from './commands/kubeconfig.ts'
 
 const { root, run, adminSocket } = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-input-')))
 mkdirSync(run)

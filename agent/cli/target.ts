@@ -1,7 +1,7 @@
 /** Decides whether a command works on this machine's node, on another node, or through a kubeconfig. */
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { ClusterConnection } from '../framework/command/cluster-connection.ts'
+import type { ClusterConnection, EntryChoice } from '../framework/command/cluster-connection.ts'
 import { type DeclaredCommand, isTargetFlag } from '../framework/command/command-tree.ts'
 import type { RemoteTarget } from '../framework/command/remote-call.ts'
 import { CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
@@ -44,12 +44,23 @@ export function applyTarget(
   if (!usesApi && node === undefined) return undefined
   if (module.needsNode && flags.node === undefined)
     throw new CommandError(`skein ${command.path} acts on one node: name it with --node`, usageStatus)
+  let entry: EntryChoice | undefined
   const connect = async (): Promise<ClusterConnection> =>
     usesApi
-      ? (await import('./remote/connection.ts')).connectToCluster({ kubeconfig, context }, env)
+      ? (await import('./remote/connection.ts')).connectToCluster({ kubeconfig, context, entry }, env)
       : (await import('../framework/command/running-node.ts')).socketConnection(dataDir)
   let opened: Promise<ClusterConnection> | undefined
-  flags.remote = { node, isSocket: !usesApi, connection: () => (opened ??= connect()) } satisfies RemoteTarget
+  const reconnect = async (choice = entry): Promise<void> => {
+    await (await opened?.catch(() => undefined))?.close()
+    opened = undefined
+    entry = choice
+  }
+  flags.remote = {
+    node,
+    reconnect,
+    isSocket: !usesApi,
+    connection: () => (opened ??= connect()),
+  } satisfies RemoteTarget
   // Otherwise, code that opens the data directory would silently work on the wrong node.
   Object.defineProperty(flags, 'dataDir', {
     enumerable: false,
@@ -57,5 +68,5 @@ export function applyTarget(
       throw new CommandError(`skein ${command.path} needs the node's own files for this: run it there as root`)
     },
   })
-  return { [Symbol.asyncDispose]: async () => (await opened?.catch(() => undefined))?.close() }
+  return { [Symbol.asyncDispose]: () => reconnect() }
 }

@@ -42,7 +42,7 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
     expect(await untilLines(a, 'records', 3)).toEqual(['volume-4711', 'stop', 'volume-4711'])
     expect(await a.kubectl(['logs', 'records'])).toContain('logged-4711')
     await a.kubectl(['apply', '-f', '-'], { stdin: markerManifest('later', 'a') })
-    await site.enable(b, 'neighbour', '--no-wipe')
+    await site.enable(a, 'neighbour', '--no-wipe', '--node', 'b')
     await untilLines(a, 'later', 1)
     for (const server of [a, b]) await server.powerOff()
     expect(await countOnDisk(a.dataDirectory, markers)).toEqual([0, 0, 0])

@@ -10,6 +10,7 @@ import {
   type VotersView,
   votersCall,
 } from '../../cluster/rpc.ts'
+import { chooseEntryNode } from '../../feature/access/keys/index.ts'
 import {
   askNode,
   declareDataDirectory,
@@ -51,6 +52,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
       .option('--force', 'remove it even if it has the newest or only data of a volume, or pods that cannot move')
   },
   async preview(flags, [name = '']) {
+    await chooseEntryNode(flags, { avoided: [name] })
     const members = [...(await askNode(flags, listNodesCall)), ...(await askNode(flags, listAwaitedCall))]
     const member = members.find((node) => node.name === name)
     // With --drain, the command also finishes a removal that was interrupted.
@@ -72,6 +74,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const timeoutMs = flagDurationMs(timeout ?? '10m')
     if (timeoutMs === undefined)
       throw new CommandError(`--timeout ${timeout}: expected a duration such as 10m`, usageStatus)
+    await chooseEntryNode(flags, { avoided: [name] })
     const isText = context.output !== 'json'
     if (drain) {
       for await (const step of nodeItems(flags, drainAndRemoveCall, { name, force, timeoutMs })) {

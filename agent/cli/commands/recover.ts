@@ -27,13 +27,16 @@ export const command: CommandModule<RecoverFlags> = {
         usageStatus,
       )
     }
+    // Without quorum, another node may have no link to this node.
+    await flags.remote?.reconnect?.({ preferred: flags.remote.node })
     const outlook = await askNode(flags, recoveryPreviewCall)
     assertNoQuorum(outlook)
     context.print(warning(outlook))
     const clusterName = flags.clusterName ?? (await askForName())
     await askNode(flags, recoverCall, { clusterName })
+    const restart = flags.remote ? `skein node restart ${flags.remote.node}` : 'systemctl restart skein'
     context.print(
-      'the recovery runs at the next start of this node: restart it now (systemctl restart skein). The recovery is cancelled if quorum returns before the restart, or after one hour',
+      `the recovery runs at the next start of this node: restart it now (${restart}). The recovery is cancelled if quorum returns before the restart, or after one hour`,
     )
     return 0
   },

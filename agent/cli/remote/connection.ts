@@ -2,12 +2,13 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { OutboundError } from '../../../mesh/outbound/failure.ts'
-import type { ClusterConnection } from '../../framework/command/cluster-connection.ts'
+import type { ClusterConnection, EntryChoice } from '../../framework/command/cluster-connection.ts'
 import { CommandError } from '../../framework/command.ts'
 import { credentialsOf } from './credentials.ts'
 import { endpointOf } from './endpoint.ts'
 import { selectContext } from './kubeconfig.ts'
 import { type Environment, kubeconfigFiles } from './kubeconfig-files.ts'
+import { ownCertificate } from './own-certificate.ts'
 import { profileTunnel } from './profile.ts'
 
 /**
@@ -15,7 +16,7 @@ import { profileTunnel } from './profile.ts'
  * Bun's fetch is not used, because it has no deadline for connecting alone.
  */
 export async function connectToCluster(
-  selection: { kubeconfig?: string; context?: string },
+  selection: { kubeconfig?: string; context?: string; entry?: EntryChoice },
   env: Environment,
   connectTimeoutMs = 30_000,
 ): Promise<ClusterConnection> {
@@ -26,12 +27,16 @@ export async function connectToCluster(
   const { url } = endpoint
   const renew = () => credentialsOf(context.user, context.cluster, env)
   let latest = Promise.resolve(await renew())
-  const tunnel = await profileTunnel(context, await latest, env)
+  const tunnel = await profileTunnel(context, await latest, env, selection.entry)
   const name = `${context.name} (${tunnel ? `the profile ${context.userFile.file}` : url.origin})`
+  const pem = context.user.contents('client-certificate')
   const closed = new AbortController()
   return {
     name,
     namespace: context.namespace,
+    server: url.href.replace(/\/$/, ''),
+    profileNodes: tunnel?.nodeKeys,
+    certificate: pem ? ownCertificate(context.user.file, context.name, pem) : undefined,
     async fetch(path, init = {}) {
       latest = latest.then((known) => (known.expiresMs > Date.now() ? known : renew()), renew)
       const credentials = await latest

@@ -6,6 +6,7 @@ import {
   loadApiTunnel,
   type ProfileExtension,
 } from '../../feature/network/connect/index.ts'
+import type { EntryChoice } from '../../framework/command/cluster-connection.ts'
 import type { Credentials } from './credentials.ts'
 import type { SelectedContext } from './kubeconfig.ts'
 import type { Environment } from './kubeconfig-files.ts'
@@ -15,6 +16,7 @@ export async function profileTunnel(
   { cluster, userFile }: SelectedContext,
   { cert: certificate, key: keyPem }: Credentials,
   env: Environment,
+  entry?: EntryChoice,
 ): Promise<ApiTunnel | undefined> {
   const extension = userFile.extension(extensionName) as ProfileExtension | undefined
   if (!extension || !certificate || !keyPem || cluster.text('proxy-url')) return undefined
@@ -27,5 +29,5 @@ export async function profileTunnel(
   const api = apiAddressOf(replaced?.server ?? cluster.text('server'))
   if (!isOwnUser || !api) return undefined
   const { openApiTunnel } = await loadApiTunnel()
-  return openApiTunnel({ path: userFile.file, certificate, keyPem, extension }, api, env)
+  return openApiTunnel({ path: userFile.file, certificate, keyPem, extension }, api, env, entry)
 }

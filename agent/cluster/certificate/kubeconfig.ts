@@ -11,6 +11,8 @@ export interface KubeconfigRequest {
   siteServer?: string
   user: string
   groups: string[]
+  /** The default namespace of the contexts. */
+  namespace?: string
   nowMs: number
   lifetimeMs: number
   /** Data for other programs, which kubectl ignores. */
@@ -38,6 +40,7 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
   await request.record(certificate.certificatePem)
   const base64 = (text: string) => Buffer.from(text).toString('base64')
   const context = `${user}@${clusterName}`
+  const identity = { user, ...(request.namespace && { namespace: request.namespace }) }
   const kubeconfig = {
     apiVersion: 'v1',
     kind: 'Config',
@@ -51,7 +54,7 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
         },
       },
     ],
-    contexts: [{ name: context, context: { cluster: clusterName, user } }],
+    contexts: [{ name: context, context: { cluster: clusterName, ...identity } }],
     users: [
       {
         name: user,
@@ -67,7 +70,7 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
     // kubectl sorts clusters by name, and scripts read the first one.
     const name = `${clusterName}-site`
     kubeconfig.clusters.push({ name, cluster: { ...kubeconfig.clusters[0]!.cluster, server: request.siteServer } })
-    kubeconfig.contexts.push({ name: 'site', context: { cluster: name, user } })
+    kubeconfig.contexts.push({ name: 'site', context: { cluster: name, ...identity } })
   }
   return `${writeYaml(kubeconfig)}\n`
 }

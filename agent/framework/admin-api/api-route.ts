@@ -28,7 +28,8 @@ export function adminRoute(self: AdminNode): Delegate {
         throw apiErrorOf(refusal)
       }
       running.add(tenant, 1)
-      const parts = call.run(authorOf(user.name, name, headers), signal, (failure) => {
+      const author = { ...authorOf(user.name, name, headers), certificateId: user.credential?.id }
+      const parts = call.run(author, signal, (failure) => {
         running.add(tenant, -1)
         finish(failure)
       })

@@ -14,13 +14,13 @@ const purpose = 'admin-call'
 export async function* forwardCall(
   { tunnels, members }: Omit<Peers, 'links'>,
   { name, fields, node }: Required<CallRequest>,
-  { user, command, session }: CommandAuthor,
+  { user, command, session, certificateId = '' }: CommandAuthor,
   signal: AbortSignal,
 ): AsyncGenerator<Part> {
   const peer = members().find((member) => member.name === node)
   if (!peer) throw new AdminRefusal(`no node is named ${node}: see skein node list`)
   const tunnel = await tunnels
-    .open(peer.key, { purpose, metadata: { name, user, command, session } })
+    .open(peer.key, { purpose, metadata: { name, user, command, session, certificateId } })
     .catch((error) => {
       if (!(error instanceof UnknownPurposeError))
         throw new ApiError(503, 'ServiceUnavailable', `${node} cannot be reached: see skein health`)
@@ -66,7 +66,7 @@ async function* partsFor(self: AdminNode, tunnel: Tunnel, metadata: Record<strin
     checkRequestSize(sizeBytes)
     chunks.push(chunk)
   }
-  const author: CommandAuthor = { user, command, session }
+  const author: CommandAuthor = { user, command, session, certificateId: metadata.certificateId }
   // The sender writes the history, because this node may be an edge node, or about to restart.
   const call = prepareCall({ ...self, record: undefined }, { name, fields: decodeRequest(Buffer.concat(chunks)) })
   yield* call.run(author, closed.signal)

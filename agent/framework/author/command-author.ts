@@ -11,6 +11,8 @@ export const rootUserName = 'skein:root'
 
 export interface CommandAuthor {
   user: string
+  /** The ID of the client certificate with which the user called. */
+  certificateId?: string
   /** Such as `snapshot schedule`. */
   command: string
   /** The same for all calls of one command. */
@@ -47,6 +49,9 @@ export async function* streamAs<T>(author: CommandAuthor | undefined, items: Asy
     }
   }
 }
+
+/** The caller of the running admin call. */
+export const currentAuthor = (): CommandAuthor | undefined => scopes.getStore()?.author
 
 /** For work that a command only sets off, and for writes that name their author themselves. */
 export function outsideCommand<T>(work: () => T): T {

@@ -3,7 +3,7 @@ import { printable } from '../../../mesh/logger/printable.ts'
 import { callsPath, decodeResponse, encodeRequest, type Part } from '../admin-api/wire.ts'
 import { commandHeaders } from '../admin-socket/client.ts'
 import { CommandError } from '../command.ts'
-import type { ClusterConnection } from './cluster-connection.ts'
+import type { ClusterConnection, EntryChoice } from './cluster-connection.ts'
 
 /** Where a command's calls go, if not to the node on this machine. */
 export interface RemoteTarget {
@@ -13,6 +13,8 @@ export interface RemoteTarget {
   isSocket: boolean
   /** Connects on first use. */
   connection(): Promise<ClusterConnection>
+  /** Closes the connection, so that the next call reads the kubeconfig again. Without a choice, the last choice stays. */
+  reconnect?(entry?: EntryChoice): Promise<void>
 }
 
 /** A call has failed. `code` is an HTTP status: after 502 the outcome is unknown, and 503 may pass. */

@@ -10,6 +10,8 @@ export interface Exposure {
   stolen: string[]
   /** The node on which the command was given. It is trusted even if it joined after `sinceMs`. */
   orderedOn: PeerKey
+  /** The ID of the client certificate that was issued for giving the command. It is not suspended. */
+  keptCertificate?: string
 }
 
 /** The running or last rotation. */

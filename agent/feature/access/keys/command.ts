@@ -1,15 +1,11 @@
+import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
-import type { RotationPhase } from '../../../../mesh/identity/keys/rotation-record.ts'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { realPathOf } from '../../../cluster/node-record.ts'
-import {
-  askNode,
-  declareDataDirectory,
-  nodeItems,
-  type RunningNodeFlags,
-} from '../../../framework/command/running-node.ts'
+import { outputFile } from '../../../framework/command/output-file.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { declareWait } from '../../../framework/command/standard-flags.ts'
 import { parseTime, timeForms } from '../../../framework/command/time.ts'
 import {
@@ -19,16 +15,13 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../../framework/command.ts'
+import { defaultDataDirectory } from '../../../framework/data-directory.ts'
 import { flagDurationMs } from '../../../framework/duration.ts'
-import {
-  admitCall,
-  keyStatusCall,
-  type RotateRequest,
-  retireKeysCall,
-  rotateKeysCall,
-  watchRotationCall,
-} from './rpc.ts'
-import { phaseTexts } from './shared/key-status.ts'
+import { chooseEntryNode } from './entry-node.ts'
+import { follow } from './follow.ts'
+import { finishLockout, prepareLockout } from './lockout.ts'
+import { recordOwnCertificate } from './renewal.ts'
+import { admitCall, keyStatusCall, type RotateRequest, retireKeysCall, rotateKeysCall } from './rpc.ts'
 import { statusText } from './status-text.ts'
 
 interface RotateFlags extends RunningNodeFlags {
@@ -72,18 +65,25 @@ const rotate: Subcommand<RotateFlags> = {
     declareWait(command, 'the new keys are in use', 'yes')
   },
   async preview(flags) {
+    const isLockout = flags.stolen || flags.exposed
+    const entry = isLockout && (await chooseEntryNode(flags, { avoided: flags.stolen, distrustsCache: true }))
     await askNode(flags, rotateKeysCall, { ...requestOf(flags), isDryRun: true })
     const { active } = await askNode(flags, keyStatusCall)
     return [
       ...(flags.stolen ?? []).map((name) => `permanently remove the node ${name}, with any data that only it has`),
       `replace key set ${active}; kubeconfigs and tokens that depend on it stop working when it is retired`,
+      ...(entry ? ['replace the certificate in your kubeconfig, and revoke its copies'] : []),
       ...(flags.recoveryKeyFile ? ['use a new recovery key for encrypted disks and new snapshots'] : []),
     ]
   },
   async run(flags, _, context) {
     const request = requestOf(flags)
+    const isLockout = request.isExposed || request.stolen.length > 0
+    if (flags.recoveryKeyFile !== undefined) assertUsable(flags, flags.recoveryKeyFile)
+    if (isLockout && flags.remote?.isSocket === false)
+      request.keptCertificate = await prepareLockout(flags, context, request)
+    else await recordOwnCertificate(flags)
     if (flags.recoveryKeyFile !== undefined) {
-      assertOutside(flags.dataDir, flags.recoveryKeyFile)
       await askNode(flags, rotateKeysCall, { ...request, isDryRun: true })
       request.recoveryPublicKey = await saveRecoveryKey(resolve(flags.recoveryKeyFile))
     }
@@ -96,10 +96,11 @@ const rotate: Subcommand<RotateFlags> = {
     for (const warning of warnings) context.log.warn(warning)
     if (flags.recoveryKeyFile !== undefined) {
       context.log.warn(
-        `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new snapshots and all encrypted disks: move it off this server now, and keep any previous key for older snapshots`,
+        `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new snapshots and all encrypted disks: move it off this machine now, and keep any previous key for older snapshots`,
       )
     }
-    if (flags.wait !== false) await follow(flags, context, flags.stolen || flags.exposed ? 'complete' : 'switched')
+    if (flags.wait !== false) await follow(flags, context, isLockout ? 'complete' : 'switched')
+    if (flags.wait !== false && request.keptCertificate) await finishLockout(flags, context)
     return printStatus(flags, context)
   },
 }
@@ -121,6 +122,7 @@ const retire: Subcommand<RunningNodeFlags & { wait?: boolean }> = {
     return ['permanently retire the old keys', ...oldKeyUsers.map((user) => `lock out ${user}`)]
   },
   async run(flags, _, context) {
+    await recordOwnCertificate(flags)
     await askNode(flags, retireKeysCall)
     if (flags.wait !== false) await follow(flags, context, 'complete')
     return printStatus(flags, context)
@@ -159,8 +161,12 @@ function requestOf({ stolen = [], exposed = false, force, since, retireAfter }: 
   return { stolen, isExposed: exposed, isForced: force, sinceMs, retireAfterMs }
 }
 
-/** An encrypted data directory would lock its own key in. */
-function assertOutside(dataDir: string, file: string): void {
+function assertUsable(flags: RunningNodeFlags, file: string): void {
+  if (existsSync(outputFile(file)))
+    throw new CommandError(`--recovery-key-file ${file} already exists: specify a new file`)
+  if (flags.remote?.isSocket === false) return
+  // An encrypted data directory would lock its own key in.
+  const dataDir = flags.remote ? defaultDataDirectory : flags.dataDir
   if (!`${realPathOf(dirname(resolve(file)))}/`.startsWith(`${realPathOf(resolve(dataDir))}/`)) return
   throw new CommandError(
     `--recovery-key-file ${file} is in the data directory, and would be lost with it: choose another place`,
@@ -175,20 +181,9 @@ async function saveRecoveryKey(path: string): Promise<string> {
     await writeFile(path, `${text}\n`, { flag: 'wx', mode: 0o600, flush: true })
     await syncDirectory(dirname(path))
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException
-    throw new CommandError(
-      `--recovery-key-file ${path} ${code === 'EEXIST' ? 'already exists: specify a new file' : `cannot be written: ${message}`}`,
-    )
+    throw new CommandError(`--recovery-key-file ${path} cannot be written: ${(error as Error).message}`)
   }
   return publicKey
-}
-
-async function follow(flags: RunningNodeFlags, { print, output }: CommandContext, until: RotationPhase): Promise<void> {
-  if (output === 'text') print('The rotation continues if you interrupt this command.')
-  for await (const phase of nodeItems(flags, watchRotationCall)) {
-    if (output === 'text') print(`${phase}: ${phaseTexts[phase]}${phase === until ? '\n' : ''}`)
-    if (phase === until) return
-  }
 }
 
 async function printStatus(flags: RunningNodeFlags, { print, output }: CommandContext): Promise<number> {

@@ -84,7 +84,7 @@ export class RotationDriver {
     const { cluster, liveKeyring, mesh, userCertificates } = this.#node
     if (rotation.exposure) {
       await userCertificates.requireRecorded()
-      await userCertificates.suspendRecordedSince(rotation.exposure.sinceMs)
+      await userCertificates.suspendRecordedSince(rotation.exposure.sinceMs, rotation.exposure.keptCertificate)
     }
     const sets = await extendKeySets(liveKeyring.current, rotation, mesh.clock.nowMs())
     await this.#write(rotation, { phase: 'spread' }, () => {

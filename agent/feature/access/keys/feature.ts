@@ -7,6 +7,7 @@ export const keys = defineFeature({
   commands: [
     { name: 'keys', summary: "rotate the cluster's keys, also after a theft", load: () => import('./command.ts') },
   ],
+  subcommands: { user: () => import('./user-renew.ts') },
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,

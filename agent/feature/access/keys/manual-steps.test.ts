@@ -22,7 +22,7 @@ async function stepsAfter({ data = {}, field = 'f:data', recoveryPublicKey = 'fi
   const node = {
     liveKeyring: { current: await rotated(first, { recoveryPublicKey }) },
     cluster: { membership: { nodes: [] }, apiStore: { history } },
-    userCertificates: { suspended: () => [] },
+    userCertificates: { suspended: () => [], overview: () => ({ certificates: [] }) },
     localApi: { registry: { view: () => ({ list: () => [secret] }) } },
   }
   const rotation = { number: 2, completedMs, recoveryPublicKey } as Rotation

@@ -36,6 +36,16 @@ export async function manualSteps(node: Needs, rotation: Rotation, exposure: Exp
       node.userCertificates.suspended().map(({ id, name }) => `${id} (${name})`),
     ),
     ...ifAny(
+      'copied-certificates',
+      'These certificates were created on a stolen node and still work. Their files may be on it: run skein user revoke --id ID.',
+      node.userCertificates
+        .overview()
+        .certificates.filter(
+          (one) => one.state === 'active' && exposure.stolen.includes(one.node) && one.timeMs < rotation.startedMs,
+        )
+        .map(({ id, name }) => `${id} (${name})`),
+    ),
+    ...ifAny(
       'secrets',
       'The intruder can read these Secrets. Once the rotation is complete, replace each credential at its source.',
       await exposedSecrets(node, rotation.completedMs),
@@ -51,7 +61,7 @@ export async function manualSteps(node: Needs, rotation: Rotation, exposure: Exp
     ),
     always(
       'old-ca',
-      'Replace every kubeconfig (skein kubeconfig), and restart pods that call the API. They still trust the old CA, with which the intruder can pose as the API.',
+      'Replace every earlier kubeconfig and profile (skein user add or skein kubeconfig), and restart pods that call the API. They still trust the old CA, with which the intruder can pose as the API.',
     ),
     always('site-ca', "If browsers trust the cluster's site CA, replace it with the new one: skein certificate trust"),
     always(

@@ -48,3 +48,7 @@ test('a failure after the removal reports its warnings, and a command that is as
   expect(message).toContain('--retire-after 0s --recovery-key-file NEW_FILE')
   expect(message).toContain('only b unlocks the disk of c')
 })
+
+test("a lockout does not keep somebody else's certificate", async () => {
+  await expect(rotate(clusterWith('closed').node, { ...request, keptCertificate: 'a' })).rejects.toThrow('keep only')
+})

@@ -1,4 +1,5 @@
 /** Serves `skein keys rotate`, `retire` and `admit` on any node. The leader does the rest. */
+
 import { acceptedKeySets, activeKeyNumber, keySets, newestKeyNumber } from '../../../../mesh/identity/keys/key-sets.ts'
 import { tokenReloadMs } from '../../../../mesh/identity/keys/keyring-follower.ts'
 import type { Exposure, Rotation } from '../../../../mesh/identity/keys/rotation-record.ts'
@@ -6,6 +7,7 @@ import { sealKeys } from '../../../../mesh/identity/keys/sealed-keys.ts'
 import { encodeRecord, type Gone, stateKeys } from '../../../../mesh/identity/member.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { currentAuthor } from '../../../framework/author/command-author.ts'
 import type { Needs } from './needs.ts'
 import { joinedSince } from './plan.ts'
 import { quarantine, revokeJoinTokens, rotationOf, writeRotation } from './records.ts'
@@ -26,6 +28,8 @@ export async function rotate(node: Needs, request: RotateRequest): Promise<{ war
   const { cluster } = node
   if (!/^[0-9a-f]{64}$/.test(request.recoveryPublicKey ?? '0'.repeat(64)))
     throw new AdminRefusal('the recovery key is invalid')
+  if (request.keptCertificate !== undefined && request.keptCertificate !== currentAuthor()?.certificateId)
+    throw new AdminRefusal('a lockout can keep only the certificate with which it is ordered')
   await assertWritable(node)
   await cluster.store.barrier()
   const exposure = exposureOf(node, request)
@@ -75,7 +79,12 @@ function exposureOf({ cluster: { membership }, mesh }: Needs, request: RotateReq
   const sinceMs = request.sinceMs ?? Math.min(nowMs, ...lastSeenMs)
   if (sinceMs > nowMs + absenceDelayMs)
     throw new AdminRefusal('--since is in the future: give the time of the break-in')
-  return { sinceMs: Math.min(sinceMs, nowMs), stolen, orderedOn: mesh.links.self }
+  return {
+    sinceMs: Math.min(sinceMs, nowMs),
+    stolen,
+    orderedOn: mesh.links.self,
+    keptCertificate: request.keptCertificate,
+  }
 }
 
 /** A rotation after an exposure replaces a running rotation, and takes over what that one has not done yet. */

@@ -11,6 +11,8 @@ export interface RotateRequest {
   recoveryPublicKey?: string
   /** Gives up the data of a stolen node even if the node is connected. */
   isForced?: boolean
+  /** See `Exposure`. */
+  keptCertificate?: string
   /** Only checks the request. */
   isDryRun?: boolean
 }
@@ -22,10 +24,11 @@ export const rotateKeysCall = adminCall('keys-rotate', {
   retireAfterMs: field.optional(field.number),
   recoveryPublicKey: field.optional(field.string),
   isForced: field.optional(field.boolean),
+  keptCertificate: field.optional(field.string),
   isDryRun: field.optional(field.boolean),
 })
   .reads(({ isDryRun }) => isDryRun === true)
-  .logs('stolen')
+  .logs('stolen', 'keptCertificate')
   .returns<{ warnings: string[] }>()
 
 /** Yields the current phase and each later one. */

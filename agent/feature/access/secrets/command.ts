@@ -51,7 +51,11 @@ const status: Subcommand<RunningNodeFlags> = {
 
 async function finished(flags: RunningNodeFlags): Promise<EncryptionStatus> {
   let last: EncryptionStatus | undefined
-  for (let progressMs = performance.now(); performance.now() - progressMs < patienceMs; await Bun.sleep(200)) {
+  for (
+    let progressMs = performance.now();
+    performance.now() - progressMs < patienceMs;
+    await Bun.sleep(flags.remote ? 2000 : 200)
+  ) {
     const status = await askNode(flags, statusCall)
     if (status.state === 'enabled' && !status.erasure?.some(({ state }) => state === 'erasing')) return status
     if (!Bun.deepEquals(status, last)) progressMs = performance.now()

@@ -3,6 +3,7 @@ import { isRevocable } from '../../../../api/auth/revocations.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { StoreError } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { currentAuthor, rootUserName } from '../../../framework/author/command-author.ts'
 import { hasAccess, revokedAtMs } from './access.ts'
 import type { Ledger } from './ledger.ts'
 import { certificateChange, type UserChange } from './records.ts'
@@ -23,7 +24,7 @@ export interface UserAdminOptions {
 const commitPatienceMs = 2000
 const maxNameBytes = 256
 
-/** What root on a node can do with `skein user` and `skein kubeconfig`. */
+/** What an administrator can do with `skein user` and `skein kubeconfig`. */
 export class UserAdmin {
   constructor(private readonly options: UserAdminOptions) {}
 
@@ -43,6 +44,11 @@ export class UserAdmin {
     const { ledger, certificates, requireLevel, broadcast, leftoversOf } = this.options
     const { kind, subject, select } = this.#resolve(target)
     if (kind === 'revokedName' && select().length === 0) this.#assertIsNoId(subject)
+    // The caller always remains, so no command can revoke the last administrator.
+    if (subject === currentAuthor()?.[kind === 'revoked' ? 'certificateId' : 'user'])
+      throw new AdminRefusal(
+        'nothing was revoked, because this would end your own access: let another administrator do it, or replace your certificate with skein user renew',
+      )
     const { snapshot } = await requireLevel().catch(needsQuorum('the first revocation in an upgraded cluster'))
     const change = ledger.mark(kind, subject, true)
     await ledger.hold(change)
@@ -58,7 +64,8 @@ export class UserAdmin {
         }),
       )
     const leftovers = kind === 'revokedName' ? [...requested, ...(await leftoversOf(subject))] : []
-    const hasAdministrator = working.some(({ groups }) => groups.includes(privilegedGroup))
+    const isRemote = (currentAuthor()?.user ?? rootUserName) !== rootUserName
+    const hasAdministrator = isRemote || working.some(({ groups }) => groups.includes(privilegedGroup))
     const similarUsers = [...new Set(working.map(({ name }) => name))].filter((name) => bare(name) === bare(subject))
     return {
       certificates: select(),

@@ -5,7 +5,7 @@ export const users = defineFeature({
   name: 'users',
   state: () => import('./state.ts'),
   commands: [
-    { name: 'user', summary: 'list and revoke users and their certificates', load: () => import('./command.ts') },
+    { name: 'user', summary: 'add, list and revoke users and their certificates', load: () => import('./command.ts') },
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),

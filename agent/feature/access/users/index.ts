@@ -1,4 +1,5 @@
+export { daysOf, issueKubeconfig, type KubeconfigOrder, maxDays, serverUrl } from './issue.ts'
 export { recordIssued } from './record-issued.ts'
-export { revokeCall } from './rpc.ts'
+export { admitCall as admitUserCall, kubeconfigCall, listCall as listUsersCall, revokeCall } from './rpc.ts'
 export { type CertificateSummary, shortId } from './shared/summary.ts'
 export type { UserCertificates } from './user-certificates.ts'

@@ -20,7 +20,7 @@ export interface Revoked {
   isCommitted: boolean
   unconfirmedNodes: string[]
   leftovers: Leftover[]
-  /** Whether a certificate of the group system:masters still works. */
+  /** Whether the caller uses the API, or a certificate of the group system:masters still works. */
   hasAdministrator: boolean
   /** The snapshot that was taken before the feature level was raised. */
   snapshot?: string
@@ -46,3 +46,14 @@ export const revokeCall = adminCall('user-revoke', target).logs('name', 'id').re
 export const admitCall = adminCall('user-admit', target)
   .logs('name', 'id')
   .returns<{ certificates: CertificateSummary[] }>()
+
+/** Returns a kubeconfig with its private key. */
+export const kubeconfigCall = adminCall('user-kubeconfig', {
+  user: field.string,
+  groups: field.array(field.string),
+  days: field.number,
+  server: field.optional(field.string),
+  siteServer: field.optional(field.string),
+})
+  .logs('user', 'groups')
+  .returns<{ text: string; notes: string[] }>()

@@ -1,22 +1,24 @@
 import type { Revocations } from '../../../../api/auth/revocations.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
-import type { Started } from '../../../framework/feature.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { UserAdmin } from './admin.ts'
+import { issueKubeconfig } from './issue.ts'
 import { Ledger } from './ledger.ts'
 import { leftoversOf } from './leftovers.ts'
 import { revocationCall } from './peer-rpc.ts'
 import type { UserChange } from './records.ts'
 import { userReports } from './report-api.ts'
 import { revocationsOf } from './revocations.ts'
-import { admitCall, listCall, recordCall, revokeCall } from './rpc.ts'
+import { admitCall, kubeconfigCall, listCall, recordCall, revokeCall } from './rpc.ts'
 import { revocationUse } from './state.ts'
 import { UserCertificates } from './user-certificates.ts'
 import { revocationPending } from './warnings.ts'
@@ -27,6 +29,8 @@ interface Needs {
   mesh: Mesh
   cluster: OpenCluster
   localApi: LocalApi
+  liveKeyring: LiveKeyring
+  running: RunningNode
   log: Logger
 }
 
@@ -81,6 +85,10 @@ export async function start(
     },
     admin: [
       handle(listCall, () => certificates.overview()),
+      handle(kubeconfigCall, async (order) => {
+        const status = await node.running.status()
+        return issueKubeconfig({ directory: node.directory, keyring: node.liveKeyring.current, status }, order)
+      }),
       handle(recordCall, ({ certificatePem }) => admin.record(certificatePem)),
       handle(revokeCall, async (target) => {
         const revoked = await admin.revoke(target)

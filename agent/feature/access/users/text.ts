@@ -32,7 +32,7 @@ export function certificateTable(certificates: CertificateSummary[]): string {
 export function overviewText({ certificates, revokedUsers, isRecordedOnly }: UserOverview): string {
   const revoked = revokedUsers.map(({ name, timeMs, node }) => [name, dateOf(timeMs), node])
   return paragraphs(
-    certificateTable(certificates) || 'No client certificate is recorded. Create one with skein kubeconfig.',
+    certificateTable(certificates) || 'No client certificate is recorded. Create one with skein user add.',
     revoked.length > 0 && table(['REVOKED USER', 'SINCE', 'NODE'], revoked),
     isRecordedOnly && 'Only recorded certificates are accepted.',
   )

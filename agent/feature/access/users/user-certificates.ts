@@ -51,8 +51,8 @@ export class UserCertificates {
     )
   }
 
-  /** Suspends the certificates that were recorded between this time and now, and returns them. */
-  async suspendRecordedSince(timeMs: number): Promise<CertificateSummary[]> {
+  /** Suspends the certificates that were recorded between this time and now, except `keptId`, and returns them. */
+  async suspendRecordedSince(timeMs: number, keptId = ''): Promise<CertificateSummary[]> {
     const { ledger } = this
     const { store } = ledger.options
     await store.barrier()
@@ -64,6 +64,7 @@ export class UserCertificates {
       const claimedMs = Number(JSON.parse(Buffer.from(value).toString()).timeMs)
       if (!(Math.max(written?.timeMs ?? 0, claimedMs) < timeMs)) ids.add(key.slice(prefix.length))
     }
+    ids.delete(keptId)
     await ledger.commit([...ids].map((id) => ledger.mark('suspended', id, true)))
     return this.suspended().filter(({ id }) => ids.has(id))
   }

@@ -4,13 +4,19 @@ import { removeDurably } from '../../../../mesh/identity/private-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
-import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../framework/command.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../../framework/command.ts'
 import { type Cidr, parseCidr } from '../../../network/address/address.ts'
-import { revokeCall, shortId } from '../../access/users/index.ts'
-import { addCall, listCall, removeCall } from './protocol/rpc.ts'
+import { daysOf, revokeCall, shortId } from '../../access/users/index.ts'
+import { type AddedProfile, addCall, listCall, removeCall } from './protocol/rpc.ts'
 import type { ConnectReport } from './shared/report.ts'
 
-const dateOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10)
+export const dateOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10)
 
 const up: Subcommand<{ exclude?: string; dns: boolean; dashboardPort?: string; cacheDir?: string }> = {
   name: 'up',
@@ -60,19 +66,10 @@ const add: Subcommand<RunningNodeFlags & { out: string; group?: string[]; days: 
   },
   async run(flags, [user = ''], context) {
     const { out, group: groups = [] } = flags
-    const days = Number(flags.days)
-    if (!(days > 0 && days <= 3650)) throw new CommandError('--days must be a number from 1 to 3650', usageStatus)
-    // Checks the path first. The empty file does not stay, because after Ctrl-C it would block the next attempt.
-    await createFile(out, '')
-    await removeDurably(out)
-    const { id, expiresMs, text, notes } = await askNode(flags, addCall, { user, groups, days })
-    await createFile(out, text).catch(async (error) => {
-      await askNode(flags, removeCall, { id }).catch(() =>
-        context.log.warn(`an unusable profile remains: run skein connect remove ${shortId(id)}`),
-      )
-      throw error
-    })
-    for (const note of notes) context.log.warn(note)
+    const days = daysOf(flags.days)
+    const { id, expiresMs } = await saveProfile(flags, context, out, () =>
+      askNode(flags, addCall, { user, groups, days }),
+    )
     const lines = [
       `Created the profile ${shortId(id)} for ${user}, valid until ${dateOf(expiresMs)}.`,
       `${out} holds private keys. Copy it to the user's machine, and run there:`,
@@ -123,6 +120,26 @@ export const command: CommandGroup = {
   description: "Run up on the user's machine, and the other subcommands on a node.",
   subcommands: [up, add, list, remove],
   pathSubcommand: 'up',
+}
+
+export async function saveProfile(
+  flags: RunningNodeFlags,
+  context: CommandContext,
+  out: string,
+  issue: () => Promise<AddedProfile>,
+): Promise<{ id: string; expiresMs: number }> {
+  // Checks the path first. The empty file does not stay, because after Ctrl-C it would block the next attempt.
+  await createFile(out, '')
+  await removeDurably(out)
+  const { id, expiresMs, text, notes } = await issue()
+  await createFile(out, text).catch(async (error) => {
+    await askNode(flags, removeCall, { id }).catch(() =>
+      context.log.warn(`an unusable profile remains: run skein connect remove ${shortId(id)}`),
+    )
+    throw error
+  })
+  for (const note of notes) context.log.warn(note)
+  return { id, expiresMs }
 }
 
 /** Never replaces a file, and leaves no partial file. */

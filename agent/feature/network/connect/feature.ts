@@ -11,6 +11,7 @@ export const connect = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  subcommands: { user: () => import('./user-add.ts') },
   warnings: () => [import('./protocol/warnings.ts')],
   load: () => import('./start.ts'),
   edge: { note: 'Laptops connect through full peers.' },

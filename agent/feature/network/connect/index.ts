@@ -2,6 +2,7 @@ export type { ApiTunnel } from './client/api-tunnel.ts'
 export { apiAddressOf } from './protocol/api-address.ts'
 export { extensionName, type ProfileExtension } from './protocol/messages.ts'
 export { relayPortOf } from './protocol/relay.ts'
+export { addCall as addProfileCall, removeCall as removeProfileCall } from './protocol/rpc.ts'
 
 // These load native code, which a command with an ordinary kubeconfig does not need.
 export const loadApiTunnel = (): Promise<typeof import('./client/api-tunnel.ts')> => import('./client/api-tunnel.ts')

@@ -2,7 +2,7 @@ import { closeQuietly } from '../../../../mesh/link/first-to-open.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { sessionsCall } from './protocol/peer-rpc.ts'
-import { addCall, countCall, listCall, removeCall } from './protocol/rpc.ts'
+import { addCall, addUserCall, countCall, listCall, removeCall } from './protocol/rpc.ts'
 import type { Needs } from './server/needs.ts'
 import { Profiles } from './server/profiles.ts'
 import type { ConnectService } from './server/service.ts'
@@ -38,6 +38,9 @@ export async function start(node: Needs): Promise<Started> {
       handle(countCall, () => profiles.byKey.size),
       handle(addCall, async (request) =>
         (await import('./server/add-profile.ts')).addProfile({ ...node, log }, profiles, request),
+      ),
+      handle(addUserCall, async (request) =>
+        (await import('./server/add-user.ts')).addUser({ ...node, log }, profiles, request),
       ),
       handle(removeCall, ({ id }) => profiles.remove(id)),
     ],

@@ -5,11 +5,14 @@ import { askNode, type RunningNodeFlags } from '../../../framework/command/runni
 import type { Subcommand } from '../../../framework/command.ts'
 import { invitationTargetsCall, inviteCall, rejoinCall } from './rpc.ts'
 
+/** A restored node and its former members have no links, so they cannot pass calls on to each other. */
+const connectDirectly = ({ remote }: RunningNodeFlags) => remote?.reconnect?.({ preferred: remote.node })
+
 const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
   name: 'admit',
   summary: 'let former members rejoin after a restore or recovery',
   description:
-    'Run this on the restored node. The nodes rejoin automatically, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
+    'Run this on the restored node, or name that node with --node. The nodes rejoin automatically, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
   examples: {
     'skein node admit server-2 server-3 --recovery-key-file /root/skein-recovery-key': 'Let these two nodes rejoin.',
   },
@@ -18,6 +21,7 @@ const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
     declareRecoveryKey(command)
   },
   async run(flags, args, context) {
+    await connectDirectly(flags)
     const names = args.flat()
     const { lineage, keys, recoveryPublicKey } = await askNode(flags, invitationTargetsCall, { names })
     const recoveryKey = await readRecoveryKey(flags)
@@ -36,6 +40,7 @@ const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
 
 const rejoin: Subcommand<RunningNodeFlags> = {
   name: 'rejoin',
+  needsNode: true,
   summary: 'move this node to its restored or recovered cluster with a token',
   description:
     'Use this where skein node admit does not work: the node joined after the snapshot, cannot find the restored node, or the cluster has no recovery key. The node keeps its name, volumes and unmerged changes, and restarts.',
@@ -44,6 +49,7 @@ const rejoin: Subcommand<RunningNodeFlags> = {
     command.argument('<token>', 'a join token of the restored cluster, or a file that contains one')
   },
   async run(flags, [token = ''], context) {
+    await connectDirectly(flags)
     const response = await askNode(flags, rejoinCall, { token: await tokenOfFlag(token) })
     const reboot = response.needsReboot ? '. Its pod range has changed, so reboot this server' : ''
     context.print(

@@ -1,8 +1,6 @@
 import { defineFeature } from '../../../framework/feature.ts'
 import { autonomyFlags } from './flags.ts'
 
-export { defaultSitePort } from './flags.ts'
-
 /** Lets a cut-off site manage its autonomous namespaces on a branch. It starts before the components that use the branch. */
 export const autonomy = defineFeature({
   name: 'autonomy',

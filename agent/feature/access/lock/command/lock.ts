@@ -13,19 +13,22 @@ import {
   usageStatus,
 } from '../../../../framework/command.ts'
 import { type Method, methods } from '../shared/summary.ts'
-import { readOutcome } from '../state/outcome.ts'
 import {
   addMethodsCall,
   approveCall,
   enableLockCall,
   type LockStatus,
+  lockStatusCall,
   removeMethodCall,
   testLockCall,
 } from '../state/rpc.ts'
-import { awaitConversion, readLockStatus } from './progress.ts'
+import { awaitRemoteConversion } from './remote-progress.ts'
 import { lockText } from './text.ts'
 
 type ChoiceFlags = RunningNodeFlags & { keyFile?: string }
+
+/** It makes Linux system calls, so a laptop must not load it. */
+const localProgress = () => import('./progress.ts')
 
 const methodList = methods.join(', ')
 const keyFileFlag = [
@@ -40,11 +43,13 @@ function methodOf(name: string): Method {
   return method
 }
 
-function choiceOf(names: string[], { keyFile }: ChoiceFlags) {
+function choiceOf(names: string[], { keyFile, remote }: ChoiceFlags) {
   const chosen = [...new Set(names.map(methodOf))]
   if (chosen.includes('file') !== Boolean(keyFile))
     throw new CommandError('the method file and --key-file require each other', usageStatus)
-  return { methods: chosen, keyFile: keyFile && resolve(keyFile) }
+  if (remote && keyFile?.startsWith('/') === false)
+    throw new CommandError('--key-file is a file on the node: give its absolute path', usageStatus)
+  return { methods: chosen, keyFile: keyFile && (remote ? keyFile : resolve(keyFile)) }
 }
 
 function show(lock: LockStatus, context: CommandContext): number {
@@ -54,13 +59,18 @@ function show(lock: LockStatus, context: CommandContext): number {
 
 const status: Subcommand<RunningNodeFlags> = {
   name: 'status',
+  needsNode: true,
   summary: 'show what is encrypted on this node, and what unlocks it',
   examples: { 'skein lock status': 'Show the encrypted directories and the unlock methods.' },
-  run: async ({ dataDir }, _args, context) => show(await readLockStatus(dataDir), context),
+  async run(flags, _args, context) {
+    if (flags.remote) return show((await askNode(flags, lockStatusCall)).lock, context)
+    return show(await (await localProgress()).readLockStatus(flags.dataDir), context)
+  },
 }
 
 const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
   name: 'enable',
+  needsNode: true,
   summary: 'encrypt the data directory and the volumes of this node',
   description:
     "The node's pods are stopped while its data is copied, which needs as much free space as the data. The recovery key and each method are tested first. Any one of them unlocks the node. Run the command again to encrypt a disk that was added later.",
@@ -91,8 +101,10 @@ const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
     if (lock.state !== 'encrypting') return show(lock, context)
     const report = (line: string) => context.output === 'text' && context.print(line)
     report('the trial unlocks succeeded; the encryption continues even if you interrupt this command')
-    show(await awaitConversion(flags.dataDir, report), context)
-    const remnants = readOutcome(resolve(flags.dataDir), 'remnants')
+    const { lock: converted, remnants } = flags.remote
+      ? await awaitRemoteConversion(flags, report)
+      : await (await localProgress()).awaitConversion(flags.dataDir, report)
+    show(converted, context)
     if (remnants)
       report(`the disk of ${remnants} cannot discard free blocks, so files that were deleted earlier remain on it`)
     report('Free blocks may still hold old keys: run skein keys rotate when all nodes are encrypted.')
@@ -103,6 +115,7 @@ const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
 
 const add: Subcommand<ChoiceFlags> = {
   name: 'add',
+  needsNode: true,
   summary: 'add unlock methods, after a trial unlock',
   examples: { 'skein lock add file --key-file /media/stick/skein.key': 'Also unlock while this USB stick is mounted.' },
   declare(command) {
@@ -113,6 +126,7 @@ const add: Subcommand<ChoiceFlags> = {
 
 const remove: Subcommand<RunningNodeFlags> = {
   name: 'remove',
+  needsNode: true,
   summary: 'remove an unlock method',
   description: 'The data stays encrypted. Without any method, every boot needs the recovery key.',
   examples: { 'skein lock remove tpm': 'Stop unlocking by the TPM.' },
@@ -125,6 +139,7 @@ const remove: Subcommand<RunningNodeFlags> = {
 
 const test: Subcommand<RunningNodeFlags> = {
   name: 'test',
+  needsNode: true,
   summary: 'make a trial unlock with every method',
   description: 'The exit status is 1 if no method works, so that a boot would need the recovery key.',
   examples: { 'skein lock test': 'Check before a reboot that this node will unlock.' },

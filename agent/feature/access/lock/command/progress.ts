@@ -7,7 +7,7 @@ import { readStatus } from '../../../../framework/status.ts'
 import { isOpen } from '../disk/mounting.ts'
 import { hasHeader, readHeader } from '../state/header.ts'
 import { readOutcome } from '../state/outcome.ts'
-import type { LockStatus } from '../state/rpc.ts'
+import type { LockReport, LockStatus } from '../state/rpc.ts'
 
 const pollMs = 200
 const restartMs = 120_000
@@ -28,7 +28,7 @@ export async function readLockStatus(dataDir: string): Promise<LockStatus> {
 }
 
 /** Follows the node through its restart and conversion. Throws if the conversion failed. */
-export async function awaitConversion(dataDir: string, report: (step: string) => void): Promise<LockStatus> {
+export async function awaitConversion(dataDir: string, report: (step: string) => void): Promise<LockReport> {
   const { root, statusSocket } = dataDirectoryAt(resolve(dataDir))
   let reported: string | undefined
   for (let seenMs = performance.now(); performance.now() - seenMs < restartMs; await Bun.sleep(pollMs)) {
@@ -42,7 +42,7 @@ export async function awaitConversion(dataDir: string, report: (step: string) =>
     if (lock?.state === 'encrypting') continue
     const failure = readOutcome(root, 'failure')
     if (failure !== undefined) throw new CommandError(failure)
-    if (lock?.state === 'unlocked') return lock
+    if (lock?.state === 'unlocked') return { lock, remnants: readOutcome(root, 'remnants') }
     if ('ready' in status && status.ready && !hasHeader(root))
       throw new CommandError("nothing was encrypted: see the node's log")
   }

@@ -10,7 +10,14 @@ import type { Warning } from '../../../../framework/warning.ts'
 import { unlockersOf } from '../shared/summary.ts'
 import { hasHeader } from '../state/header.ts'
 import { readOutcome } from '../state/outcome.ts'
-import { addMethodsCall, enableLockCall, type LockStatus, removeMethodCall, testLockCall } from '../state/rpc.ts'
+import {
+  addMethodsCall,
+  enableLockCall,
+  type LockStatus,
+  lockStatusCall,
+  removeMethodCall,
+  testLockCall,
+} from '../state/rpc.ts'
 import { dataNotEncrypted, encryptionFailed, unlockMethodFails } from '../state/warnings.ts'
 import { Departures } from './departures.ts'
 import { startHolder } from './holder.ts'
@@ -47,6 +54,10 @@ export async function start(needs: Needs): Promise<Started> {
       handle(enableLockCall, ({ recoveryKey, wipes, ...choice }) =>
         act((own) => own.enable(choice, recoveryKey, wipes)),
       ),
+      handle(lockStatusCall, () => {
+        const lock: LockStatus = owner?.status ?? { state: 'unencrypted', unlockers: [] }
+        return { lock, failure, remnants: readOutcome(root, 'remnants') }
+      }),
       handle(addMethodsCall, (choice) => act((own) => own.add(choice))),
       handle(removeMethodCall, ({ method }) => act((own) => own.remove(method))),
       handle(testLockCall, () => act((own) => own.required().test())),

@@ -13,6 +13,12 @@ export interface LockStatus {
   unencrypted?: { path: string; reason: string }[]
 }
 
+export interface LockReport {
+  lock: LockStatus
+  failure?: string
+  remnants?: string
+}
+
 declare module '../../../../framework/status.ts' {
   interface NodeStatus {
     /** Absent on a node that is not encrypted. */
@@ -36,3 +42,5 @@ export const testLockCall = adminCall('lock-test').withoutHistory().returns<Lock
 export const approveCall = adminCall('lock-approve', { node: field.string, address: field.string })
   .logs('node', 'address')
   .returns<void>()
+/** `failure` and `remnants` are the outcome of the last conversion. */
+export const lockStatusCall = adminCall('lock-status').reads().returns<LockReport>()

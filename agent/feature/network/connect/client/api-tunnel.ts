@@ -2,29 +2,44 @@ import { addAbortListener } from 'node:events'
 import { Duplex } from 'node:stream'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
+import type { EntryChoice } from '../../../../framework/command/cluster-connection.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import type { ApiAddress } from '../protocol/api-address.ts'
 import { createDialler } from './dialler.ts'
 import { DirectoryCache, defaultCacheDirectory } from './directory-cache.ts'
+import { entryNodes } from './entry-nodes.ts'
 import { type ProfileParts, profileOf } from './profile.ts'
 import { Uplink } from './uplink.ts'
 
 /** Connections to the API for a single command, which need neither root nor `skein connect up`. */
 export interface ApiTunnel {
+  /** The keys of the nodes in the profile's file. */
+  nodeKeys: string[]
   /** Rejects with CommandError. */
   dial(signal: AbortSignal): Promise<Duplex>
   close(): Promise<void>
 }
 
 /** Keeps a session with one node from the first `dial`, and finds a node again when that session ends. */
-export async function openApiTunnel(parts: ProfileParts, api: ApiAddress, env: NodeJS.ProcessEnv): Promise<ApiTunnel> {
+export async function openApiTunnel(
+  parts: ProfileParts,
+  api: ApiAddress,
+  env: NodeJS.ProcessEnv,
+  entry: EntryChoice = {},
+): Promise<ApiTunnel> {
   const profile = profileOf(parts)
   const cache = new DirectoryCache(defaultCacheDirectory(env), profile, silentLogger)
+  const cached = await cache.read()
+  const nodes = entryNodes(profile.directory.nodes, cached.nodes, entry)
+  // A node's welcome must not widen the choice.
+  const isChosen = Object.values(entry).some(Boolean)
+  const mayDial = ({ key }: { key: string }) => !isChosen || nodes.some((node) => node.key === key)
   let problem: string | undefined = 'no node responds'
   const uplink = new Uplink({
-    profile: { ...profile, directory: await cache.read() },
-    createDialler: (known) => createDialler(profile.keyPair, known, silentLogger),
-    updated: ({ directory }) => cache.save(directory),
+    profile: { ...profile, directory: { ...cached, nodes } },
+    createDialler: (known) =>
+      createDialler(profile.keyPair, { ...known, nodes: known.nodes.filter(mayDial) }, silentLogger),
+    updated: ({ directory }) => entry.distrustsCache || cache.save(directory),
     connected() {
       problem = undefined
     },
@@ -34,6 +49,7 @@ export async function openApiTunnel(parts: ProfileParts, api: ApiAddress, env: N
   })
   let running: Promise<void> | undefined
   return {
+    nodeKeys: profile.directory.nodes.map(({ key }) => key),
     async dial(signal) {
       // `open` reports a refusal too.
       running ??= uplink.run().catch(() => {})

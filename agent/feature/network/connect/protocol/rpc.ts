@@ -6,6 +6,7 @@ export interface ProfileRequest {
   user: string
   groups: string[]
   days: number
+  namespace?: string
 }
 
 export interface AddedProfile {
@@ -22,6 +23,15 @@ export const addCall = adminCall('connect-add', {
   days: field.number,
 })
   .logs('user', 'groups')
+  .returns<AddedProfile>()
+/** Adds a profile, and binds a role to its user. */
+export const addUserCall = adminCall('user-add', {
+  user: field.string,
+  days: field.number,
+  role: field.string,
+  namespace: field.optional(field.string),
+})
+  .logs('user', 'role', 'namespace')
   .returns<AddedProfile>()
 export const listCall = adminCall('connect-list').reads().delegable().returns<ConnectReport>()
 /** The number of profiles. Unlike the list, it contacts no other node. */

@@ -5,7 +5,7 @@ import { isRevocable } from '../../../../../api/auth/revocations.ts'
 import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
 import { createKubeconfig } from '../../../../cluster/certificate/kubeconfig.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { recordIssued, shortId } from '../../../access/users/index.ts'
+import { daysOf, recordIssued, shortId } from '../../../access/users/index.ts'
 import { apiPorts } from '../protocol/api-address.ts'
 import { extensionName, type ProfileExtension } from '../protocol/messages.ts'
 import type { AddedProfile, ProfileRequest } from '../protocol/rpc.ts'
@@ -17,7 +17,7 @@ import type { Profiles } from './profiles.ts'
 export async function addProfile(
   node: Needs,
   profiles: Profiles,
-  { user, groups, days }: ProfileRequest,
+  { user, groups, days, namespace }: ProfileRequest,
 ): Promise<AddedProfile> {
   if (![user, ...groups].every((name) => /^\P{Cc}{1,253}$/u.test(name)))
     throw new AdminRefusal('the name of a user or group must be one line of 1 to 253 characters')
@@ -27,7 +27,7 @@ export async function addProfile(
   const directory = directoryOf(node)
   const extension: ProfileExtension = { format: 1, seed: seed.toString('hex'), directory }
   const nowMs = node.mesh.clock.nowMs()
-  const lifetimeMs = Math.round(days * 24 * 3600_000)
+  const lifetimeMs = Math.round(daysOf(days) * 24 * 3600_000)
   const expiresMs = nowMs + lifetimeMs
   const notes: string[] = []
   if (directory.rendezvous.length === 0 && !directory.usesPublicDht)
@@ -40,6 +40,7 @@ export async function addProfile(
     clusterName,
     user,
     groups,
+    namespace,
     nowMs,
     lifetimeMs,
     server: urlAt(apiPorts.main),

@@ -1,0 +1,1 @@
+export { chooseEntryNode } from './entry-node.ts'
