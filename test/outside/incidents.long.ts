@@ -44,7 +44,7 @@ function workload(kind: string, name: string, preferred: Server, pvc?: string) {
 
 beforeAll(async () => {
   const options = { nodes: 4, publicMembers: 1, perSite: 2, siteNames: ['shop', 'kiosk'], diskMb: 3000 }
-  cluster = await SiteCluster.open('inc', { ...options, flags: ['--eviction-hard', 'none'] })
+  cluster = await SiteCluster.open('inc', options)
   office = cluster.servers[0]!
   shop = cluster.sites[1]!.servers as typeof shop
   outside = await OutsideHost.open(cluster.lab, ['python3-aiosmtpd'])
@@ -88,6 +88,7 @@ async function overview(name: string, title: string): Promise<string[]> {
 }
 
 async function expectOneIncident(id: string, title: string, witness: Server, repair: () => Promise<unknown>) {
+  const began = new Date().toISOString()
   const before = messages().length
   const sent = () => messages().slice(before)
   let shown: string[][]
@@ -110,7 +111,8 @@ async function expectOneIncident(id: string, title: string, witness: Server, rep
   expect(sent()).toEqual([`Wrong: ${title}`, `Over: ${title}`])
   expect(shown).toEqual([['1 problem needs attention'], [id], [id]])
   expect(await idsAt(office)).toEqual([])
-  expect((await idsAt(shop[1], '--past')).filter((one) => one === id)).toEqual([id])
+  const { incidents } = await healthOf(shop[1], '--past')
+  expect(incidents.filter((one) => !isOfLab(one) && one.until! > began).map((one) => one.id)).toEqual([id])
 }
 
 test('a dead server', async () => {

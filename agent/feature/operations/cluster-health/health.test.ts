@@ -140,7 +140,11 @@ test('both sides of a cut name the same incident, and it is listed once afterwar
   const { sites, unknown } = clusterHealth('shop', sides[0]!, [])
   expect(sites.map(({ state }) => state)).toEqual(['cut-off', 'unknown', 'unknown'])
   expect(unknown).toContain('there is no complete report from o1, b1, b2')
-  const ended = sides.flatMap(recorded).map((record) => ({ ...record, untilMs: nowMs + 1 }))
+  // While the links return one by one, each side still misses a node of the other.
+  expect(idsOf(seen([votersUnreachable(3, ['a2'], true)]), recorded(sides[0]!))).toEqual(['site-cut-off a'])
+  const ended = [...sides, seen(silent('b2'), { observer: 'a1' })]
+    .flatMap(recorded)
+    .map((record) => ({ ...record, untilMs: nowMs + 1 }))
   expect(pastIncidents(ended, () => false)).toMatchObject([{ kind: 'site-cut-off' }])
 })
 

@@ -17,7 +17,7 @@ const list: Subcommand<RunningNodeFlags> = {
 const show: Subcommand<RunningNodeFlags> = {
   name: 'show',
   summary: "show a site's settings and nodes",
-  examples: { 'skein site show shop': 'Show which nodes of the site are dead or cut off.' },
+  examples: { 'skein site show shop': 'Show which nodes of the site are down or cut off.' },
   declare: (command) => void command.argument('<name>', 'name of the site'),
   async run(flags, [name = ''], context) {
     const site = await askNode(flags, showSiteCall, { name })

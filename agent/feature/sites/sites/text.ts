@@ -4,6 +4,9 @@ import type { Finding, SiteReport } from './check/finding.ts'
 import type { SiteDetails, SiteList } from './rpc.ts'
 import { readyText, voterCount } from './summary.ts'
 
+/** The words of `skein health`. */
+const verdictWords = { dead: 'down', 'cut-off': 'cut off', lost: 'lost' }
+
 const staleNote = (isCurrent: boolean): string =>
   isCurrent ? '' : '\n\nThis node has no quorum. This is the last state that it knows.'
 
@@ -31,7 +34,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>): stri
   ]
   const nodes = site.nodes.map(({ name, ready, voter, verdict }) => [
     name,
-    verdict ?? (ready ? 'ready' : 'not ready'),
+    verdict ? verdictWords[verdict] : ready ? 'ready' : 'not ready',
     voter ? 'voter' : 'learner',
   ])
   const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]

@@ -1,5 +1,5 @@
 /** Finds the problems that explain other problems. Pure. */
-import { type WarningId, warningName } from '../../../../framework/warning.ts'
+import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
 import { type NodeFact, namesText, type Observation, type Symptom } from './observation.ts'
 
@@ -38,7 +38,7 @@ export function findCauses(seen: Observation, failedEarlier: readonly string[]):
     const remedy = `check its power and its ${isAlone ? 'internet connection' : 'network'}`
     add({ ...id, warningId: id, kind: 'node-down', title: `${name} is down`, remedy, nodes: [name], failed: [name] })
   }
-  return [...causes, ...fullDisks(symptoms)]
+  return [...causes, ...fullDisks(seen)]
 }
 
 function siteCutOff(site: string, nodes: string[]): Omit<Cause, 'signs'> {
@@ -71,11 +71,14 @@ function ownIsolation(
   return { ...name, warningId: { ...name, node: observer }, kind: 'isolated', title, remedy, nodes: names, failed }
 }
 
-function fullDisks(symptoms: readonly Symptom[]): Cause[] {
+function fullDisks({ symptoms, acknowledged }: Observation): Cause[] {
   const isSign = ({ id: { code, subject } }: Symptom) =>
     ['disk-space-low', 'disk-reserve-released'].includes(code) ||
     (code === 'node-pressure' && subject === 'DiskPressure')
-  return [...Map.groupBy(symptoms.filter(isSign), ({ id }) => id.node!)].map(([node, signs]) => ({
+  // The incident shows the code that is still to be acknowledged.
+  const rank = ({ id }: Symptom) => (acknowledged.has(warningKey(id)) ? 2 : Number(id.code !== 'disk-space-low'))
+  const sorted = symptoms.filter(isSign).sort((a, b) => rank(a) - rank(b))
+  return [...Map.groupBy(sorted, ({ id }) => id.node!)].map(([node, signs]) => ({
     // The three warnings begin and end at different times.
     warningId: { code: 'disk-space-low', subject: '', node },
     code: signs[0]!.id.code,

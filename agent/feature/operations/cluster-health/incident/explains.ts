@@ -44,7 +44,7 @@ export function explains(cause: Cause, { warning, nodes: reporters }: Symptom, g
   if (code === 'site-lost' || code === 'site-cut-off') return cause.code === 'site-cut-off' && subject === cause.subject
   if (isRecovering) {
     const isOfReturn = blamed.length > 0 || ['component-starting', ...ofOffline, ...ofNoQuorum].includes(code)
-    return isFromAffected && isOfReturn
+    return (isFromAffected && isOfReturn) || (blamed.length > 0 && blamed.every((name) => nodes.includes(name)))
   }
   if (code === 'node-isolated' || code === 'discovery-single-point') return true
   return (hasCostQuorum && ofNoQuorum.includes(code)) || (kind === 'isolated' && ofOffline.includes(code))

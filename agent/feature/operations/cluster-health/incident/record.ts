@@ -91,15 +91,15 @@ export function pastIncidents(
   records: readonly IncidentRecord[],
   wasAlerted: (record: IncidentRecord) => boolean,
 ): Incident[] {
+  const isCut = ({ incident: { kind } }: IncidentRecord) => kind !== 'other' && kind !== 'disk-full'
+  const isFromBeyond = (a: IncidentRecord, cut: IncidentRecord) =>
+    isCut(a) && isCut(cut) && cut.failed.includes(a.observer) && !a.failed.some((node) => cut.failed.includes(node))
   const isSame = (a: IncidentRecord, b: IncidentRecord) =>
-    a.sinceMs <= b.untilMs! &&
-    b.sinceMs <= a.untilMs! &&
-    (a.incident.id === b.incident.id ||
-      (a.observer !== b.observer && a.failed.includes(b.observer) && b.failed.includes(a.observer)))
+    a.sinceMs <= b.untilMs! && b.sinceMs <= a.untilMs! && (a.incident.id === b.incident.id || isFromBeyond(a, b))
   const ranked = records
     .filter(({ untilMs }) => untilMs !== undefined)
     .map((record) => ({ record, rank: 2 * Number(wasAlerted(record)) + Number(record.hadQuorum) }))
-    .sort((a, b) => b.rank - a.rank)
+    .sort((a, b) => b.rank - a.rank || a.record.sinceMs - b.record.sinceMs)
   const kept: IncidentRecord[] = []
   for (const { record } of ranked) if (!kept.some((other) => isSame(record, other))) kept.push(record)
   return kept

@@ -137,8 +137,12 @@ export function Overview() {
       <Verdict {...{ problems, doubt }} notes={[words.scope(namespace, !mesh.error), ...unknown.map(words.notKnown)]} />
       <Failure error={error} />
       <div class="tiles">
-        {!mesh.error && <Tile title={words.nodes} link={linkTo('mesh')} of={members} isWell={(node) => node.answers} />}
-        {!mesh.error && <Tile title={words.voters} link={linkTo('mesh')} of={voters} isWell={(node) => node.answers} />}
+        {!mesh.error && (
+          <Tile title={words.nodes} link={linkTo('servers')} of={members} isWell={(node) => node.answers} />
+        )}
+        {!mesh.error && (
+          <Tile title={words.voters} link={linkTo('servers')} of={voters} isWell={(node) => node.answers} />
+        )}
         <Tile
           title={words.workloads}
           link={linkTo('workloads')}

@@ -49,7 +49,7 @@ function warningProblem({ text, nodes, severity, acknowledged, code, subject, re
     nodes.length > 0 && words.reportedBy(nodes),
   ]
   const tone = acknowledged ? 'quiet' : severity === 'critical' ? 'bad' : 'warn'
-  return { tone, what: text, advice: remedy, link: linkTo('mesh'), details: details.filter(Boolean).join(' · ') }
+  return { tone, what: text, advice: remedy, link: linkTo('alerts'), details: details.filter(Boolean).join(' · ') }
 }
 
 export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
