@@ -67,7 +67,8 @@ test('the commands of "Your first application" lead to HTTPS', async () => {
   let printed = ''
   for (const line of lines.filter((one) => !one.startsWith('ssh '))) {
     // The page asks the reader to wait for these lists.
-    if (line.endsWith(' list')) await until(line, async () => /default\/web.*( ok |\d{4}-)/.test(await shell(line)))
+    if (line.endsWith(' list'))
+      await until(line, async () => /default\/web.*( ok |\d{4}-)/.test(await shell(`${line} || true`)))
     // The lab has no registry, so its own image takes the place of the public one.
     printed += await shell(line.replace('--image=nginx', '--image=skein.local/nginx:1'))
   }

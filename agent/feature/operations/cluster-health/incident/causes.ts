@@ -43,7 +43,7 @@ export function findCauses(seen: Observation, failedEarlier: readonly string[]):
 
 function siteCutOff(site: string, nodes: string[]): Omit<Cause, 'signs'> {
   const warningId = { code: 'site-cut-off', subject: site }
-  const title = `the site ${site} (${namesText(nodes)}) is cut off`
+  const title = `the site ${site} (${namesText(nodes.toSorted())}) is cut off`
   const remedy = "check the site's internet connection and power"
   return { ...warningId, warningId, kind: 'site-cut-off', title, remedy, nodes, failed: nodes }
 }
