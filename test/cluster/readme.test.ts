@@ -80,6 +80,7 @@ describe('the commands of README and docs', () => {
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
       'skein recover --from-this-node': 'the cluster has quorum',
+      'skein node restart server-9': 'server-9',
       'skein node admit server-2': 'is already a member',
       'skein node rejoin ./skein.token': 'token',
       'skein site lost shop': 'there is no site',
@@ -201,7 +202,7 @@ exit 1`,
       const [, command, ...words] = line.split(/\s+/)
       if (command === 'install') {
         await server.start(words.map((word) => word.replace('/root/', `${home(server)}/`)))
-await server.ready()
+        await server.ready()
       } else {
         const { exitCode, stdout, stderr } = await shell(line, server)
         expect([line, exitCode, stderr]).toEqual([line, 0, expect.any(String)])

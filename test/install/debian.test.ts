@@ -59,6 +59,20 @@ describe('the Debian package', () => {
   )
 
   test(
+    'skein install --wait fails with the reason if the agent exits, and a terminal waits by default',
+    async () => {
+      const failed = await container.run(['skein', 'install', '--wait', '--listen', '192.0.2.1:6443'], {
+        timeoutMs: limitMs,
+      })
+      expect([failed.exitCode, failed.stderr]).toEqual([1, expect.stringMatching(/did not start: .*192\.0\.2\.1/)])
+      const onTerminal = ['script', '-qec', 'skein install --unset listen', '/dev/null']
+      expect(await container.output(onTerminal, { timeoutMs: limitMs })).toContain('is ready')
+      await container.output(['skein', 'status'])
+    },
+    limitMs,
+  )
+
+  test(
     'its log is in the journal, each line with its level',
     async () => {
       const entries = async () => {

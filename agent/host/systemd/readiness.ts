@@ -10,7 +10,7 @@ import { readUnitState, type UnitState } from './install.ts'
 const pollMs = 300
 
 /** `previous` is the invocation before the restart, whose agent may still respond and be ready. */
-export function startPhase(unit: UnitState, previous: string): 'pending' | 'starting' | 'started' | 'failed' {
+function startPhase(unit: UnitState, previous: string): 'pending' | 'starting' | 'started' | 'failed' {
   if (!unit.Job && ['failed', 'inactive'].includes(unit.ActiveState)) return 'failed'
   if (unit.InvocationID === previous) return 'pending'
   if (unit.SubState.startsWith('auto-restart') && unit.Result !== 'success') return 'failed'

@@ -9,17 +9,19 @@ import { pvcText, type VolumeOverview } from '../shared/summary.ts'
 import { bytesText, copyText, remainingText, usageText } from '../shared/text.ts'
 import { paragraphs, timeText, titledTable } from './text.ts'
 
-export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
+export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: string }> = {
   name: 'list',
   summary: 'list the volumes with their usage, copies and last backup, their folders, and the trash',
   examples: { 'skein volumes list': 'Check the copies, and find deleted and orphaned volumes.' },
   declare(command) {
     command.option('--node <name>', 'ask only this node (default: all full peers)')
+    command.option('-n, --namespace <namespace>', 'list only the volumes of this namespace')
   },
   async run(given, _args, context) {
-    const { node } = given
+    const { node, namespace } = given
+    const isShown = (claim?: { namespace: string }) => namespace === undefined || claim?.namespace === namespace
     const flags = given.remote ? await pinned(given) : given
-    const { folders } = await askNode(flags, listVolumesCall)
+    const folders = (await askNode(flags, listVolumesCall)).folders.filter(({ owner }) => isShown(owner))
     // The running node may be of an older release than this command.
     const without =
       (what: string) =>
@@ -33,8 +35,20 @@ export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
       ? requests[0].catch(without('the other nodes and the trash'))
       : requests[0])
     const overview = listing && (await requests[1].catch(without('usage and copies')))
+    if (listing) {
+      listing.volumes = listing.volumes.filter(({ owner }) => isShown(owner))
+      listing.trash = listing.trash.filter(({ owner }) => isShown(owner))
+    }
+    if (overview && namespace !== undefined) {
+      overview.summaries = overview.summaries.filter(isShown)
+      overview.deleted = overview.deleted.filter(isShown)
+      overview.orphanImages = []
+    }
     const rows = folders.map((folder) => [folder.path, folder.state, claimText(folder)])
-    const none = overview?.summaries.length ? '' : `${flags.remote?.node ?? 'this node'} has no volume folders`
+    const none =
+      namespace !== undefined || overview?.summaries.length
+        ? ''
+        : `${flags.remote?.node ?? 'this node'} has no volume folders`
     const title = flags.remote ? `On ${flags.remote.node}:\n` : ''
     const own = rows.length === 0 ? none : title + tableText(['FOLDER', 'STATE', 'PVC'], rows)
     const text = paragraphs([
@@ -44,7 +58,8 @@ export const list: Subcommand<RunningNodeFlags & { node?: string }> = {
     context.print(
       context.output === 'json'
         ? JSON.stringify({ folders, ...listing, ...overview })
-        : text || `node ${node} has no volume folders`,
+        : text ||
+            (namespace === undefined ? `node ${node} has no volume folders` : `no volume was found in ${namespace}`),
     )
     return 0
   },
