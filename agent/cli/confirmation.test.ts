@@ -1,12 +1,16 @@
 /** Runs `skein` as a process, on a real pseudo-terminal, against an admin socket that records what is destroyed. */
+
 import { afterAll, beforeEach, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { listAwaitedCall, listNodesCall } from '../cluster/rpc.ts'
 import { forgetCall, listBackupsCall, planForgetCall } from '../feature/data/backup/volume/model/rpc.ts'
+import { overviewCall } from '../feature/data/volumes/rpc.ts'
 import { AdminRegistry, handle } from '../framework/admin-rpc.ts'
 import { serveAdmin } from '../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
+import { listVolumesCall } from '../worker/rpc.ts'
 import { runCommandLine } from './command-line.ts'
 
 const { root, run, adminSocket } = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-confirm-')))
@@ -17,6 +21,17 @@ const server = await serveAdmin(
   new AdminRegistry([
     handle(planForgetCall, () => [{ id: '3f9c1a7be204', destination: '/mnt/usb' }]),
     handle(listBackupsCall, () => ({ volumes: [], backups: [], problems: [] })),
+    handle(listVolumesCall, () => ({
+      folders: ['shop', 'office'].map(
+        (namespace) => ({ name: namespace, path: namespace, state: 'bound', owner: { namespace } }) as never,
+      ),
+    })),
+    handle(listNodesCall, () => [{ name: 's2', state: 'away' } as never]),
+    handle(listAwaitedCall, () => []),
+    handle(
+      overviewCall,
+      () => ({ summaries: [{ namespace: 'shop', pvc: 'db', mode: 'local-path', primary: 's2' }] }) as never,
+    ),
     handle(forgetCall, ({ claim }) => ({ removed: forgotten.push(claim) })),
   ]),
 )
@@ -82,6 +97,18 @@ test('--dry-run changes nothing, even with --yes', async () => {
     effects: [effect],
   })
   expect(forgotten).toEqual([])
+})
+
+test('the removal of a node names its volumes, and says what is unknown', async () => {
+  expect(await inScript('node remove s2 --force --dry-run')).toMatch(
+    /lose this data: unknown.*leave behind this local-path volume: shop\/db \(last backup: none\)/s,
+  )
+})
+
+test('-n limits the list of volumes', async () => {
+  expect(JSON.parse((await inScript('volumes list -n shop -o json --log-level error')).slice(2))).toMatchObject({
+    folders: [{ name: 'shop' }],
+  })
 })
 
 test('-n completes a name, and never changes or widens its meaning', async () => {

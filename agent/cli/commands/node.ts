@@ -60,11 +60,16 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const unknown = (error: Error) => [`unknown (${error.message})`]
     const data = await askNode(flags, nodeDataCall, { name }).catch(unknown)
     const warnings = await askNode(flags, removalWarningsCall, { name }).catch(unknown)
+    const folders = await localPathVolumes(flags, name).catch(unknown)
     const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
     return [
       ...(flags.drain ? [`evict the pods of ${name}, and delete its Node object`] : []),
       `permanently remove the node ${name} (${member?.state ?? 'not a member'}) from the cluster`,
       ...data.map((phrase) => `${fate} this data: ${phrase}`),
+      ...folders.map(
+        (volume) =>
+          `${flags.drain && !flags.force ? 'be unable to move' : 'leave behind'} this local-path volume: ${volume}`,
+      ),
       ...warnings.map((warning) => `affect other nodes: ${warning}`),
     ]
   },
@@ -116,6 +121,16 @@ const voters: Subcommand<RunningNodeFlags> = {
 export const command: CommandGroup = {
   declare: declareDataDirectory,
   subcommands: [list, remove, voters],
+}
+
+async function localPathVolumes(flags: RunningNodeFlags, node: string): Promise<string[]> {
+  const { volumeOverviewCall } = await import('../../feature/data/volumes/index.ts')
+  return (await askNode(flags, volumeOverviewCall)).summaries
+    .filter(({ mode, primary }) => mode === 'local-path' && primary === node)
+    .map(
+      ({ name, namespace, pvc, lastBackup }) =>
+        `${pvc ? `${namespace}/${pvc}` : name} (last backup: ${lastBackup ?? 'none'})`,
+    )
 }
 
 function votersText({ wanted, members, voters }: VotersView): string {
