@@ -35,7 +35,7 @@ const logFields = {
   author: field.optional(field.string),
   isAll: field.optional(field.boolean),
   limit: field.number,
-} satisfies FieldsFor<LogRequest>
+} satisfies FieldsFor<Omit<LogRequest, 'isByUsers'>>
 
 const reversalFields = {
   revision: field.optional(field.number),
