@@ -12,12 +12,12 @@ export async function warningsPage(): Promise<string[]> {
     '# Warning codes and remedies',
     '`skein status` prints each active warning with its code in brackets. Alerts, metrics and the web dashboard use the same codes, and a\n' +
       'code never changes. An active warning often includes a more specific remedy than this page. To silence a warning,\n' +
-      '[acknowledge it](../tasks/health-checks.md#acknowledging-a-warning).',
+      '[acknowledge it](../tasks/cluster-status.md#acknowledging-a-warning).',
     '- **Severity** is `critical` if workloads, data or the control plane are affected now, and `warning` otherwise.\n' +
       '- **Scope** is `node` for a problem of the reporting node, and `cluster` for a problem that is the same whichever node reports it.',
     '## Failed health checks',
     'These warnings mark the node as unhealthy. They make `skein status --strict` fail, set the Node condition `HealthCheckFailing`, and are\n' +
-      'alerted without delay. See [health checks](../tasks/health-checks.md).',
+      'alerted without delay. See [health checks](../tasks/cluster-status.md#health-checks).',
     table(head, rows(true)),
     '## Other warnings',
     table(head, rows(false)),

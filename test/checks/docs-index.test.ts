@@ -25,7 +25,7 @@ const searchTerms: [term: string, page: string][] = [
   ['TLS termination', 'docs/tasks/ingress-and-tls.md'],
   ['NAT traversal', 'docs/tasks/nat-traversal.md'],
   ['PVC', 'docs/tasks/storage.md'],
-  ['permission', 'docs/tasks/cluster-certificates.md'],
+  ['permission', 'docs/tasks/users.md'],
   ['automatic', 'docs/tasks/certificates.md'],
   ['graceful', 'docs/tasks/add-and-remove-servers.md'],
   ['requirements', 'docs/start/requirements.md'],

@@ -150,7 +150,7 @@ test("another node's volume is backed up, and restored into a new PVC", async ()
 })
 
 test("the manual's role lets a user back up, but not restore", async () => {
-  const manual = readFileSync(join(import.meta.dir, '../../docs/tasks/dashboard.md'), 'utf8')
+  const manual = readFileSync(join(import.meta.dir, '../../docs/reference/admin-api.md'), 'utf8')
   await s1.kubectl(['create', '-f', '-'], { stdin: manual.split('```yaml')[1]!.split('```')[0] })
   await kubectl('create clusterrolebinding bob --clusterrole=backup-operator --user=bob')
   const bob = await Visit.open(browser, await pageLink(s1, '--user', 'bob'))

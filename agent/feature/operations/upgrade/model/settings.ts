@@ -93,7 +93,8 @@ export function state(): Declaration[] {
     upgradeCrds,
     configMapSettings(settingsName, upgradeSchema, {
       edge: 'all',
-      about: 'Configures [upgrades](../tasks/upgrade.md) and [host reboots](../tasks/host-reboots.md).',
+      about:
+        'Configures [upgrades](../tasks/upgrade.md) and [host reboots](../tasks/upgrade.md#automatic-host-reboots).',
       keys: {
         trustedKeys: 'The public keys that may sign releases, one on each line. `skein upgrade trust` writes this key.',
         windows: 'Maintenance windows, one on each line: a site or `*`, days, hours and a time zone.',
