@@ -22,6 +22,9 @@ rules:
     resources: [calls]
     resourceNames: [snapshot-list, snapshot-take, volume-backup-list, volume-backup]
     verbs: [get, create]
+  - apiGroups: ["", skein.local] # for the dashboard
+    resources: [persistentvolumes, persistentvolumeclaims, volumes]
+    verbs: [list, watch]
 \`\`\`
 
 > **Warning:** In the dashboard only, a role can also grant tokens and restores. \`token-create\` gives full control of the cluster, because a new
