@@ -123,7 +123,7 @@ test('a lockout works with an ordinary kubeconfig', async () => {
   await skein('keys admit alice', 'direct')
 })
 
-test('a cluster without quorum is recovered, and its former member returns', async () => {
+test('a cluster without quorum is recovered, and its former member is admitted', async () => {
   const { cluster, quorum } = (await servers[1]!.status())!
   const lost = servers.find(({ name }) => name === quorum!.leader)!
   const node = lost.name === 's2' ? 's3' : 's2'
@@ -133,6 +133,8 @@ test('a cluster without quorum is recovered, and its former member returns', asy
   await skein(`node restart ${node}`)
   await lost.start()
   await skein(`node admit ${lost.name} --node ${node} --recovery-key-file key`)
-  const survivor = servers.find(({ name }) => name === node)!
-  await until('it has rejoined', async () => (await survivor.ask('node', 'list')).includes(lost.name))
+  // It was the only voter, so it refuses. Only a direct connection can get that response.
+  await lost.ready()
+  const token = await servers.find(({ name }) => name === node)!.token()
+  expect(await refusal(`node rejoin ${token} --node ${lost.name}`)).toContain('has quorum')
 })
