@@ -92,6 +92,7 @@ describe('the commands of README and docs', () => {
       'skein keys admit shop-7': 'neither a quarantined node',
       'skein connect up bob.kubeconfig': '--data-dir',
       'skein connect remove 3f9c1a7be204': 'no profile has',
+      'skein user renew': 'needs a kubeconfig',
       'skein unlock': 'not encrypted',
       'skein oidc check ./token': 'cannot read the file',
       'skein upgrade trust key.pub': 'cannot read',
