@@ -89,3 +89,19 @@ test('incidents are recorded without receivers, by whichever node coordinates, a
   const { since, until } = cluster.notifier('s3').incidents.past[0]!
   expect(Date.parse(until!) - Date.parse(since!)).toBe(32 * 60_000)
 })
+
+test('the nodes of a cut-off site may return one after the other', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  cluster.sites = { s1: 'office', s2: 'shop', s3: 'shop' }
+  cluster.gone = ['s2', 's3']
+  for (const name of cluster.gone) {
+    cluster.network.cut(name)
+    cluster.offline.add(name)
+  }
+  expect(await cluster.during(2)).toEqual([expect.stringContaining('Wrong: the site shop (s2, s3) is cut off')])
+  cluster.network.heal('s2')
+  cluster.network.cut('s3')
+  expect(await cluster.during(0.75)).toEqual([])
+  cluster.network.heal('s3')
+  expect(await cluster.during(2)).toEqual(['ops by s1: Over: the site shop (s2, s3) is cut off'])
+})

@@ -25,6 +25,7 @@ const promptMs = 60_000
 /** Finds the changes that one receiver must be notified of, once they have lasted for its delay. Pure. */
 export class Debouncer {
   #sinceMs = new Map<string, number>()
+  #observed = new Set<string>()
 
   /** Undefined while nothing is due. An alert that is acknowledged after it was sent stays open until it clears. */
   due({ active, open, uncertain, lastedMs, nowMs }: Observation, afterMs: number): AlertChanges | undefined {
@@ -37,7 +38,10 @@ export class Debouncer {
       over: open.filter(isCleared),
     }
     const keys = Object.entries(changes).flatMap(([kind, alerts]) => alerts.map(({ id }) => kind + id))
-    const beganMs = new Map(changes.wrong.map(({ id }) => [`wrong${id}`, nowMs - (lastedMs?.get(id) ?? 0)]))
+    // The last node to return from a cut-off site was observed as a part of that incident, and gets the whole delay.
+    const fresh = changes.wrong.filter(({ id }) => !this.#observed.has(id))
+    this.#observed = new Set(active.map(({ id }) => id))
+    const beganMs = new Map(fresh.map(({ id }) => [`wrong${id}`, nowMs - (lastedMs?.get(id) ?? 0)]))
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? beganMs.get(key) ?? nowMs]))
     const prompt = changes.wrong.filter(({ isConfirmed }) => isConfirmed && afterMs <= promptMs)
     const ageMs = (key: string) =>

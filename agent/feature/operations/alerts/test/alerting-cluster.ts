@@ -29,6 +29,7 @@ export class AlertingCluster {
   heartbeats = 0
   hasQuorum = true
   gone: string[] = []
+  sites: Record<string, string> = {}
   /** Nodes that cannot connect to the webhook. */
   readonly offline = new Set<string>()
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-alerts-'))
@@ -119,7 +120,7 @@ export class AlertingCluster {
           facts: {
             nodes: () =>
               peers.members().map(({ name }) => {
-                return { name, isVoter: true, isEdge: false, isGone: this.gone.includes(name) }
+                return { name, site: this.sites[name], isVoter: true, isEdge: false, isGone: this.gone.includes(name) }
               }),
             impact: () => ({ facts: [], volumeWarnings: new Set() }),
           },
