@@ -19,3 +19,8 @@ test('a node that only the cache has must be named', () => {
   expect(() => entryNodes(nodes('s0'), nodes('s0 a1'), lockout)).toThrow('--node')
   expect(entryNodes(nodes('s0'), nodes('s0 a1'), { ...lockout, preferred: 'a' })).toEqual(nodes('a1'))
 })
+
+test('a former member, which a recovered node no longer lists, is dialled only by its name', () => {
+  expect(entryNodes(nodes('a1 b2'), nodes('a1'), {})).toEqual(nodes('a1'))
+  expect(entryNodes(nodes('a1 b2'), nodes('a1'), { preferred: 'b' })).toEqual(nodes('b2'))
+})

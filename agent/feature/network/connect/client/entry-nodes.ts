@@ -14,7 +14,7 @@ export function entryNodes(
   // A wrong address is harmless, because the handshake proves the key.
   const confirmed = inFile.flatMap(({ key, name }) => cached.filter((one) => one.key === key && one.name === name))
   const lists = (distrustsCache ? [confirmed, inFile] : [cached]).map(allowed)
-  const named = [...lists.flat(), ...allowed(cached)].find(({ name }) => name === preferred)
+  const named = [...lists.flat(), ...allowed(cached), ...allowed(inFile)].find(({ name }) => name === preferred)
   const nodes = named ? [named] : lists.find(({ length }) => length > 0)
   if (nodes) return nodes
   throw new CommandError(
