@@ -31,7 +31,12 @@ const exceptions: Record<string, string[]> = {
     'agent/worker/probe/',
     'agent/worker/stream/',
   ],
-  'TLS on a stream that is already open': ['api/server/proxy/connection.ts', 'api/webhook/connection.ts'],
+  'TLS on a stream that is already open': [
+    'agent/cli/remote/connection.ts',
+    'agent/cli/remote/endpoint.ts',
+    'api/server/proxy/connection.ts',
+    'api/webhook/connection.ts',
+  ],
   "the host's resolvers, by address": ['agent/network/dns/upstream.ts'],
 }
 

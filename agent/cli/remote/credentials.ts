@@ -21,8 +21,18 @@ export async function credentialsOf(user: Section, cluster: Section, env: Enviro
   if (user.section('auth-provider'))
     throw user.invalid('auth-provider is not supported: use an exec plugin, such as kubelogin')
   user.allowOnly(
-    ...['client-certificate', 'client-certificate-data', 'client-key', 'client-key-data', 'token', 'tokenFile'],
-    ...['exec', 'as', 'as-uid', 'as-groups', 'as-user-extra', 'extensions'],
+    'client-certificate',
+    'client-certificate-data',
+    'client-key',
+    'client-key-data',
+    'token',
+    'tokenFile',
+    'exec',
+    'as',
+    'as-uid',
+    'as-groups',
+    'as-user-extra',
+    'extensions',
   )
   let [cert, key] = [user.contents('client-certificate'), user.contents('client-key')]
   let token = user.contents('tokenFile') ?? user.text('token')

@@ -24,8 +24,14 @@ const keepAliveMs = 15_000
 export function endpointOf(cluster: Section, env: Environment): Endpoint {
   // Responses are never compressed, which satisfies disable-compression.
   cluster.allowOnly(
-    ...['server', 'certificate-authority', 'certificate-authority-data', 'insecure-skip-tls-verify'],
-    ...['tls-server-name', 'proxy-url', 'disable-compression', 'extensions'],
+    'server',
+    'certificate-authority',
+    'certificate-authority-data',
+    'insecure-skip-tls-verify',
+    'tls-server-name',
+    'proxy-url',
+    'disable-compression',
+    'extensions',
   )
   const server = cluster.text('server') ?? ''
   const url = URL.parse(server.includes('://') ? server : `https://${server}`)

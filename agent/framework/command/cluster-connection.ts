@@ -37,6 +37,6 @@ export interface ClusterConnection {
    * Resolves with any HTTP status, and streams the body. Only connecting has a deadline. A request is never repeated.
    * Rejects with CommandError, or with the reason of the signal.
    */
-  fetch(path: string, init?: ClusterRequest): Promise<Response>
+  fetch: (path: string, init?: ClusterRequest) => Promise<Response>
   close(): Promise<void>
 }
