@@ -85,7 +85,7 @@ describe('an edge node behind NAT', () => {
     async () => {
       expect(await peer.kubectl(['get', 'node', 'till', '-o', 'jsonpath={.spec.taints}'])).toContain('skein.local/edge')
       expect((await peer.status())?.quorum).toMatchObject({ voters: ['hub'], learners: [] })
-      expect(await peer.ask('node', 'list')).toMatch(/till +edge +up/)
+      expect(await peer.ask('node', 'list')).toMatch(/till +edge +linked/)
       expect(await edge.ask('status')).toContain('its uplink is hub')
       for (const command of [['token', 'add'], ['kubeconfig']]) {
         expect(await edge.ask(...command).catch(String)).toContain(needsFullPeer)

@@ -37,7 +37,7 @@ describe('a voter and a learner', () => {
 
   async function goBack(server: Server, witness: Server): Promise<void> {
     await server.end('SIGKILL')
-    await until('the link is lost', async () => (await witness.ask('node', 'list')).includes('down'))
+    await until('the link is lost', async () => (await witness.ask('node', 'list')).includes('away'))
     // A boot takes this long. A machine that appears faster counts as a second one.
     await Bun.sleep(2000)
     copyState(image(server), server.dataDirectory)

@@ -34,7 +34,7 @@ describe('the only voter of two', () => {
 
   test('a removal that cannot be written is refused, and nothing is changed', async () => {
     await first.end('SIGKILL')
-    await until('the link is lost', async () => (await second.ask('node', 'list')).includes('down'))
+    await until('the link is lost', async () => (await second.ask('node', 'list')).includes('away'))
     const health = await second.skein(['health', '--data-dir', second.dataDirectory])
     expect(health.stdout).toMatch(/CRITICAL: s1 is down.*\n( +- .*\n)* +- .*until quorum is restored/)
     expect(health.stdout).toContain('Unknown: s2 has no quorum')
@@ -44,8 +44,9 @@ describe('the only voter of two', () => {
     expect(await second.nodeNames()).toEqual(['s1', 's2'])
     await first.start()
     await first.ready()
-    await until('linked again', async () => (await second.ask('node', 'list')).includes(' up '))
-    expect(await second.ask('node', 'list')).toMatch(/^s1 .* yes +\d+\.\d+\.\d+/m)
+    await until('linked again', async () => (await second.ask('node', 'list')).includes('linked'))
+    expect(await second.ask('node', 'list')).toMatch(/^NAME +STATE +KEY +JOINED +ADDRESSES\n/)
+    expect(await second.ask('node', 'list', '--output', 'json')).toMatch(/"voter": true,\s+"version": "\d/)
   }, 300_000)
 
   test('hands its vote over and ends; the other takes writes', async () => {

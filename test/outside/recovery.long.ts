@@ -113,7 +113,7 @@ procedure('a server that replaces a dead one under its name restores its volume 
   await s2.powerOff()
   await s2.uninstall('--state')
   rmSync(join(s2.dataDirectory, 'worker/storage'), { recursive: true })
-  await eventually('s2 is missed', async () => expect(await skein('node list')).not.toMatch(/s2 +up/))
+  await eventually('s2 is missed', async () => expect(await skein('node list')).not.toMatch(/s2.*linked/))
   await s2.up(['--join', await admin.token(), '--replace'])
   await expectOrders()
 })

@@ -31,7 +31,9 @@ const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   },
   async run(flags, _args, context) {
     const nodes = await (flags.awaited ? askNode(flags, listAwaitedCall) : askNode(flags, listNodesCall))
-    context.print(context.output === 'json' ? JSON.stringify(nodes, undefined, 2) : nodesText(nodes))
+    context.print(
+      context.output === 'json' ? JSON.stringify(nodes, undefined, 2) : nodesText(nodes, context.isTerminal),
+    )
     return 0
   },
 }
@@ -143,22 +145,24 @@ function votersText({ wanted, members, voters }: VotersView): string {
 /** The words of `skein health`. JSON keeps the values of earlier releases. */
 const stateWords: Record<string, string> = { linked: 'up', away: 'down' }
 
-function nodesText(nodes: (ListedNode | AwaitedNode)[]): string {
+/** In a pipe, the table keeps the columns and words that scripts rely on. */
+function nodesText(nodes: (ListedNode | AwaitedNode)[], isTerminal: boolean): string {
   const hasEdges = nodes.some(({ role }) => role === 'edge')
   const rows = nodes.map(({ name, role = 'peer', state, key, joined, addresses, site = '-', voter, version = '-' }) => {
     const details = [site, voter === undefined ? '-' : voter ? 'yes' : 'no', version]
     return [
       name,
       ...(hasEdges ? [role] : []),
-      stateWords[state] ?? state,
+      (isTerminal && stateWords[state]) || state,
       key.slice(0, 8),
       joined,
-      ...details,
+      ...(isTerminal ? details : []),
       addresses.join(' '),
     ]
   })
+  const detailTitles = isTerminal ? ['SITE', 'VOTER', 'VERSION'] : []
   return tableText(
-    ['NAME', ...(hasEdges ? ['ROLE'] : []), 'STATE', 'KEY', 'JOINED', 'SITE', 'VOTER', 'VERSION', 'ADDRESSES'],
+    ['NAME', ...(hasEdges ? ['ROLE'] : []), 'STATE', 'KEY', 'JOINED', ...detailTitles, 'ADDRESSES'],
     rows,
   )
 }

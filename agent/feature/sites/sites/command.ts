@@ -21,7 +21,7 @@ const show: Subcommand<RunningNodeFlags> = {
   declare: (command) => void command.argument('<name>', 'name of the site'),
   async run(flags, [name = ''], context) {
     const site = await askNode(flags, showSiteCall, { name })
-    return printResult(context, site, detailsText(site))
+    return printResult(context, site, detailsText(site, context.isTerminal))
   },
 }
 

@@ -4,7 +4,7 @@ import type { Finding, SiteReport } from './check/finding.ts'
 import type { SiteDetails, SiteList } from './rpc.ts'
 import { readyText, voterCount } from './summary.ts'
 
-/** The words of `skein health`. */
+/** The words of `skein health`. A pipe gets the verdict itself, as scripts expect. */
 const verdictWords = { dead: 'down', 'cut-off': 'cut off', lost: 'lost' }
 
 const staleNote = (isCurrent: boolean): string =>
@@ -19,7 +19,7 @@ export function listText({ sites, current }: SiteList): string {
   return tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) + staleNote(current)
 }
 
-export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>): string {
+export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTerminal: boolean): string {
   const pairs = (map: object): string =>
     Object.entries(map)
       .map((pair) => pair.join('='))
@@ -34,7 +34,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>): stri
   ]
   const nodes = site.nodes.map(({ name, ready, voter, verdict }) => [
     name,
-    verdict ? verdictWords[verdict] : ready ? 'ready' : 'not ready',
+    (verdict && isTerminal ? verdictWords[verdict] : verdict) ?? (ready ? 'ready' : 'not ready'),
     voter ? 'voter' : 'learner',
   ])
   const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]
