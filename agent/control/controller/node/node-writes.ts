@@ -50,7 +50,7 @@ export async function writeVerdict(
 }
 
 const verdictEvents = {
-  dead: ['NodeDead', 'is dead: its neighbours get no response from it'],
+  dead: ['NodeDead', 'is down: its neighbours get no response from it'],
   'cut-off': ['NodeCutOff', 'is cut off: no node of its site is reachable'],
   lost: ['NodeLost', 'is lost: its site was given up, or has been cut off for too long'],
   none: ['NodeReturned', 'is reachable again'],

@@ -38,7 +38,7 @@ test.each([
   const { [key]: text, ...rest } = JSON.parse((await sent(format)).body)
   expect(rest).toEqual(others)
   expect(Buffer.byteLength(text)).toBeLessThanOrEqual(limit)
-  expect(text).toEndWith('more: see skein status')
+  expect(text).toEndWith('more: see skein health')
 })
 
 test('ntfy gets plain text, and Teams a card beside the usual fields', async () => {

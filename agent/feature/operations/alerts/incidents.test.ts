@@ -2,7 +2,9 @@ import { expect, setDefaultTimeout, test } from 'bun:test'
 import { diskReserveReleased, diskSpaceLow, storeFailing, votersUnreachable } from '../../../node/status/warnings.ts'
 import { nodePressure } from '../../../worker/eviction/warnings.ts'
 import { volumeCopyStale } from '../../data/volumes/overview/warnings.ts'
+import { notificationOf } from './notification.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
+import { webhookRequest } from './webhook-formats.ts'
 
 setDefaultTimeout(120_000)
 
@@ -104,4 +106,59 @@ test('the nodes of a cut-off site may return one after the other', async () => {
   expect(await cluster.during(0.75)).toEqual([])
   cluster.network.heal('s3')
   expect(await cluster.during(2)).toEqual(['ops by s1: Over: the site shop (s2, s3) is cut off'])
+})
+
+test('a server in a reboot loop is alerted, although each failure is shorter than the delay', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  cluster.warnings.s2 = [stale]
+  const sent: string[] = []
+  for (let boot = 0; boot < 6; boot++) {
+    cluster.network.cut('s3')
+    cluster.nodes.delete('s3')
+    sent.push(...(await cluster.during(0.75)))
+    await cluster.restart('s3')
+    cluster.network.heal('s3')
+    sent.push(...(await cluster.during(3)))
+  }
+  expect(sent).toEqual([expect.stringMatching(/Wrong: s3 is down/)])
+})
+
+test('without receivers, a cluster that has no leader stops polling', async () => {
+  await using cluster = await AlertingCluster.open(3, { receivers: [] })
+  cluster.hasQuorum = false
+  await cluster.during(6)
+  cluster.takeCalls()
+  cluster.warnings.s3 = [diskSpaceLow(9e8)]
+  await cluster.during(5)
+  expect(cluster.takeCalls()).toEqual([])
+  cluster.hasQuorum = true
+  await cluster.during(2)
+  expect(cluster.notifier('s1').incidents.open).toHaveLength(1)
+})
+
+test('consequences do not displace alerts from a chat message', () => {
+  const wrong = ['s1', 's2', 's3'].map((id) => ({
+    id,
+    text: `${id} is down`,
+    nodes: [],
+    consequences: ['x'.repeat(990)],
+  }))
+  const { body } = webhookRequest(
+    'discord',
+    new URL('https://chat.test'),
+    notificationOf('shop', { wrong, over: [] }, 0),
+  )
+  expect(JSON.stringify(body)).toContain('s3 is down')
+})
+
+test('a record is ignored once an earlier release coordinates again, because that release never closes it', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  cluster.network.cut('s1')
+  cluster.nodes.delete('s1')
+  await cluster.during(2)
+  expect((await cluster.notifier('s2').observe()).open).toHaveLength(1)
+  await cluster.restart('s1', true)
+  cluster.network.heal('s1')
+  await cluster.during(2)
+  expect((await cluster.notifier('s2').observe()).open).toEqual([])
 })

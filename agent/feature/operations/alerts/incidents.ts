@@ -7,6 +7,7 @@ import {
   type IncidentRecord,
   IncidentRecorder,
   isEscalation,
+  isProtracted,
   type Observation,
   pastIncidents,
 } from '../cluster-health/index.ts'
@@ -86,8 +87,9 @@ export class Incidents {
     const covered = new Set<string>()
     const caused = groups.filter(({ incident }) => incident.kind !== 'other')
     const ofCauses = caused.map(({ incident, warningId, signs, consequences }): ActiveAlert => {
-      const { title, remedy, code, subject, severity, since, state } = incident
+      const { code, subject, severity, since, state } = incident
       const record = this.open.find((one) => one.incident.id === incident.id)
+      const { title, remedy } = state === 'recovering' && record ? record.incident : incident
       for (const one of [...signs, ...consequences])
         if (state === 'recovering' || !isEscalation(one, record, nowMs)) covered.add(alertIdOf(one.id))
       const id = alertIdOf(warningId)
@@ -106,7 +108,8 @@ export class Incidents {
         // An earlier release alerted the warnings about a disk one by one.
         legacyIds: incident.kind === 'disk-full' ? signs.map((one) => alertIdOf(one.id)) : [],
         isConfirmed: false,
-        isMuted: incident.acknowledged || state === 'recovering',
+        // Otherwise a node in a reboot loop would mute its consequences, and never be alerted itself.
+        isMuted: incident.acknowledged || (state === 'recovering' && !isProtracted(record, nowMs)),
       }
     })
     const isCovered = ({ codedIds }: ActiveAlert) => codedIds.length > 0 && codedIds.every((id) => covered.has(id))

@@ -87,12 +87,11 @@ export class Notifier {
    * background, so a slow receiver does not delay the others.
    */
   async round(): Promise<number> {
-    const { acknowledgements, isQuiet } = this.#options
+    const { acknowledgements } = this.#options
     const receivers = this.#options.receivers()
     const isUnused = receivers.length === 0 && acknowledgements.list().length === 0
     const pauseMs = Math.min(isUnused ? 60_000 : 15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
-    // The records of incidents alone are no reason to poll the nodes of an earlier release.
-    const reports = isUnused && !isQuiet() ? undefined : await this.#exchange.collect(pauseMs)
+    const reports = !this.#exchange.isCheap() && isUnused ? undefined : await this.#exchange.collect(pauseMs)
     if (reports !== undefined) {
       // An incident is recorded before it is alerted.
       const { groups, written } = this.incidents.track(reports, Math.min(30_000, 2 * pauseMs))
@@ -100,6 +99,7 @@ export class Notifier {
       this.#notify(receivers, reports, groups)
       this.#endAcknowledgements(reports)
     } else {
+      this.#exchange.forget()
       this.#outboxes.clear()
       this.incidents.reset()
       this.#expiry = new AcknowledgementExpiry()
@@ -159,7 +159,12 @@ export class Notifier {
     const reports = await this.gather()
     // Only this node has just tried its links. The idle links of the others may lead to a node that is down.
     const linked = linkedMembers(this.#options.peers).map(({ name }) => name)
-    return { seen: this.incidents.observe(reports.map((one) => ({ ...one, linked }))), open: this.incidents.open }
+    const seen = this.incidents.observe(reports.map((one) => ({ ...one, linked })))
+    // A coordinator of release 0.3.0 shows no version, and never closes the records that were written in its absence.
+    const isRecorded = seen.nodes.some(
+      ({ name, version }) => name === reports[0]?.node && (version || name === seen.observer),
+    )
+    return { seen, open: isRecorded ? this.incidents.open : [] }
   }
 
   #ownWarnings(): Promise<Warning[]> {

@@ -38,6 +38,8 @@ interface Reported {
 
 /** A warning's text may contain a measurement that keeps changing, so a new text alone is announced this rarely. */
 const textIntervalMs = 6 * 3600_000
+/** Long enough to record the incident that has cost the leader. */
+const briefPollingMs = 5 * 60_000
 const redialBackoff = { firstMs: 15_000, maxMs: 10 * 60_000 }
 
 /**
@@ -56,10 +58,19 @@ export class ReportExchange {
   #blamed = new Set<string>()
   /** When a node with a lower number last requested a report. */
   #askedMs = Number.NEGATIVE_INFINITY
+  #leaderlessSinceMs: number | undefined
 
   constructor(options: ReportExchangeOptions, local: LocalState) {
     this.#options = options
     this.#local = local
+  }
+
+  /** False if `collect` would keep polling, which the records of incidents alone do not justify. Call it in every round. */
+  isCheap(): boolean {
+    const { clock, isQuiet, hasLeader } = this.#options
+    const nowMs = clock.monotonicMs()
+    this.#leaderlessSinceMs = hasLeader() ? undefined : (this.#leaderlessSinceMs ?? nowMs)
+    return isQuiet() && nowMs - (this.#leaderlessSinceMs ?? nowMs) < briefPollingMs
   }
 
   /** The reports of all reachable nodes by member number, or undefined if this node is not the coordinator. */

@@ -14,6 +14,7 @@ import { clusterFacts, type HealthSource } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { monitorApplications } from './applications/monitor.ts'
+import { currentOutages } from './applications/outages.ts'
 import { PublishedWarnings } from './applications/published.ts'
 import { VolumeMonitor } from './applications/volume-monitor.ts'
 import type { Notifier } from './notifier.ts'
@@ -118,6 +119,7 @@ export async function start({
   const healthSource: HealthSource = {
     facts,
     observe: async () => (await open()).observe(),
+    outages: () => currentOutages(localApi.registry.view()),
     past: async () => (await open()).incidents.past,
   }
   return {

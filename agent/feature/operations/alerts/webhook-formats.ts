@@ -73,9 +73,12 @@ function adaptiveCard(text: string): object {
 function fitted(text: string, maxBytes: number): string {
   if (Buffer.byteLength(text) <= maxBytes) return text
   const lines = text.split('\n')
+  // The consequences of one alert must not displace another alert.
+  const alerts = lines.filter((line) => !line.startsWith('- '))
+  if (alerts.length < lines.length) return fitted(alerts.join('\n'), maxBytes)
   const start = Buffer.from(text)
     .toString('utf8', 0, maxBytes - 50)
     .split('\n')
   const shown = start.length > 2 ? start.slice(0, -1) : start
-  return [...shown, `... and ${lines.length - shown.length} more: see skein status`].join('\n')
+  return [...shown, `... and ${lines.length - shown.length} more: see skein health`].join('\n')
 }

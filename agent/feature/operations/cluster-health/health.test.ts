@@ -5,7 +5,7 @@ import { type Warning, warningIdOf, warningKey } from '../../../framework/warnin
 import { diskSpaceLow, quorumLost, votersUnreachable } from '../../../node/status/warnings.ts'
 import { volumeCopyStale, volumePrimaryDead, volumeWithoutCopy } from '../../data/volumes/overview/warnings.ts'
 import { siteOnBranch } from '../../sites/autonomy/node/warnings.ts'
-import { workloadUnavailable } from '../alerts/applications/warnings.ts'
+import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
 import { groupIncidents } from './incident/group.ts'
 import { type ClusterObjects, impactOf } from './incident/impact.ts'
 import type { Observation } from './incident/observation.ts'
@@ -172,4 +172,21 @@ test('the records that commit 2f4b8b2d stored are still listed', () => {
       true,
     ),
   ).toMatch(/2m +critical +n3 is down\n +- the PVC/)
+})
+
+test('a removed server is not recovering', () => {
+  const after = seen([volumePrimaryDead('shop/db', 'a2', true)], {}, ['o1', 'a1'])
+  expect(idsOf(after, recorded(seen(dead)))).toEqual(['volume-primary-dead shop/db'])
+})
+
+test('a database without a ready pod is not healthy, and neither is its site', () => {
+  const db = { kind: 'StatefulSet', namespace: 'shop', name: 'db' }
+  const statesWith = (...warnings: Warning[]) => {
+    const outages = [{ warning: workloadUnavailable(db), nodes: ['a2'] }]
+    const { state, sites, incidents } = clusterHealth('shop', seen(warnings), [], outages)
+    return [incidents.length, state, sites[0]!.state, sites[1]!.state]
+  }
+  expect(statesWith()).toEqual([1, 'warning', 'warning', 'healthy'])
+  expect(statesWith(crashLoop(db, 'db-0', 'db'))).toEqual([1, 'critical', 'critical', 'healthy'])
+  expect(statesWith(...dead)).toEqual([1, 'critical', 'critical', 'healthy'])
 })

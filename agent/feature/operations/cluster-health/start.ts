@@ -3,6 +3,7 @@ import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ClusterFacts, Observation } from './incident/observation.ts'
+import type { Outage } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { Incident } from './shared/health.ts'
@@ -12,6 +13,7 @@ import { clusterHealth } from './summary.ts'
 export interface HealthSource {
   facts: ClusterFacts
   observe(): Promise<{ seen: Observation; open: IncidentRecord[] }>
+  outages(): Outage[]
   past(): Promise<Incident[]>
 }
 
@@ -30,7 +32,7 @@ export async function start({ assignment, healthSource }: Needs): Promise<Starte
           observing = undefined
         })
         const { seen, open } = await observing
-        return clusterHealth(assignment.clusterName, seen, open)
+        return clusterHealth(assignment.clusterName, seen, open, healthSource.outages())
       }),
       handle(pastIncidentsCall, () => healthSource.past()),
       handle(nodeDetailsCall, () =>

@@ -1,12 +1,19 @@
 /** The health of the cluster and of each site. Pure. */
 import { groupIncidents } from './incident/group.ts'
 import { type NodeFact, namesText, type Observation } from './incident/observation.ts'
+import { type Outage, withOutages } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
 import type { ClusterHealth, HealthState, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
 
-export function clusterHealth(cluster: string, seen: Observation, open: readonly IncidentRecord[]): ClusterHealth {
+export function clusterHealth(
+  cluster: string,
+  seen: Observation,
+  open: readonly IncidentRecord[],
+  outages: readonly Outage[] = [],
+): ClusterHealth {
   const { observer, hasQuorum, nodes, uncertain } = seen
-  const incidents = groupIncidents(seen, open).map(({ incident }) => incident)
+  const grouped = groupIncidents(seen, open).map(({ incident }) => incident)
+  const incidents = hasQuorum ? withOutages(grouped, outages, seen) : grouped
   const isIn = (kind: Incident['kind'], node: string) =>
     incidents.some((one) => one.kind === kind && one.state === 'open' && one.nodes.includes(node))
   const nodeState = ({ name, isEdge }: NodeFact): NodeHealth['state'] => {

@@ -1,5 +1,6 @@
 /** Groups warnings and facts under their causes. Every warning ends up in exactly one incident. Pure. */
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
+import type { Incident } from '../shared/health.ts'
 import { type Cause, findCauses } from './causes.ts'
 import { describe, describeAlone } from './describe.ts'
 import { explains } from './explains.ts'
@@ -28,7 +29,7 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
       one.hadQuorum && ['node-down', 'site-cut-off'].includes(one.incident.kind) ? one.failed : [],
     ),
   )
-  const causes = [...active, ...endedCauses([...records.values()], active, nowMs)]
+  const causes = [...active, ...endedCauses([...records.values()], active, seen)]
   const allFailed = causes.flatMap(({ kind, failed }) => (kind === 'disk-full' ? [] : failed))
   const left = new Set(seen.symptoms).difference(new Set(active.flatMap(({ signs }) => signs)))
   const isAcknowledged = (id: WarningId) => seen.acknowledged.has(warningKey(id))
@@ -75,14 +76,18 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
       ...new Set(nodes.flatMap(({ name, site }) => (site && incident.nodes.includes(name) ? site : []))),
     ]
   }
-  const rank = ({ incident }: Group) => (incident.acknowledged ? 2 : Number(incident.severity !== 'critical'))
-  return groups.sort((a, b) => rank(a) - rank(b))
+  return groups.sort((a, b) => rankOf(a.incident) - rankOf(b.incident))
 }
 
+export const rankOf = ({ acknowledged, severity }: Incident): number =>
+  acknowledged ? 2 : Number(severity !== 'critical')
+
 /** Recorded causes that have ended recently. The view of the side that had quorum comes first. */
-function endedCauses(records: IncidentRecord[], active: readonly Cause[], nowMs: number): Cause[] {
-  // A node whose whole site has failed since is not recovering.
-  const isBack = (node: string) => !active.some(({ kind, failed }) => kind !== 'disk-full' && failed.includes(node))
+function endedCauses(records: IncidentRecord[], active: readonly Cause[], { nowMs, nodes }: Observation): Cause[] {
+  // A node that was removed, or whose whole site has failed since, is not recovering.
+  const isBack = (node: string) =>
+    nodes.some(({ name }) => name === node) &&
+    !active.some(({ kind, failed }) => kind !== 'disk-full' && failed.includes(node))
   return records
     .filter(({ incident, clearedMs = nowMs }) => incident.kind !== 'other' && nowMs - clearedMs < maxRecoveryMs)
     .filter(({ incident }) => !active.some(({ warningId }) => warningName(warningId) === incident.id))

@@ -78,7 +78,7 @@ export function impactOf(
 }
 
 /** `Kind NAMESPACE/NAME`. A tenant writes owner references, so only a valid name is passed on to alerts. */
-function workloadOf({ metadata }: Pod): string | undefined {
+export function workloadOf({ metadata }: Pod): string | undefined {
   const { kind = '', name = '' } = metadata?.ownerReferences?.find(({ controller }) => controller) ?? {}
   if (!/^[a-z0-9.-]{1,253}$/.test(name)) return undefined
   if (kind === 'ReplicaSet' && metadata?.labels?.['pod-template-hash'])

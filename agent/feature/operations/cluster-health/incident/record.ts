@@ -18,6 +18,8 @@ export interface IncidentRecord {
   sinceMs: number
   /** When the cause ended. */
   clearedMs?: number
+  /** The cause came back during a recovery. */
+  hasReturned?: boolean
   /** When the consequences had ended too. */
   untilMs?: number
 }
@@ -30,6 +32,11 @@ const maxOpen = 200
 export function isEscalation({ warning }: Symptom, record: IncidentRecord | undefined, nowMs: number): boolean {
   if (record === undefined || warning.severity !== 'critical') return false
   return nowMs - record.sinceMs > unfoldingMs && !record.codes.includes(warning.code)
+}
+
+/** Whether its cause keeps returning, for longer than a recovery can take. */
+export function isProtracted(record: IncidentRecord | undefined, nowMs: number): boolean {
+  return record?.hasReturned === true && record.hadQuorum && nowMs - record.sinceMs > unfoldingMs
 }
 
 /** Decides when to write a record. Each write goes to all nodes, so a change must last before it is recorded. */
@@ -67,7 +74,8 @@ export class IncidentRecorder {
         onceLasting(`end ${id}`, (untilMs) => ({ ...record, untilMs }))
       } else if (group.incident.state === 'recovering') {
         if (!record.clearedMs) onceLasting(`clear ${id}`, (clearedMs) => ({ ...record, clearedMs }))
-      } else if (record.clearedMs) onceLasting(`return ${id}`, () => ({ ...record, clearedMs: undefined }))
+      } else if (record.clearedMs)
+        onceLasting(`return ${id}`, () => ({ ...record, clearedMs: undefined, hasReturned: true }))
       else if (nowMs - record.sinceMs <= unfoldingMs) {
         const summary = summaryOf(group)
         const codes = [...new Set([...record.codes, ...summary.codes])]

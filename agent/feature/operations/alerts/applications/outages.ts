@@ -1,0 +1,29 @@
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import {
+  daemonsets,
+  deployments,
+  namespaces,
+  pods,
+  statefulsets,
+} from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { type Outage, workloadOf } from '../../cluster-health/index.ts'
+import { hasNoReadyPod, named, type Workload } from './rules.ts'
+import { isMuted } from './selection.ts'
+import { workloadUnavailable } from './warnings.ts'
+
+/** The workloads that have no ready pod in this node's copy of the state. */
+export function currentOutages(view: ClusterView): Outage[] {
+  const down = [deployments, statefulsets, daemonsets].flatMap((ref) =>
+    (view.list(ref) as Workload[])
+      .filter((one) => hasNoReadyPod(one) && !isMuted(one, view.get(namespaces, '', named(one).namespace)?.object))
+      .map((one) => ({ ...named(one), kind: ref.kind })),
+  )
+  if (down.length === 0) return []
+  const podsByWorkload = Map.groupBy(view.list(pods) as unknown as Pod[], workloadOf)
+  return down.map((workload) => {
+    const own = podsByWorkload.get(`${workload.kind} ${workload.namespace}/${workload.name}`) ?? []
+    const nodes = [...new Set(own.flatMap(({ spec }) => spec?.nodeName ?? []))]
+    return { warning: workloadUnavailable(workload), nodes }
+  })
+}
