@@ -19,6 +19,7 @@ import {
   type AwaitedNode,
   createEdgeTokenCall,
   createTokenCall,
+  isTokenId,
   type ListedNode,
   type ListedToken,
   listAwaitedCall,
@@ -52,6 +53,7 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
     handle(createEdgeTokenCall, (request) => create(sources, { ...request, isEdge: true })),
     handle(listTokensCall, () => membership.tokens.map((token) => listedToken(sources, token))),
     handle(revokeTokenCall, async ({ id }) => {
+      if (!isTokenId(id)) throw new AdminRefusal("nothing was revoked: give the token's ID from skein token list")
       await assertWritable(sources)
       const token = id.length < 4 ? undefined : await revokeToken(membership, id)
       if (token === undefined) throw new AdminRefusal(`no token ${id}: skein token list shows them`)

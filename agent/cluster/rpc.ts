@@ -66,9 +66,12 @@ export const createEdgeTokenCall: typeof createTokenCall = { ...createTokenCall,
 
 export const listTokensCall = adminCall('token-list').reads().delegable().returns<ListedToken[]>()
 
+/** People paste the token itself instead of its ID, and that token still works afterwards. */
+export const isTokenId = (text: string): boolean => /^[0-9a-f]{0,64}$/.test(text)
+
 export const revokeTokenCall = adminCall('token-revoke', { id: field.string })
   .delegable()
-  .logs('id')
+  .logsAs(({ id }) => (isTokenId(id) ? { id } : {}))
   .returns<ListedToken>()
 
 export const listNodesCall = adminCall('node-list').reads().delegable().returns<ListedNode[]>()

@@ -71,6 +71,10 @@ function bind(user: string, name: string, namespace?: string) {
 /** Adds the fields that the schema asks for, until it is satisfied. */
 function validRequest(call: DeclaredCall) {
   const request: Record<string, unknown> = call.name === 'user-record' ? { certificatePem: api.adminTls.cert } : {}
+  if (call.name === 'upgrade-start') {
+    const file = { name: 'skein', kind: 'executable', target: 'linux-x64', sizeBytes: 1, sha256: 'a'.repeat(64) }
+    request.spec = { manifest: JSON.stringify({ format: 1, version: '1.0.0', commit: 'a', files: [file] }) }
+  }
   for (let tries = 0; tries < 50; tries++) {
     try {
       return call.request(request, '')
@@ -153,6 +157,11 @@ test('a role with all calls makes only these changes, none of which amounts to r
   expect((await post('otto', 'volumes-promote', { volume: 'a', force: true })).status).toBe(403)
   expect((await post('otto', 'call-of-a-later-release?node=other')).status).toBe(403)
   expect((await post('ann', 'keys-retire', {}, { 'impersonate-user': 'otto' })).status).toBe(403)
+})
+
+test('a join token that is given instead of its ID is not audited', async () => {
+  for (const id of ['3f9a1c0b7d2e', 'skein1.hush']) await (await post('ann', 'token-revoke', { id })).text()
+  expect(JSON.stringify(events).match(/3f9a1c0b7d2e|hush/g)).toEqual(['3f9a1c0b7d2e', '3f9a1c0b7d2e'])
 })
 
 test('dryRun is refused, not ignored', async () => {
