@@ -161,3 +161,13 @@ test.each<[string, object, object]>([
   expect(String(error)).toContain(expected)
   expect(String(error)).not.toContain('secret')
 })
+
+test('after a key rotation, the old CA in the file of skein connect up is not used', async () => {
+  const cluster = {
+    server: server.url,
+    'certificate-authority': save('old.pem', otherCa.certificatePem),
+    extensions: [{ name: 'skein-connect', extension: {} }],
+  }
+  const KUBECONFIG = `${save('overrides', { clusters: [{ name: 'a', cluster }] })}:${kubeconfigWith()}`
+  expect(await (await (await connectToCluster({}, { KUBECONFIG })).fetch('/x')).json()).toMatchObject({ path: '/x' })
+})

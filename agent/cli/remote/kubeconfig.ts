@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseDocument } from 'yaml'
+import { extensionName } from '../../feature/network/connect/index.ts'
 import { CommandError } from '../../framework/command.ts'
 
 type Mapping = Record<string, unknown>
@@ -118,9 +119,9 @@ export function selectContext(paths: string[], wanted: string | undefined): Sele
     const advice = kind === 'context' ? 'choose one with --context' : 'correct the context'
     return new CommandError(`${paths.join(', ')} has no ${what}: ${advice} (${kind}s: ${names.join(', ') || 'none'})`)
   }
-  const find = (kind: string, name = ''): Section => {
+  const find = (kind: string, name = '', among = files): Section => {
     const title = `${kind} "${name}"`
-    for (const file of files) {
+    for (const file of among) {
       const [entry, second] = file.sections(`${kind}s`).filter((one) => one.text('name') === name)
       if (second) throw file.invalid(`${title} is defined twice: remove one`)
       if (entry) return entry.section(kind, title) ?? new Section(file.file, title, {})
@@ -131,8 +132,11 @@ export function selectContext(paths: string[], wanted: string | undefined): Sele
   if (name === undefined) throw missing('context', 'current context')
   const context = find('context', name)
   context.allowOnly('cluster', 'user', 'namespace', 'extensions')
-  const cluster = find('cluster', context.text('cluster'))
+  let cluster = find('cluster', context.text('cluster'))
   const user = context.text('user') ? find('user', context.text('user')) : new Section(context.file, '', {})
   const userFile = files.find(({ file }) => file === user.file)!
+  // The file of `skein connect up` is for kubectl. Its address ends with that command, and its CA with a key rotation.
+  if (cluster.extension(extensionName) && cluster.file !== user.file)
+    cluster = find('cluster', context.text('cluster'), [userFile])
   return { name, namespace: context.text('namespace'), cluster, user, userFile }
 }
