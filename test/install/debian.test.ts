@@ -54,6 +54,9 @@ describe('the Debian package', () => {
     async () => {
       expect(await runFirstPod(container)).toBe('started\n')
       expect((await container.run(['systemctl', 'is-enabled', 'skein'])).stdout).toBe('enabled\n')
+      const logs = (...flags: string[]) => container.output(['skein', 'node', 'logs', '--since=1h', ...flags])
+      const [last, all] = [await logs('--tail=5'), await logs()]
+      expect(all.indexOf(last)).toBeGreaterThan(0)
     },
     limitMs,
   )

@@ -12,16 +12,18 @@ export async function* agentLog(
   file = `/proc/${process.pid}/fd/2`,
 ): AsyncGenerator<Uint8Array> {
   const sinceMs = ageMs === undefined ? 0 : Math.max(0, Date.now() - ageMs)
-  const following = follow ? ['--follow'] : []
-  if (statSync(file).isFile()) {
-    let isRecent = ageMs === undefined
-    for await (const line of linesOf(streamProgram(['tail', `--lines=${lines ?? '+1'}`, ...following, file], signal))) {
-      isRecent ||= Date.parse(/"time":"([^"]+)/.exec(line)?.[1] ?? '') >= sinceMs
-      if (isRecent) yield Buffer.from(`${line}\n`)
-    }
-  } else if (leadsToJournal(2, process.env)) {
-    const since = ageMs === undefined ? [] : [`--since=@${Math.floor(sinceMs / 1000)}`]
-    const format = ['--quiet', '--all', '--no-pager', '--output=cat', `--lines=${lines ?? 'all'}`]
-    yield* streamProgram(['journalctl', '--unit=skein.service', ...format, ...since, ...following], signal)
-  } else throw new AdminRefusal('this agent logs neither to the journal nor to a file: run it with skein install')
+  let command = ['tail', `--lines=${lines ?? '+1'}`, file]
+  let isRecent = ageMs === undefined
+  if (!statSync(file).isFile()) {
+    if (!leadsToJournal(2, process.env))
+      throw new AdminRefusal('this agent logs neither to the journal nor to a file: run it with skein install')
+    // With both --since and --lines, systemd 252 prints the first lines instead of the last.
+    const range = lines === undefined ? ['--lines=all', `--since=@${Math.floor(sinceMs / 1000)}`] : [`--lines=${lines}`]
+    command = ['journalctl', '--unit=skein.service', '--quiet', '--all', '--no-pager', '--output=cat', ...range]
+    isRecent ||= lines === undefined
+  }
+  for await (const line of linesOf(streamProgram(follow ? [...command, '--follow'] : command, signal))) {
+    isRecent ||= Date.parse(/"time":"([^"]+)/.exec(line)?.[1] ?? '') >= sinceMs
+    if (isRecent) yield Buffer.from(`${line}\n`)
+  }
 }
