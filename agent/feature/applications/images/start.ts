@@ -16,6 +16,7 @@ import type { TrafficAttribution } from '../../../framework/traffic-attribution.
 import type { ImageSharing } from '../../../worker/image/sharing/image-sharing.ts'
 import type { ImagePeers } from '../../../worker/image/sharing/peers.ts'
 import type { Worker } from '../../../worker/worker-options.ts'
+import { runOnEdge } from './edge-task.ts'
 import type { imageFlags } from './flags.ts'
 import { MeshPeers } from './mesh-peers.ts'
 import { blobCall, heartbeatMs, peerTaskCall, queryCall } from './peer-rpc.ts'
@@ -97,13 +98,17 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       gauge('skein_images_queued_pulls', "Requested pulls that wait for the site's hours.", tasks.queued.size),
     ],
     admin: [
-      handle(imageTaskCall, async ({ task, site, allNodes, node: named = nodeName }) => {
+      handle(imageTaskCall, async ({ task, site, allNodes, node: named = nodeName }, gone) => {
         const names = (await listNodes())
           .filter((one) => allNodes || (site === undefined ? one.metadata!.name === named : siteOf(one) === site))
           .map(({ metadata }) => metadata!.name!)
         if (names.length === 0 && site !== undefined) fail(`no node is in the site ${site}: see kubectl get sites`)
         if (names.length === 0) fail(`there is no node ${named}: see skein node list`)
-        const runOn = (name: string) => (name === nodeName ? tasks.run(task) : runOnPeer(peers, name, task))
+        const runOn = (name: string) => {
+          if (name === nodeName) return tasks.run(task)
+          if (peers.members().some((peer) => peer.name === name)) return runOnPeer(peers, name, task)
+          return runOnEdge({ ...peers, members: () => node.cluster.membership.nodes }, name, task, gone)
+        }
         return { nodes: await Promise.all(names.map(async (name) => ({ node: name, ...(await runOn(name)) }))) }
       }),
     ],
@@ -116,7 +121,6 @@ function fail(message: string): never {
 
 async function runOnPeer(peers: Peers, node: string, task: ImageTask): Promise<TaskResult> {
   try {
-    if (!peers.members().some(({ name }) => name === node)) fail('the node is not a full peer: run the command there')
     const peer = linkedMembers(peers).find(({ name }) => name === node) ?? fail('the node is offline')
     return await peerTaskCall.ask(peers.tunnels, peer.key, task)
   } catch (error) {
