@@ -5,7 +5,12 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { listAwaitedCall, listNodesCall } from '../cluster/rpc.ts'
-import { forgetCall, listBackupsCall, planForgetCall } from '../feature/data/backup/volume/model/rpc.ts'
+import {
+  forgetCall,
+  listBackupsCall,
+  planForgetCall,
+  planReplaceCall,
+} from '../feature/data/backup/volume/model/rpc.ts'
 import { overviewCall } from '../feature/data/volumes/rpc.ts'
 import { AdminRegistry, handle } from '../framework/admin-rpc.ts'
 import { serveAdmin } from '../framework/admin-socket/server.ts'
@@ -20,6 +25,13 @@ const server = await serveAdmin(
   adminSocket,
   new AdminRegistry([
     handle(planForgetCall, () => [{ id: '3f9c1a7be204', destination: '/mnt/usb' }]),
+    handle(planReplaceCall, () => ({
+      node: 's2',
+      id: '3f9c1a7be204',
+      time: '2030-01-31T02:00:00.1Z',
+      sizeBytes: 5,
+      destination: '/mnt/usb',
+    })),
     handle(listBackupsCall, () => ({ volumes: [], backups: [], problems: [] })),
     handle(listVolumesCall, () => ({
       folders: ['shop', 'office'].map(
@@ -103,6 +115,12 @@ test('the removal of a node names its volumes, and says what is unknown', async 
   expect(await inScript('node remove s2 --force --dry-run')).toMatch(
     /lose this data: unknown.*leave behind this local-path volume: shop\/db \(last backup: none\)/s,
   )
+})
+
+test('a restore names the backup that replaces the data, and checks its flags first', async () => {
+  const restore = 'volumes restore shop/data --replace --dry-run'
+  expect(await inScript(restore)).toMatch(/on s2 to the trash.*3f9c1a7b \(2030-01-31T02:00:00Z/s)
+  expect(await inScript(`${restore} --as-of soon`)).toStartWith('1 skein: --as-of: expected')
 })
 
 test('-n limits the list of volumes', async () => {

@@ -8,7 +8,7 @@ import type { LocalVolume } from '../shared/volume.ts'
 import type { Engine } from './engine.ts'
 import { isRepositoryPath, splitKeyId } from './model/backup.ts'
 import { agentOf, chooseNode, type NodeFacts } from './model/placement.ts'
-import type { RestoreRequest, Update } from './model/rpc.ts'
+import type { ReplacePlan, RestoreRequest, Update } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
 import { nodeFacts } from './node-facts.ts'
 import { type PlacedRestore, restoreJob } from './peer-rpc.ts'
@@ -42,6 +42,13 @@ export async function* restore(engine: Engine, request: RestoreRequest, signal: 
     if (context.isAwaited(node) || nodes.some(({ name, isReady }) => name === node && !isReady))
       yield { outcome: { claim, problem: absent(node) } }
   }
+}
+
+export async function planReplace(engine: Engine, request: RestoreRequest & { claim: string }): Promise<ReplacePlan> {
+  const volume = volumeOf(engine.context, request.claim, 'restore its backup into a new PVC with --to')
+  const lost = engine.restores.isLost(volume) ? volume : undefined
+  const { id, time, sizeBytes, destination } = await engine.restores.choose(request.claim, request, lost)
+  return { id, time, sizeBytes, destination, node: volume.node }
 }
 
 /** Restores onto this node, or onto an edge node. */

@@ -26,6 +26,7 @@ import {
   listBackupsCall,
   passwordFilesCall,
   planForgetCall,
+  planReplaceCall,
   unlockCall,
   verifyCall,
   volumeScheduleCall,
@@ -191,6 +192,7 @@ function adminHandlers(
     handle(backUpCall, async function* ({ claim }, signal) {
       yield* (await requests()).backUp(await open(), claim, signal)
     }),
+    handle(planReplaceCall, async (request) => (await restoreRequests()).planReplace(await open(), request)),
     ...restoreHandlers(context.log, async function* (request, signal) {
       yield* (await restoreRequests()).restore(await open(), request, AbortSignal.any([signal, context.signal]))
     }),

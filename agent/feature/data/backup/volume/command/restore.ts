@@ -1,9 +1,10 @@
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { pinned } from '../../../../../framework/command/long-command.ts'
-import { nodeItems } from '../../../../../framework/command/running-node.ts'
+import { askNode, nodeItems } from '../../../../../framework/command/running-node.ts'
 import { isBareDate, parseTime, timeForms } from '../../../../../framework/command/time.ts'
 import { CommandError, type Subcommand } from '../../../../../framework/command.ts'
 import { isRepositoryPath } from '../model/backup.ts'
-import { restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
+import { planReplaceCall, type RestoreRequest, restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
 import { restoreRemotely } from './remote-restore.ts'
 
@@ -39,37 +40,20 @@ export const restore: Subcommand<RestoreFlags> = {
       .option('--partial', 'restore the intact files of a damaged backup, and list the others')
       .option('--allow-recreated-namespace', 'restore even if the backup is from an earlier namespace of this name')
   },
-  preview: async ({ replace, id, asOf }, [claim]) =>
-    replace && claim
-      ? [
-          `move the present data of ${checked(claim)} to the trash, and restore ${id ? `the backup ${id}` : `the newest backup as of ${asOf ?? 'now'}`}`,
-        ]
-      : [],
+  async preview(flags, [claim]) {
+    const request = requestOf(flags, claim)
+    if (!request.replaces || !claim) return []
+    // Those backups are unreadable until the node has their passwords, which a preview must not hand over.
+    if (flags.recoveryKeyFile) return [`move the present data of ${claim} to the trash, and restore a backup`]
+    const { node, id, time, sizeBytes, destination } = await askNode(flags, planReplaceCall, { ...request, claim })
+    return [
+      `move the present data of ${claim} on ${node} to the trash`,
+      `restore the backup ${id.slice(0, 8)} (${time.slice(0, 19)}Z, ${sizeText(sizeBytes)}) from ${destination}`,
+    ]
+  },
   async run(flags, [claim], context) {
-    const { to, id, asOf, lost, class: storageClass, size, rate, node, replace, partial } = flags
-    if (replace && (lost || to !== undefined)) throw new CommandError('--replace cannot be used with --to or --lost')
-    if (to === undefined && (storageClass ?? size) !== undefined) throw new CommandError('--class and --size need --to')
-    if (lost ? (claim ?? to ?? id) !== undefined : claim === undefined) {
-      throw new CommandError('give either a PVC, or --lost without --to and --id')
-    }
-    if (id !== undefined && asOf !== undefined) throw new CommandError('give only one of --id and --as-of')
-    if (id !== undefined && !/^[0-9a-f]{8,64}$/.test(id))
-      throw new CommandError('--id: expected an ID from skein volumes backups')
-    if (to !== undefined && !isRepositoryPath(to, 1))
-      throw new CommandError('--to: expected the name of a new PVC, without a namespace')
-    const request = {
-      claim: checked(claim),
-      to,
-      id,
-      storageClass,
-      size,
-      rate,
-      node,
-      replaces: replace,
-      isPartial: partial,
-      allowsRecreatedNamespace: flags.allowRecreatedNamespace,
-      asOfMs: asOf === undefined ? undefined : parseAsOf(asOf),
-    }
+    const { node, replace, partial } = flags
+    const request = requestOf(flags, claim)
     const target = await unlock(flags)
     const call = (node ?? replace ?? partial) ? restoreWithOptionsCall : restoreCall
     const updates = flags.remote
@@ -78,6 +62,33 @@ export const restore: Subcommand<RestoreFlags> = {
     const outcomes = await follow(updates, 'restored from', 'no volume is lost', context)
     return outcomes.some(({ problem }) => problem) ? 1 : 0
   },
+}
+
+function requestOf(flags: RestoreFlags, claim: string | undefined): RestoreRequest {
+  const { to, id, asOf, lost, class: storageClass, size, rate, node, replace, partial } = flags
+  if (replace && (lost || to !== undefined)) throw new CommandError('--replace cannot be used with --to or --lost')
+  if (to === undefined && (storageClass ?? size) !== undefined) throw new CommandError('--class and --size need --to')
+  if (lost ? (claim ?? to ?? id) !== undefined : claim === undefined) {
+    throw new CommandError('give either a PVC, or --lost without --to and --id')
+  }
+  if (id !== undefined && asOf !== undefined) throw new CommandError('give only one of --id and --as-of')
+  if (id !== undefined && !/^[0-9a-f]{8,64}$/.test(id))
+    throw new CommandError('--id: expected an ID from skein volumes backups')
+  if (to !== undefined && !isRepositoryPath(to, 1))
+    throw new CommandError('--to: expected the name of a new PVC, without a namespace')
+  return {
+    claim: checked(claim),
+    to,
+    id,
+    storageClass,
+    size,
+    rate,
+    node,
+    replaces: replace,
+    isPartial: partial,
+    allowsRecreatedNamespace: flags.allowRecreatedNamespace,
+    asOfMs: asOf === undefined ? undefined : parseAsOf(asOf),
+  }
 }
 
 /** The last millisecond of a date or a second, so that a time copied from the list selects that backup. */

@@ -104,6 +104,20 @@ export const restoreWithOptionsCall: typeof restoreCall = {
   policy: { logged: restoreCall.policy.logged },
 }
 
+/** What a restore with `replaces` would take. */
+export const planReplaceCall = adminCall('volume-restore-plan', {
+  claim: field.string,
+  id: optionalText,
+  asOfMs: field.optional(field.number),
+  isPartial: optionalSwitch,
+  allowsRecreatedNamespace: optionalSwitch,
+})
+  .reads()
+  .logs('claim', 'id')
+  .returns<ReplacePlan>()
+
+export type ReplacePlan = Pick<LocatedBackup, 'id' | 'time' | 'sizeBytes' | 'destination'> & { node: string }
+
 /** `seen` is the number of outcomes that the caller has. */
 export const followRestoreCall = adminCall('volume-restore-follow', { job: field.string, seen: field.number })
   .reads()
