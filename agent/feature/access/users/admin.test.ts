@@ -7,6 +7,8 @@ import { credentialCheck } from '../../../../api/auth/revocations.ts'
 import { credentialOf } from '../../../../api/object/user.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { createCa, issueCertificate } from '../../../../mesh/identity/certificate.ts'
+import type { Rotation } from '../../../../mesh/identity/keys/rotation-record.ts'
+import { decodeRecord } from '../../../../mesh/identity/member.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { StoreError } from '../../../../mesh/store/store.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
@@ -144,6 +146,15 @@ test('suspension goes by the time of the commit, also for a record with an earli
   expect(await node.certificates.suspendRecordedSince(Date.now() - dayMs)).toMatchObject([{ name: 'ann' }])
   expect(accepted(pem, await kubeconfig('ann'))).toEqual([false, true])
   expect(await node.certificates.admit('ann')).toMatchObject([{ state: 'active' }])
+})
+
+test('a lockout that commit 39a03fbe stored keeps the certificate with which it was ordered', async () => {
+  const [own, other] = [await kubeconfig('ann'), await kubeconfig('ann')]
+  await node.ledger.flusher.runNow()
+  const stored = `{"format":1,"number":2,"phase":"isolate","active":1,"acceptedFrom":1,"startedMs":9,"retireAfterMs":0,"exposure":{"sinceMs":5,"stolen":["b"],"orderedOn":"a","keptCertificate":"${parsed(own).id}"}}`
+  const { sinceMs, keptCertificate } = decodeRecord<Rotation>(Buffer.from(stored))!.exposure!
+  await node.certificates.suspendRecordedSince(sinceMs, keptCertificate)
+  expect(accepted(own, other)).toEqual([true, false])
 })
 
 test('the next write deletes the records of long-expired certificates', async () => {
