@@ -19,7 +19,9 @@ export function timeHandlers({ mesh, cluster }: { mesh: Mesh; cluster: OpenClust
       if (role !== 'leader') {
         const name = leader === null ? undefined : cluster.membership.member(leader)?.name
         throw new AdminRefusal(
-          name ? `${name} is the leader: run this command there` : 'the cluster has no leader: try again',
+          name
+            ? `${name} is the leader: run this command there, or add --node ${name}`
+            : 'the cluster has no leader: try again',
         )
       }
       try {

@@ -38,7 +38,7 @@ export const command = onNode<LogFlags>({
       .option('--limit <count>', 'maximum number of lines (default: 100)')
       .option('--follow', 'print oldest first, and keep printing new changes until interrupted')
       .option('--all', 'list each change by a controller, instead of counting it with its cause')
-      .option('--export <directory>', 'write the history to a new Git repository (only on a node)')
+      .option('--export <directory>', 'write the history to a new Git repository (needs a cluster administrator)')
       .option('--secrets', 'with --export: include the values of Secrets')
   },
   async run(flags, objects, context, history) {

@@ -62,7 +62,9 @@ export async function openApiTunnel(
       } catch (error) {
         void Promise.allSettled([opening.then((late) => late.destroy())])
         if (error instanceof CommandError) throw error
-        const advice = 'check the network, and that skein connect list on a node shows this profile'
+        const advice = entry.avoided?.length
+          ? `this command must not go through ${entry.avoided.join(' or ')}, so run it where another node can be reached`
+          : 'check the network, and that skein connect list on a node shows this profile'
         throw new CommandError(problem ? `${problem}: ${advice}` : (error as Error).message)
       }
     },
