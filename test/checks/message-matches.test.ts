@@ -27,6 +27,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   ],
   'agent/feature/operations/evidence/agent-run.ts': [1, "the kernel's log"],
   'agent/feature/data/disk-health/kernel-log.ts': [2, "the kernel's log"],
+  'agent/host/systemd/readiness.ts': [1, "finds the agent's last error in the journal, only to show it"],
   'agent/feature/data/history/commands/api-transports.ts': [1, "kubectl's standard error"],
   'agent/feature/network/ingress/haproxy/haproxy.ts': [
     4,

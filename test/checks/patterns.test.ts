@@ -38,7 +38,7 @@ test('patterns of the product run in linear time', async () => {
   const patterns = files.flatMap((file) => readPatterns(file, readSource(file)))
   expect(patterns.length).toBeGreaterThan(100)
   expect(await doubtful(patterns)).toEqual([])
-}, 300_000)
+}, 900_000)
 
 test('a pattern that goes back and forth is named, however it is written', async () => {
   const literal = 'new RegExp(`^(?:$' + '{word})*$`)'

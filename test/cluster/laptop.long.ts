@@ -41,6 +41,9 @@ const shows = (line: string, text: string) =>
 beforeAll(async () => {
   cluster = await SiteCluster.open('laptop', { nodes: 3, perSite: 2, siteNames: ['shop', 'office'] })
   ;[first, second] = cluster.servers as [Server, Server]
+  const destination = join(first.directory, 'backups')
+  mkdirSync(destination)
+  await Bun.write(join(first.configDirectory, 'config.yaml'), JSON.stringify({ snapshots: destination }))
   await cluster.start()
   const { host } = await (await cluster.lab.segment()).site('laptop', 9, 'random')
   laptop = await Laptop.open(host, join(first.directory, 'laptop'), '192.168.9.1')
@@ -79,8 +82,6 @@ test('they find a crash on a dead node', async () => {
 })
 
 test("she restores the shop's volume", async () => {
-  const destination = join(first.directory, 'backups')
-  mkdirSync(destination)
   const pod = scriptPod('db', 'exec sleep 9999', {
     mounts: [{ name: 'data', mountPath: '/data' }],
     volumes: [claimed('data')],
@@ -94,7 +95,6 @@ test("she restores the shop's volume", async () => {
     await first.kubectl(['delete', 'pod', 'db'])
     return orders
   }
-  await skein(`backup add-destination ${destination} --nodes n1 --node n1`)
   await create(first, claim('data'))
   await sell('monday')
   await skein('volumes backup default/data')
@@ -111,7 +111,7 @@ test('she upgrades from a file on the laptop, and rolls back', async () => {
   await skein(`upgrade trust ${await laptop.giveToUser(`${scene.keyFile}.pub`)}`)
   await skein('upgrade start ./skein --min-healthy 30s')
   expect(await scene.checksums()).toEqual([await checksumOf(release)])
-  await skein('upgrade rollback --yes')
+  await skein('upgrade rollback')
   expect(await skein('upgrade status')).toContain('Rolling back')
   await scene.until('RolledBack')
   await cluster.untilReady()
@@ -122,20 +122,13 @@ const auditedCalls = async () =>
   [...(await run('audit --user ann')).text.matchAll(/ ann: (\S+) .*: 200$/gm)].map(([, name]) => name)
 
 test('each change is in the audit log under her name', async () => {
-  const calls = [
-    'user-add',
-    'backup-destination-add',
-    'volume-backup',
-    'upgrade-trust',
-    'upgrade-start',
-    'upgrade-steer',
-  ]
+  const calls = ['user-add', 'volume-backup', 'upgrade-trust', 'upgrade-start', 'upgrade-steer']
   expect(await auditedCalls()).toEqual(expect.arrayContaining([...calls, expect.stringMatching(/^volume-restore/)]))
   expect(await skein('audit --user bob')).toMatch(/bob: token-create .*: 403/)
 })
 
 test('she locks out a server, and keeps her access', async () => {
-  await skein('keys rotate --stolen n2 --yes')
+  await skein('keys rotate --stolen n2 --since 1s --yes')
   await until('the server is no member', async () => !(await skein('node list')).includes('n2'))
   expect(await auditedCalls()).toContain('keys-rotate')
 })

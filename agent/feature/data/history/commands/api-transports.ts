@@ -19,8 +19,11 @@ export function connectionTransport(connection: ClusterConnection, warn: (text: 
       const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body }
       const response = await connection.fetch(path, body === undefined ? {} : init)
       if (!response.ok) throw await refusalOf(response, connection)
-      for (const [quoted] of response.headers.get('warning')?.matchAll(/"(?:[^"\\]|\\.)*"/g) ?? [])
-        if (!isObstacleWarning(`Warning: ${JSON.parse(quoted)}`)) warn(JSON.parse(quoted))
+      // Each is `299 - "TEXT"`, and a quote within the text is escaped.
+      for (const escaped of response.headers.get('warning')?.slice(7, -1).split('", 299 - "') ?? []) {
+        const text = escaped.replace(/\\(.)/g, '$1')
+        if (!isObstacleWarning(text)) warn(text)
+      }
       yield* linesOf(response.body!)
     },
   }
