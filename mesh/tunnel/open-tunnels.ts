@@ -154,5 +154,3 @@ function parseRequest(text: string): TunnelRequest {
   if (!isText(purpose) || !Object.values(metadata ?? {}).every(isText)) throw new Error('invalid tunnel request')
   return metadata === undefined ? { purpose } : { purpose, metadata }
 }
-
-/** Enough of a key to know the peer by. */

@@ -147,7 +147,7 @@ test.each<[string, object, object]>([
   ['for another name', { 'tls-server-name': null }, {}],
   ['is not trusted', { 'certificate-authority': null, 'certificate-authority-data': btoa(otherCa.certificatePem) }, {}],
   ['remove one', { 'insecure-skip-tls-verify': true }, {}],
-  ['must be true or false', { 'insecure-skip-tls-verify': 'false' }, {}],
+  ['expected true or false', { 'insecure-skip-tls-verify': 'false' }, {}],
   ['SOCKS', { 'proxy-url': 'socks5://a:secret@127.0.0.1' }, {}],
   ['password is not supported', {}, { password: 'secret' }],
   ['line break', {}, { token: 'secret\nsecret' }],

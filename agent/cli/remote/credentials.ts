@@ -70,7 +70,7 @@ function impersonation(user: Section): Credentials['headers'] {
     ['impersonate-uid', user.text('as-uid') ?? ''],
     ['impersonate-group', user.texts('as-groups')],
   ]
-  for (const key of Object.keys(extra?.fields ?? {}))
+  for (const key of extra?.names ?? [])
     headers.push([`impersonate-extra-${encodeURIComponent(key)}`, extra!.texts(key)])
   return Object.fromEntries(headers.filter(([, value]) => value.length > 0))
 }
@@ -111,7 +111,7 @@ async function runPlugin(plugin: Section, cluster: Section, env: Environment): P
 }
 
 function clusterInfo(cluster: Section): object {
-  const { extensions: _extensions, 'certificate-authority': _file, ...fields } = cluster.fields
+  const { extensions: _extensions, 'certificate-authority': _file, ...fields } = cluster.values
   const ca = cluster.contents('certificate-authority')
   return {
     ...fields,

@@ -1,60 +1,43 @@
 /** Reads kubeconfig files. Errors never quote a value, because it may be a key. */
+
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseDocument } from 'yaml'
+import { isObject } from '../../../api/object/json-value.ts'
 import { extensionName } from '../../feature/network/connect/index.ts'
 import { CommandError } from '../../framework/command.ts'
-
-type Mapping = Record<string, unknown>
-
-const isMapping = (value: unknown): value is Mapping =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+import { Fields } from '../../framework/fields/fields.ts'
 
 /** A mapping in a kubeconfig, whose fields are validated when they are read. Null and empty strings count as absent. */
-export class Section {
+export class Section extends Fields {
   constructor(
     readonly file: string,
     readonly title: string,
-    readonly fields: Mapping,
-  ) {}
+    fields: object,
+  ) {
+    super(fields, '', undefined, { error: ({ message }) => this.invalid(message) })
+  }
 
   invalid(problem: string): CommandError {
     return new CommandError([this.file, this.title, problem].filter(Boolean).join(': '))
   }
 
   allowOnly(...known: string[]): void {
-    const other = Object.keys(this.fields).find((key) => !known.includes(key) && this.fields[key] !== null)
+    const other = this.names.find((key) => !known.includes(key) && this.has(key))
     if (other !== undefined)
       throw this.invalid(`the field ${other.slice(0, 40)} is not supported: correct or remove it`)
   }
 
-  text(key: string): string | undefined {
-    return this.#read(key, 'a string', (value) => typeof value === 'string')
-  }
-
-  texts(key: string): string[] {
-    const isValid = (value: unknown) => Array.isArray(value) && value.every((one) => typeof one === 'string')
-    return this.#read(key, 'a list of strings', isValid) ?? []
-  }
-
-  flag(key: string): boolean {
-    return this.#read(key, 'true or false', (value) => typeof value === 'boolean') ?? false
-  }
-
   section(key: string, title = `${this.title}: ${key}`): Section | undefined {
-    const fields = this.#read<Mapping>(key, 'a mapping', isMapping)
-    return fields && new Section(this.file, title, fields)
+    return this.has(key) ? new Section(this.file, title, this.child(key).values) : undefined
   }
 
   sections(key: string): Section[] {
-    const isValid = (value: unknown) => Array.isArray(value) && value.every(isMapping)
-    return (this.#read<Mapping[]>(key, 'a list of mappings', isValid) ?? []).map(
-      (one) => new Section(this.file, key, one),
-    )
+    return this.children(key).map(({ values }) => new Section(this.file, key, values))
   }
 
   extension(name: string): unknown {
-    return this.sections('extensions').find((one) => one.text('name') === name)?.fields.extension
+    return this.sections('extensions').find((one) => one.text('name') === name)?.values.extension
   }
 
   /** The value of KEY-data, or the contents of the file KEY, whose path is relative to the kubeconfig. */
@@ -67,13 +50,6 @@ export class Section {
     } catch (error) {
       throw this.invalid(`the file of ${key} cannot be read (${(error as NodeJS.ErrnoException).code}): check its path`)
     }
-  }
-
-  #read<T>(key: string, expected: string, isValid: (value: unknown) => boolean): T | undefined {
-    const value = this.fields[key] ?? ''
-    if (value === '') return undefined
-    if (!isValid(value)) throw this.invalid(`${key} must be ${expected}`)
-    return value as T
   }
 }
 
@@ -107,7 +83,7 @@ function readKubeconfig(path: string): Section {
   } catch {
     throw new CommandError(`${path}: invalid YAML: check its aliases`)
   }
-  if (!isMapping(fields)) throw new CommandError(`${path} is not a kubeconfig: expected clusters, contexts and users`)
+  if (!isObject(fields)) throw new CommandError(`${path} is not a kubeconfig: expected clusters, contexts and users`)
   return new Section(path, '', fields)
 }
 
