@@ -73,7 +73,7 @@ const equivalents = new Map(
     remove: 'node remove or uninstall',
     drain: 'kubectl drain, or node remove --drain',
     stop: 'systemctl stop skein',
-    restart: 'systemctl restart skein',
+    restart: 'node restart',
     history: 'log',
     rollback: 'undo',
   }),

@@ -94,7 +94,7 @@ export class Notifier {
     const reports = !this.#exchange.isCheap() && isUnused ? undefined : await this.#exchange.collect(pauseMs)
     if (reports !== undefined) {
       // An incident is recorded before it is alerted.
-      const { groups, written } = this.incidents.track(reports, Math.min(30_000, 2 * pauseMs))
+      const { groups, written } = this.incidents.track(reports, 2 * Math.min(15_000, pauseMs))
       if (written.length > 0) this.#publishing = this.#publish(written)
       this.#notify(receivers, reports, groups)
       this.#endAcknowledgements(reports)

@@ -42,7 +42,7 @@ export const tooManyWarnings = defineWarning(
     severity: 'warning',
     scope: 'node',
     summary: 'The node has more warnings than it reports to other nodes.',
-    remedy: 'Run skein status on the node.',
+    remedy: 'Run skein status --node NAME.',
   },
   (count: number) => ({ text: `${count} more warnings are active on this node`, remedy: 'see skein status' }),
 )

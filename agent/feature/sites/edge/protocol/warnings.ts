@@ -21,12 +21,12 @@ export const edgeWarnings = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     summary: 'An edge node has active warnings.',
-    remedy: 'Run skein status on the edge node for the details.',
+    remedy: 'Run skein status --node NAME for the details.',
   },
   (node: string, codes: readonly string[]) => ({
     subject: node,
     text: `the edge node ${node} reports ${codes.join(', ')}`,
-    remedy: 'run skein status on it',
+    remedy: `run skein status --node ${node}`,
   }),
 )
 
