@@ -113,7 +113,7 @@ test('--dry-run changes nothing, even with --yes', async () => {
 
 test('the removal of a node names its volumes, and says what is unknown', async () => {
   expect(await inScript('node remove s2 --force --dry-run')).toMatch(
-    /lose this data: unknown.*leave behind this local-path volume: shop\/db \(last backup: none\)/s,
+    /s2 \(down\).*lose this data: unknown.*leave behind this local-path volume: shop\/db \(last backup: none\)/s,
   )
 })
 

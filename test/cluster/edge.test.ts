@@ -116,6 +116,8 @@ describe('an edge node behind NAT', () => {
       }
       expect(await remote('status --node till')).toContain('its uplink is hub')
       expect(await remote('node check till')).toMatch(/containerd +ok/)
+      expect(await remote('images list --node till')).toMatch(/till +skein.local\/busybox/)
+      expect(await remote('images remove absent:1 --node till')).toBe('nothing to remove\n')
       expect(await remote('node restart till')).toContain('till has restarted')
       expect(await remote('node logs till --since 10m')).toContain('part ready')
       expect(await remote('audit --user admin')).toContain('admin: node-restart {} on till: 200')

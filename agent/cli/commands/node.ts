@@ -66,7 +66,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
     return [
       ...(flags.drain ? [`evict the pods of ${name}, and delete its Node object`] : []),
-      `permanently remove the node ${name} (${member?.state ?? 'not a member'}) from the cluster`,
+      `permanently remove the node ${name} (${member ? (stateWords[member.state] ?? member.state) : 'not a member'}) from the cluster`,
       ...data.map((phrase) => `${fate} this data: ${phrase}`),
       ...folders.map(
         (volume) =>
