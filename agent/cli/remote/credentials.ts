@@ -102,7 +102,7 @@ async function runPlugin(plugin: Section, cluster: Section, env: Environment): P
     maxBuffer: maxPluginOutputBytes,
   })
   // The parser's message could quote a token.
-  const output = (await new Response(child.stdout).json().catch(() => null)) as Section['fields'] | null
+  const output = (await new Response(child.stdout).json().catch(() => null)) as Section['values'] | null
   if ((await child.exited) !== 0)
     throw plugin.invalid(`${command} failed (${child.signalCode ?? `exit status ${child.exitCode}`})`)
   const status = output?.apiVersion === apiVersion && new Section(plugin.file, command, output).section('status')
