@@ -2,11 +2,14 @@ import type { ComponentInterfaces } from './component-interfaces.ts'
 import {
   type Configuration,
   type ConfigurationTarget,
+  claimablePairing,
   encodeConfiguration,
   firstStep,
   isJoint,
   isVoter,
   leaveJoint,
+  membersOf,
+  type Pairing,
 } from './configuration.ts'
 import type { Entry, Index, NodeId } from './entry.ts'
 import { Refusal } from './refusal.ts'
@@ -32,10 +35,26 @@ export class ConfigurationChanges {
       return new Refusal('NotReady', 'this leader has not committed an entry of its own term yet')
     }
     try {
-      return this.#append(firstStep(state.membership.current, target))
+      return this.#append(firstStep(state.membership.current, target, state.log.lastIndex + 1))
     } catch (error) {
       return new Refusal('InvalidConfiguration', (error as Error).message)
     }
+  }
+
+  /** See `Raft.takeOver`. The partner cannot win a term without this node, so no other entry has the next term. */
+  takeOver(granted: Pairing): boolean {
+    const { state, election } = this.#components
+    const { current } = state.membership
+    const pairing = claimablePairing(current, state.id)
+    if (pairing?.id !== granted.id || pairing.arbiter !== granted.arbiter) return false
+    election.becomeFollower(state.term + 1, null)
+    const learners = membersOf(current).filter((id) => id !== state.id)
+    const data = encodeConfiguration({ voters: [state.id], outgoing: [], learners })
+    const entry: Entry = { index: state.log.lastIndex + 1, term: state.term, kind: 'configuration', data }
+    state.log.append([entry])
+    state.membership.append([entry])
+    election.campaign(false)
+    return true
   }
 
   /** Called by a leader at commits. */

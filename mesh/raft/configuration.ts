@@ -9,6 +9,15 @@ export interface Configuration {
   readonly voters: readonly NodeId[]
   readonly outgoing: readonly NodeId[]
   readonly learners: readonly NodeId[]
+  /** Present while two voters have an arbiter, and in the joint configurations that begin and end this. */
+  readonly pairing?: Pairing
+}
+
+/** One period in which two voters share the vote. Its arbiter lets at most one of them continue alone. */
+export interface Pairing {
+  /** The index of the entry that began it. */
+  readonly id: Index
+  readonly arbiter: string
 }
 
 /** A configuration's place in the log. */
@@ -21,6 +30,8 @@ export interface PlacedConfiguration {
 export interface ConfigurationTarget {
   readonly voters: readonly NodeId[]
   readonly learners: readonly NodeId[]
+  /** Begins a pairing, if the voters change to two. */
+  readonly arbiter?: string
 }
 
 /** A node that has not been told who takes part: it never campaigns and takes what a leader sends. */
@@ -64,7 +75,7 @@ export function majorityIndex(configuration: Configuration, matchOf: (id: NodeId
  * The first configuration on the way to the target: joint when the voters change, the target itself otherwise.
  * Throws when the target makes no sense.
  */
-export function firstStep(current: Configuration, target: ConfigurationTarget): Configuration {
+export function firstStep(current: Configuration, target: ConfigurationTarget, index: Index): Configuration {
   const voters = sorted(target.voters, 'voters')
   const learners = sorted(target.learners, 'learners')
   if (voters.length === 0) throw new Error('a configuration needs at least one voter')
@@ -72,20 +83,32 @@ export function firstStep(current: Configuration, target: ConfigurationTarget): 
   if (both !== undefined) throw new Error(`${both} cannot be voter and learner at once`)
   const old = [...current.voters].sort()
   const sameVoters = old.length === voters.length && old.every((id, at) => id === voters[at])
-  return { voters, outgoing: sameVoters ? [] : old, learners }
+  const isNewPair = voters.length === 2 && !sameVoters
+  if (isNewPair && current.pairing) throw new Error('a pairing must end before another pair can vote')
+  const pairing = isNewPair && target.arbiter !== undefined ? { id: index, arbiter: target.arbiter } : current.pairing
+  return { voters, outgoing: sameVoters ? [] : old, learners, ...(pairing && { pairing }) }
 }
 
 /** The configuration after a joint one. */
-export function leaveJoint({ voters, learners }: Configuration): Configuration {
-  return { voters, outgoing: [], learners }
+export function leaveJoint({ voters, learners, pairing }: Configuration): Configuration {
+  return { voters, outgoing: [], learners, ...(voters.length === 2 && pairing && { pairing }) }
+}
+
+/**
+ * The pairing that this node may ask the arbiter to end in its favour. Every quorum must include the node, so that it has all
+ * committed entries. Others may already have left a joint configuration, or never have entered it.
+ */
+export function claimablePairing({ voters, outgoing, pairing }: Configuration, id: NodeId): Pairing | undefined {
+  const needsNode = (half: readonly NodeId[]): boolean => half.length === 0 || (half.length <= 2 && half.includes(id))
+  return needsNode(voters) && needsNode(outgoing) ? pairing : undefined
 }
 
 /** First field of every encoded configuration. Fields only get added. */
 const format = 1
 
 /** JSON, since it is rare, small and must be readable by every later release. */
-export function encodeConfiguration({ voters, outgoing, learners }: Configuration): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format, voters, outgoing, learners }))
+export function encodeConfiguration({ voters, outgoing, learners, pairing }: Configuration): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ format, voters, outgoing, learners, pairing }))
 }
 
 /** Throws on anything that `encodeConfiguration` of this or an older release did not write. */
@@ -94,9 +117,9 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   if (value.format !== format) {
     throw new Error(`configuration of format ${value.format}, this build supports ${format}: upgrade this node`)
   }
-  const { voters, outgoing, learners } = value
+  const { voters, outgoing, learners, pairing } = value
   if (!areIds(voters) || !areIds(outgoing) || !areIds(learners)) throw new Error('damaged configuration entry')
-  return { voters, outgoing, learners }
+  return { voters, outgoing, learners, ...(pairing && { pairing }) }
 }
 
 function areIds(value: unknown): value is NodeId[] {
