@@ -3,9 +3,9 @@ import type { Tunnel, Tunnels } from '../../tunnel/tunnels.ts'
 import type { BranchTransport, Connection } from '../options.ts'
 
 /** A node that does not know this version of the protocol refuses the tunnel, and counts as unreachable. */
-const purpose = 'branch/1'
+const branchPurpose = 'branch/1'
 
-export function tunnelTransport(tunnels: Tunnels): BranchTransport {
+export function tunnelTransport(tunnels: Tunnels, purpose = branchPurpose): BranchTransport {
   return {
     connect: async (peer, timeoutMs) => connectionOf(await tunnels.open(peer, { purpose }, timeoutMs)),
     listen: (accept) => tunnels.accept(purpose, (tunnel, _request, peer) => accept(connectionOf(tunnel), peer)),

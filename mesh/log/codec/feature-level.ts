@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 8
+export const knownFeatureLevel = 9
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -32,6 +32,9 @@ export const bgpLevel = 7
 
 /** From this level on a block may hold several transactions, and nodes store each value once. An earlier build could read neither. */
 export const compactStorageLevel = 8
+
+/** From this level on there may be site logs and pairs of voters. An earlier build would overrule the one and misread the other. */
+export const siteLogLevel = 9
 
 /** The level of a new cluster that does not encrypt Secrets. Nodes of the previous release can still join it. */
 export const initialFeatureLevel = customObjectsLevel
