@@ -20,6 +20,7 @@ export interface BranchControlOptions extends BranchScope {
   client: Client
   clock: Clock
   log: Logger
+  siteLogs?: ControlContext['siteLogs']
   /** [0, 1). Default Math.random. */
   random?: () => number
 }
@@ -43,6 +44,7 @@ export function startBranchControl(options: BranchControlOptions): Control {
     log,
     random,
     branch: { site },
+    siteLogs: options.siteLogs,
     heard: () => new Map(),
     readyForCustomObjects: async () => undefined,
   }

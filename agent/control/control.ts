@@ -30,6 +30,7 @@ export interface ControlOptions {
   /** See ControlContext. Absent: there is no other build. */
   readyForCustomObjects?: ControlContext['readyForCustomObjects']
   allowsCustomObjects?: ControlContext['allowsCustomObjects']
+  siteLogs?: ControlContext['siteLogs']
   omitsNodeLoadBalancer?: boolean
   omitsHelmController?: boolean
   checkCredential?: ControlContext['checkCredential']
@@ -84,6 +85,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
   const events = new EventRecorder(client.as('system:kube-controller-manager'), clock, log)
   const context: ControlContext = { client, informers, events, clock, log, random, heard, readyForCustomObjects }
   context.allowsCustomObjects = options.allowsCustomObjects
+  context.siteLogs = options.siteLogs
   context.checkCredential = options.checkCredential
   context.omitsHelmController = options.omitsHelmController
   context.omitsNodeLoadBalancer = options.omitsNodeLoadBalancer

@@ -40,6 +40,8 @@ export interface DataDirectory {
   stateCopy: string
   /** The changes that this node's site made while it was cut off, until they are merged. */
   branch: string
+  /** This node's replica of its site's log. A restore of the cluster keeps it. */
+  siteLog: string
   /** A pending recovery request. It exists from `skein recover` until the start that performs it. */
   recoveryOrder: string
   /** Encrypted snapshots of the cluster. They are kept when the node is removed. */
@@ -113,6 +115,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     lastRepair: below('view', 'last-repair.json'),
     stateCopy: below('view', 'support-copy'),
     branch: below('branch'),
+    siteLog: below('site-log'),
     recoveryOrder: below('view', 'recover.json'),
     snapshots: below('snapshots'),
     snapshotDue: below('identity', 'snapshot-due'),

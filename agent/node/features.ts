@@ -49,6 +49,7 @@ import { autonomy } from '../feature/sites/autonomy/feature.ts'
 import { edge, edgeLinks } from '../feature/sites/edge/feature.ts'
 import { failover } from '../feature/sites/failover/feature.ts'
 import { siteDeployment } from '../feature/sites/site-deployment/feature.ts'
+import { siteLog } from '../feature/sites/site-log/feature.ts'
 import { sites } from '../feature/sites/sites/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import type { Feature } from '../framework/feature.ts'
@@ -109,6 +110,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(nodeRemoval)
   .essential(core.siteClient)
   .essential(lock)
+  .essential(siteLog)
   .optional(bandwidth)
   .optional(alerts)
   .optional(clusterHealth, alerts)

@@ -11,6 +11,8 @@ export interface SiteSpec {
   lost?: boolean
   /** IPv4 addresses on the site's network. A node that gets an ARP reply from one knows that its own cable works. */
   witnesses?: string[]
+  /** One of two servers continues alone if it reaches the router but not its partner. If both do, both write. */
+  tieBreaker?: 'router'
   /** Per-site values for SiteDeployments. */
   values?: Record<string, string>
 }

@@ -1,7 +1,7 @@
 /** The labels and annotations that describe sites. */
 import type { KubernetesObject } from './object.ts'
 
-/** On a Node: the name of its Site. */
+/** On a Node: the name of its Site. On a Namespace: the site to which it is bound. */
 export const siteLabel = 'skein.local/site'
 
 /** On a Namespace, with the value `site`: a cut-off site governs its share of the namespace's workloads. */
@@ -29,8 +29,10 @@ export function verdictOf(node: KubernetesObject | undefined): Verdict | undefin
   return value === 'dead' || value === 'cut-off' || value === 'lost' ? value : undefined
 }
 
+export const boundSiteOf = (namespace: KubernetesObject | undefined): string | undefined => siteOf(namespace)
+
 export function isAutonomous(namespace: KubernetesObject | undefined): boolean {
-  return namespace?.metadata?.labels?.[autonomyLabel] === 'site'
+  return namespace?.metadata?.labels?.[autonomyLabel] === 'site' || boundSiteOf(namespace) !== undefined
 }
 
 export const zoneLabel = 'topology.kubernetes.io/zone'

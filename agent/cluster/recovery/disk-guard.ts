@@ -1,10 +1,12 @@
 import { dirname } from 'node:path'
+import { fileDisk } from '../../../mesh/branch/adapter/file-disk.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { AncestryExchange, type Finding, type Refutation } from '../../../mesh/identity/ancestry/ancestry-exchange.ts'
 import { AncestryFile } from '../../../mesh/identity/ancestry/ancestry-file.ts'
 import { createPrivateDirectory } from '../../../mesh/identity/private-file.ts'
 import type { Links, PeerKey, Role } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { markOutdated } from '../../../mesh/site-log/log-file.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { KnownPeers } from '../known-peers.ts'
 import { prepareEmptyState } from './next-state.ts'
@@ -84,6 +86,7 @@ export class DiskGuard {
     }
     log.error('this disk is an older copy: the node restarts and fetches the cluster state again', { noticedBy: by })
     // It has forgotten votes and acknowledgements, so it must come back as a node without a log does.
+    await markOutdated(fileDisk(directory.siteLog))
     await prepareEmptyState(directory, {})
     await this.#file.forgetOwn()
     restart()

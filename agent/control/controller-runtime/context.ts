@@ -3,6 +3,7 @@ import type { EventSink } from '../../../api/client/event/event-sink.ts'
 import type { Credential } from '../../../api/object/user.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { SiteLogs } from '../../framework/state/site-logs.ts'
 import type { Informers } from './informers.ts'
 
 /** The dependencies of every controller. */
@@ -24,6 +25,8 @@ export interface ControlContext {
   readyForCustomObjects: () => Promise<string | undefined>
   /** Present on the branch of a cut-off site, where only the Deployments of autonomous namespaces are managed. */
   branch?: { site: string }
+  /** Absent: no site has a log. */
+  siteLogs?: SiteLogs
   /** Whether a CRD can be created without raising the feature level. Absent: it can. */
   allowsCustomObjects?: () => boolean
   /** Without address pools, LoadBalancer Services that have no class are left to another controller. */

@@ -149,9 +149,10 @@ function foldersOf({
   operationsLog,
   view,
   branch,
+  siteLog,
   worker,
 }: DataDirectory): string[] {
-  return [payload, upgrade, network, audit, images, run, operationsLog, dirname(view), branch, worker]
+  return [payload, upgrade, network, audit, images, run, operationsLog, dirname(view), branch, siteLog, worker]
 }
 
 /** Why a folder with one of Skein's names must stay. Skein's own folders are private or contain a Hypercore store. */

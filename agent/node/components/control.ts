@@ -20,6 +20,7 @@ import type { Feature, Started } from '../../framework/feature.ts'
 import { inactivityWarnings } from '../../framework/lifecycle/optional-features.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import type { DeclaredState } from '../../framework/state/declaration.ts'
+import type { SiteLogs } from '../../framework/state/site-logs.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 import { FeatureControllers } from '../repair/feature-controllers.ts'
 import { customResourcesUse } from './api-settings.ts'
@@ -38,6 +39,7 @@ interface Needs {
   podStreams: NodePodStreams
   features: readonly Feature[]
   volumeControllers: readonly ControllerFactory[]
+  siteLogs: SiteLogs
   log: Logger
 }
 
@@ -83,6 +85,7 @@ export async function start(node: Needs): Promise<Started> {
         readyForCustomObjects: () => node.cluster.levels.tryRaise(customResourcesUse),
         allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,
         featureControllers,
+        siteLogs: node.siteLogs,
         checkCredential: credentialCheck(node.revocations, localApi.registry.view()),
         omitsHelmController: node.options.disabled?.includes('helm-controller'),
         omitsNodeLoadBalancer: node.options.disabled?.includes('servicelb'),

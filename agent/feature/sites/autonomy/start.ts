@@ -17,11 +17,10 @@ const maxLabelWarnings = 10
 export async function start(node: Needs): Promise<Started> {
   const { mesh } = node
   const log = node.log.child('branch')
-  const labelled = createInformer(node.localApi.client('system:skein:autonomy'), namespaces, {
-    labelSelector: autonomyLabel,
+  const informer = createInformer(node.localApi.client('system:skein:autonomy'), namespaces, {
     log,
   })
-  const isWanted = () => labelled.list().some(isAutonomous)
+  const isWanted = () => informer.list().some(isAutonomous)
   let branch: SiteBranch | undefined
   let startError: string | undefined
   const loader = new Reconciler({
@@ -48,8 +47,8 @@ export async function start(node: Needs): Promise<Started> {
     log,
   })
   const wake = () => level.reconciler.wake()
-  labelled.addHandler({ added: wake, updated: wake, deleted: wake })
-  await labelled.synced()
+  informer.addHandler({ added: wake, updated: wake, deleted: wake })
+  await informer.synced()
   await loader.runNow()
   await branch?.settled()
   const state = (): AutonomyStatus['state'] => {
@@ -60,16 +59,16 @@ export async function start(node: Needs): Promise<Started> {
   return {
     runnables: [level.reconciler, loader].map((reconciler) => ({ runsOn: 'every-node', reconciler })),
     async stop() {
-      labelled.stop()
+      informer.stop()
       await branch?.stop()
     },
     status: () => ({ autonomy: { state: state(), port: node.options.sitePort, branch: branch?.report } }),
     warnings: () => [
       ...level.warnings,
       ...(startError === undefined ? (branch?.warnings ?? []) : [branchFailing(startError)]),
-      ...labelled
+      ...informer
         .list()
-        .filter((namespace) => !isAutonomous(namespace))
+        .filter((namespace) => namespace.metadata?.labels?.[autonomyLabel] !== undefined && !isAutonomous(namespace))
         .slice(0, maxLabelWarnings)
         .map(({ metadata }) => autonomyLabelInvalid(metadata!.name!, metadata!.labels![autonomyLabel]!)),
     ],

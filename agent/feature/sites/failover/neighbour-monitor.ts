@@ -50,6 +50,10 @@ export class NeighbourMonitor {
     if ([...this.#unlinked.keys()].some((name) => !before.has(name))) this.#rounds.wakeAfter(this.#prober ? roundMs : 0)
   }
 
+  hasOutlived(name: string, contactMs: number): boolean {
+    return this.#watch.hasOutlived(name, contactMs, performance.now())
+  }
+
   get status(): NeighbourStatus[] {
     const { silent } = this.#watch
     return this.#neighbours.map(({ name, address, isLinked }) => ({

@@ -17,6 +17,10 @@ const bootMs = 120_000
 /** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
 const maxGapMs = 2800
 const unwitnessedRounds = 30
+/** Without a witness for longer than this, the neighbour had the time to take this node for dead. */
+const maxUnwitnessedMs = 6500
+/** From the last contact with a neighbour to the first round: a heartbeat, the link's timeout, and slack. */
+const firstRoundMs = 15_000
 
 interface Suspicion {
   rounds: number
@@ -27,6 +31,8 @@ interface Suspicion {
 /** Decides which neighbours this node reports as silent. Pure: the caller probes, and passes the time. */
 export class NeighbourWatch {
   #suspicions = new Map<string, Suspicion>()
+  /** For each probed neighbour, the latest period in which a witness responded without a gap. */
+  readonly #witnessed = new Map<string, { fromMs: number; toMs: number }>()
 
   /**
    * Returns the time until the next round, or undefined if no link is down.
@@ -37,6 +43,9 @@ export class NeighbourWatch {
     const before = this.#suspicions
     this.#suspicions = new Map()
     for (const { name, hasResponded, hasWitness } of results) {
+      const period = this.#witnessed.get(name)
+      const fromMs = period && nowMs - period.toMs <= maxUnwitnessedMs ? period.fromMs : nowMs
+      if (hasWitness) this.#witnessed.set(name, { fromMs, toMs: nowMs })
       if (hasResponded || uptimeMs < bootMs) continue
       const suspicion = before.get(name) ?? { rounds: 0, countedMs: nowMs, roundsWithoutWitness: 0 }
       this.#suspicions.set(name, suspicion)
@@ -55,6 +64,14 @@ export class NeighbourWatch {
   /** The neighbour's link is up again. */
   linked(name: string): void {
     this.#suspicions.delete(name)
+    this.#witnessed.delete(name)
+  }
+
+  /** Whether the neighbour is silent, and this node's own cable has worked ever since their last contact. */
+  hasOutlived(name: string, contactMs: number, nowMs: number): boolean {
+    const period = this.#witnessed.get(name)
+    if (!period || !this.silent.includes(name)) return false
+    return period.fromMs - contactMs <= firstRoundMs && nowMs - period.toMs <= maxUnwitnessedMs
   }
 
   /** Sorted. */

@@ -43,6 +43,7 @@ export async function start(node: Needs): Promise<Started> {
     log,
   })
   const unfollow = await followNeighbours(node, monitor, log)
+  node.mesh.hasOutlived = (name, contactMs) => monitor.hasOutlived(name, contactMs)
   const admin = () => import('./admin.ts')
   return {
     async stop() {

@@ -17,6 +17,12 @@ const spec = {
     items: { type: 'string', format: 'ipv4' },
     description: "Addresses of devices on the site's network. An ARP reply shows a node that its own cable works.",
   },
+  tieBreaker: {
+    type: 'string',
+    enum: ['router'],
+    description:
+      'One of two servers continues alone if it reaches the router but not its partner. If both do, both write.',
+  },
   values: { type: 'object', additionalProperties: { type: 'string' }, description: 'Values for SiteDeployments.' },
 }
 
@@ -63,5 +69,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 1
+export const revision = 2
 export const crds = [siteCrd]

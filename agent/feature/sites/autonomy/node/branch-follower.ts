@@ -8,6 +8,7 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../../mesh/store/store.ts'
 import { startBranchControl } from '../../../../control/branch-control.ts'
 import type { Control } from '../../../../control/control.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import { branchGate } from '../api/gate.ts'
 import { hasEndpointsOf, haveReported } from './handover.ts'
 import { pollUntil } from './poll.ts'
@@ -20,6 +21,7 @@ export interface BranchFollowerOptions {
   serve(api: LocalApi): Promise<() => Promise<void>>
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch
+  siteLogs?: SiteLogs
   siteName(): string
   nameOf(key: string): string
   clock: Clock
@@ -118,14 +120,14 @@ export class BranchFollower implements BranchHooks {
   }
 
   async #startControl({ opening, api }: Followed, site: string, openedAt: number): Promise<Control | undefined> {
-    const { clock, log, random } = this.#options
+    const { clock, log, random, siteLogs } = this.#options
     const members = () => this.#namesOf(opening)
     await pollUntil(
       () => opening.signal.aborted || haveReported(api.registry.view(), members(), openedAt),
       reportPatienceMs,
     )
     if (opening.signal.aborted) return undefined
-    return startBranchControl({ client: api.client('system:control'), clock, log, site, members, random })
+    return startBranchControl({ client: api.client('system:control'), clock, log, site, members, random, siteLogs })
   }
 
   #namesOf({ members }: Opening): Set<string> {

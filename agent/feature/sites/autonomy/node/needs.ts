@@ -8,6 +8,7 @@ import type { OpenCluster } from '../../../../cluster/cluster.ts'
 import type { MemberOptions } from '../../../../cluster/flags.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { ApiServers } from '../api/api-servers.ts'
 
 /** What autonomy uses of the features that start before it. */
@@ -23,6 +24,7 @@ export interface Needs {
   apiServers: ApiServers
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch
+  siteLogs: SiteLogs
   signal: AbortSignal
   log: Logger
 }

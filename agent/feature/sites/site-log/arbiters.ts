@@ -1,0 +1,47 @@
+import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
+import { type Arbiter, grantAfter, routerArbiter } from '../../../../mesh/pair/arbiter.ts'
+import { nameOf } from '../../../../mesh/site-log/message.ts'
+import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
+import type { Needs } from './needs.ts'
+import type { Registrations } from './registrations.ts'
+import { specOf } from './site-facts.ts'
+
+/** An idle learner hears the leader every 15 s, and the message may be held up on its way. */
+const pulseMs = 20_000
+
+/** The arbiters that a site's two servers can have. Their names begin with their kind. */
+export function arbitersOf(
+  node: Needs,
+  site: string,
+  registrations: Registrations,
+  generation: () => number,
+): SiteLogOptions['arbiter'] {
+  const { mesh, keyring } = node
+  const router: Arbiter = {
+    name: routerArbiter,
+    silentForMs: 0,
+    claim: async ({ partner, contactMs }) => contactMs !== undefined && mesh.hasOutlived(nameOf(partner), contactMs),
+  }
+  const cluster: Arbiter = {
+    // A restore or recovery may forget a grant.
+    name: `cluster/${lineageOf(keyring)?.slice(0, 16) ?? keyring.operations.generation}`,
+    get silentForMs() {
+      const silenceMs = mesh.consensus.leaderSilenceMs
+      return silenceMs < pulseMs && mesh.consensus.leadership.leader !== null ? 0 : silenceMs
+    },
+    get grant() {
+      return registrations.known.get(site)?.grant
+    },
+    claim: async ({ pairing, claimant }) =>
+      cluster.silentForMs === 0 &&
+      registrations.update(site, (stored) => {
+        if (stored?.generation !== generation()) return undefined
+        const grant = grantAfter(stored.grant, { pairing: pairing.id, to: claimant })
+        return grant && { ...stored, grant }
+      }),
+  }
+  return (name) => {
+    if (name !== undefined) return [router, cluster].find((arbiter) => arbiter.name === name)
+    return specOf(node, site).tieBreaker === 'router' ? router : cluster
+  }
+}

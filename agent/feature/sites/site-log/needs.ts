@@ -1,0 +1,17 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import type { DataDirectory } from '../../../framework/data-directory.ts'
+
+export interface Needs {
+  assignment: NodeAssignment
+  directory: DataDirectory
+  keyring: Keyring
+  mesh: Mesh
+  cluster: OpenCluster
+  localApi: LocalApi
+  log: Logger
+}

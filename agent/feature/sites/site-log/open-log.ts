@@ -1,0 +1,43 @@
+import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
+import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transport.ts'
+import { systemClock } from '../../../../mesh/clock/clock.ts'
+import { Channel } from '../../../../mesh/site-log/channel.ts'
+import { SiteLog } from '../../../../mesh/site-log/site-log.ts'
+import { arbitersOf } from './arbiters.ts'
+import type { Needs } from './needs.ts'
+import type { Registrations } from './registrations.ts'
+import { serversOf } from './site-facts.ts'
+
+/** Connects a site log to this node's disk and neighbours. */
+export async function openLog(
+  node: Needs,
+  site: string,
+  registrations: Registrations,
+  changed: () => void,
+): Promise<SiteLog> {
+  const streams = tunnelTransport(node.mesh.tunnels, 'site-log/1')
+  const transport = new Channel({
+    listen: streams.listen,
+    async connect(name, timeoutMs) {
+      const key = node.cluster.membership.nodeNamed(name)?.key
+      if (key === undefined) throw new Error(`${name} is not a member`)
+      return streams.connect(key, timeoutMs)
+    },
+  })
+  const log: SiteLog = await SiteLog.open({
+    site,
+    self: node.assignment.nodeName,
+    members: () => serversOf(node, site),
+    arbiter: arbitersOf(node, site, registrations, () => log.status.generation),
+    weightOf: (name) =>
+      log.records
+        .list<{ status?: { primary: string } }>('volumes/')
+        .filter(({ value }) => value.status?.primary === name).length,
+    changed,
+    disk: fileDisk(node.directory.siteLog),
+    transport,
+    clock: systemClock,
+    log: node.log.child('site-log'),
+  })
+  return log
+}

@@ -1,0 +1,171 @@
+import { existsSync } from 'node:fs'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import { siteLabel } from '../../../../api/object/site.ts'
+import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
+import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import type { SiteLogs } from '../../../framework/state/site-logs.ts'
+import { followKeys } from '../../../framework/state/store-keys.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import type { Needs } from './needs.ts'
+import { connectSiteLogs } from './peer-rpc.ts'
+import { registrationBy, registrationOfLost } from './registration.ts'
+import { Registrations } from './registrations.ts'
+import { takeoverCall } from './rpc.ts'
+import { boundSites, serversOf, siteOfNode, specOf } from './site-facts.ts'
+import { siteLogKeys, siteLogUse } from './state.ts'
+import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
+
+/** The checks read only this node's memory, and run only in a cluster that has had a bound namespace. */
+const recheckMs = 2000
+/** Longer than a takeover takes. */
+const warnAfterMs = 30_000
+
+export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }>> {
+  const { mesh, cluster } = node
+  const log = node.log.child('site-log')
+  const listeners = new Set<() => void>()
+  const changed = (): void => {
+    for (const listener of listeners) queueMicrotask(listener)
+  }
+  const registrations = new Registrations(cluster.store, mesh.links.self)
+  const { known } = registrations
+  let own: SiteLog | undefined
+  let openError: string | undefined
+  let obstacle: string | undefined
+  let workedMs = performance.now()
+
+  const opener = new Reconciler({
+    async reconcile() {
+      const bound = boundSites(node)
+      const site = siteOfNode(node, node.assignment.nodeName) ?? own?.status.site
+      if (own && own.status.site !== site) {
+        await own.leave()
+        own = undefined
+        changed()
+      }
+      const isWanted =
+        site !== undefined && (known.has(site) || (bound.has(site) && cluster.levels.has(siteLogUse.level)))
+      if (isWanted && !own) {
+        own = await (await import('./open-log.ts')).openLog(node, site, registrations, changed)
+        changed()
+      }
+      openError = undefined
+      const registration = known.get(site ?? '')
+      if (registration) await own?.follow(registration.generation, registration.founder)
+      if (!own || own.status.leader) workedMs = performance.now()
+      if (bound.size + known.size === 0) return undefined
+      registrar.wake()
+      return recheckMs
+    },
+    failed({ message }) {
+      openError = message
+    },
+    retry: recheckMs,
+  })
+  // Separate, because it waits for the cluster's quorum.
+  const registrar: Reconciler = new Reconciler({
+    async reconcile() {
+      const { role, leader } = mesh.consensus.leadership
+      obstacle = role === 'leader' && boundSites(node).size > 0 ? await cluster.levels.tryRaise(siteLogUse) : undefined
+      const isLost = (site: string): boolean => specOf(node, site).lost === true
+      if (role === 'leader')
+        for (const site of known.keys())
+          await registrations.update(site, (stored) => (isLost(site) ? registrationOfLost(stored) : undefined))
+      const replica = own
+      if (replica === undefined || leader === null) return
+      const { site } = replica.status
+      await registrations.update(site, (stored) => (isLost(site) ? undefined : registrationBy(replica, stored)))
+    },
+    failed: ({ message }) => log.debug('a site log is not registered yet', { error: message }),
+    retry: recheckMs,
+  })
+  const wake = (): void => opener.wake()
+  const keys = await followKeys(siteLogKeys.prefix, { store: cluster.store, log }, (changes, isAll) => {
+    registrations.apply(changes, isAll)
+    if (changes.length === 0) return
+    wake()
+    changed()
+  })
+  const bound = createInformer(node.localApi.client('system:skein:site-log'), namespaces, {
+    labelSelector: siteLabel,
+    log,
+  })
+  bound.addHandler({ added: wake, updated: wake })
+  if (existsSync(node.directory.siteLog)) await opener.runNow()
+
+  const clientOf = connectSiteLogs(node, () => own)
+  const ownGeneration = (site: string): number => (own?.status.site === site ? own.status.generation : 0)
+  const siteLogs: SiteLogs = {
+    generationOf: (site) => Math.max(known.get(site)?.generation ?? 0, ownGeneration(site)),
+    of(site) {
+      const exists = known.get(site)?.founder !== undefined || siteLogs.own?.status.site === site
+      return exists ? clientOf(site, siteLogs.generationOf(site)) : undefined
+    },
+    get own() {
+      const status = own?.status
+      return status?.hasLog && status.generation === siteLogs.generationOf(status.site) ? own : undefined
+    },
+    onChange(listener) {
+      listeners.add(listener)
+      return () => void listeners.delete(listener)
+    },
+  }
+  const warnings = (): Warning[] => {
+    const status = own?.status
+    const error = openError ?? status?.error
+    if (error !== undefined) return [siteLogFailing(error)]
+    if (obstacle !== undefined) return [siteLogWaiting(obstacle)]
+    if (!status || status.leader || performance.now() - workedMs < warnAfterMs || !boundSites(node).has(status.site))
+      return []
+    if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site)]
+    return [
+      siteLogWaiting(
+        `the log of site ${status.site} begins once ${serversOf(node, status.site).join(', ')} are all connected`,
+      ),
+    ]
+  }
+  return {
+    gives: { siteLogs },
+    runnables: [
+      { runsOn: 'every-node', reconciler: opener },
+      { runsOn: 'one-node', reconciler: registrar },
+    ],
+    async stop() {
+      bound.stop()
+      await Promise.all([keys.stop(), own?.leave()])
+    },
+    status: () => ({ siteLog: own?.status }),
+    warnings,
+    metrics: () =>
+      own
+        ? [
+            gauge(
+              'skein_site_log_has_leader',
+              "Whether this node knows a leader of its site's log.",
+              own.status.leader ? 1 : 0,
+            ),
+          ]
+        : [],
+    admin: [
+      handle(takeoverCall, async ({ isDryRun }) => {
+        const replica = own
+        if (!replica?.status.hasLog)
+          throw new AdminRefusal(
+            'this node has no site log: run the command on a server of the site, or name one with --node',
+          )
+        const { site } = replica.status
+        const isNeeded = await replica.barrier().then(
+          () => false,
+          () => true,
+        )
+        if (isNeeded && !isDryRun) await replica.takeOver().then(() => replica.barrier())
+        const { nodeName } = node.assignment
+        return { site, node: nodeName, isNeeded, others: serversOf(node, site).filter((name) => name !== nodeName) }
+      }),
+    ],
+  }
+}
