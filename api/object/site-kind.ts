@@ -13,6 +13,8 @@ export interface SiteSpec {
   witnesses?: string[]
   /** One of two servers continues alone if it reaches the router but not its partner. If both do, both write. */
   tieBreaker?: 'router'
+  /** `KEY@HOST:PORT` of the witness that decides which of two servers continues alone. It overrides `tieBreaker`. */
+  witness?: string
   /** Per-site values for SiteDeployments. */
   values?: Record<string, string>
 }

@@ -1,4 +1,5 @@
 import { siteNamePattern } from '../../../../api/object/site.ts'
+import { witnessPattern } from '../../../../api/object/site-arbiter.ts'
 import { defaultLostAfter, sites } from '../../../../api/object/site-kind.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
@@ -22,6 +23,12 @@ const spec = {
     enum: ['router'],
     description:
       'One of two servers continues alone if it reaches the router but not its partner. If both do, both write.',
+  },
+  witness: {
+    type: 'string',
+    pattern: witnessPattern.source,
+    description:
+      'KEY@HOST:PORT of the witness that lets one of two servers continue alone. Set it with skein witness set. Overrides tieBreaker.',
   },
   values: { type: 'object', additionalProperties: { type: 'string' }, description: 'Values for SiteDeployments.' },
 }
