@@ -88,10 +88,15 @@ export interface VolumeState {
   handover?: Handover
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
-  /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
+  /**
+   * Set if the primary took over without a handover. `forced`: although a mirror may lack writes, or although the site's log has
+   * not fenced the former primary of a `copied` volume.
+   */
   promotion?: { from: string; forced?: boolean; podsDeleted?: boolean; accepted?: boolean }
   /** The last epoch whose primary was chosen by a person or a failover, whatever data the other holders have. */
   confirmedEpoch?: number
+  /** The least epoch of the next promotion. A site's log that was given up may have used the epochs below it. */
+  epochFloor?: number
   /** Set by the scheduler: a pending pod can run on this node once the volume is there. */
   requested?: { node: string; podUid: string }
   /** The provisioner has not bound a PersistentVolume yet, so no pod has used the volume. */
@@ -115,6 +120,35 @@ export const replicatedVolumes: ResourceRef<ReplicatedVolume> = {
   resource: 'volumes',
   kind: 'Volume',
   namespaced: false,
+}
+
+/** On a Volume whose status is only a copy of a record in a site's log: a `SiteOwner` as JSON. */
+export const siteOwnerAnnotation = 'skein.local/site-log'
+
+/** The only user that may change that annotation, or the status of a Volume that has it. */
+export const siteOwnerUser = 'system:skein:site-volumes'
+
+export interface SiteOwner {
+  site: string
+  generation: number
+  /** The version of the record that the status shows. */
+  version: number
+}
+
+/** The site whose log decides the Volume's status. Undefined if the cluster's store does. */
+export function siteOwnerOf({ metadata }: Pick<KubernetesObject, 'metadata'>): SiteOwner | undefined {
+  const text = metadata?.annotations?.[siteOwnerAnnotation]
+  return text === undefined ? undefined : JSON.parse(text)
+}
+
+export const volumeRecordPrefix = 'volumes/'
+
+/** The value under `volumes/NAME` in a site's log. */
+export interface VolumeRecord {
+  uid: string
+  status: VolumeState
+  /** Set once the site has given the volume back: the last version that it decided. `status` is outdated from then on. */
+  returnedAfter?: number
 }
 
 /** On a Node, written by that node: a `VolumeSupport` as JSON. A node without it is never chosen as a holder. */
