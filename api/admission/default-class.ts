@@ -1,9 +1,13 @@
+import { isEdgeNode } from '../object/edge-node.ts'
 import type { ApiObject } from '../object/object.ts'
+import { protectedClassName } from '../object/protected-class.ts'
+import { boundSiteOf, siteOf } from '../object/site.ts'
 import { qualifiedResource } from '../object/status.ts'
+import { volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
-import { ingressclasses, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
-import type { PersistentVolume } from '../schema/generated/types/core-v1.ts'
+import { ingressclasses, namespaces, nodes, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
 
 interface Defaulted {
   classes: { group: string; resource: string }
@@ -41,8 +45,21 @@ export const defaultClass: AdmissionPlugin = {
     const isNamed =
       object.spec?.[rule.field] !== undefined || object.metadata.annotations?.[rule.annotation] !== undefined
     const name = isNamed ? undefined : (classOfVolume(view, object) ?? newestDefault(view, rule))
-    if (name !== undefined) object.spec = { ...object.spec, [rule.field]: name }
+    if (name === undefined) return
+    // Any other default class is an administrator's choice.
+    const isProtected =
+      rule.classes === storageclasses && name === 'local-path' && canProtect(view, object as PersistentVolumeClaim)
+    object.spec = { ...object.spec, [rule.field]: isProtected ? protectedClassName : name }
   },
+}
+
+/** Ignores the servers' health and free space, so that a passing fault never leaves a volume without a replica for life. */
+function canProtect(view: ClusterView, { metadata, spec }: PersistentVolumeClaim): boolean {
+  const site = boundSiteOf(view.get(namespaces, '', metadata?.namespace ?? '')?.object)
+  const isEphemeral = metadata?.ownerReferences?.some(({ kind, controller }) => kind === 'Pod' && controller)
+  if (!site || isEphemeral || spec?.volumeName || spec?.selector || spec?.volumeMode === 'Block') return false
+  if (view.get(storageclasses, '', protectedClassName)?.object.provisioner !== volumeDriver) return false
+  return view.list(nodes).filter((node) => siteOf(node) === site && !isEdgeNode(node)).length >= 2
 }
 
 /** A claim for a volume that is there is of that volume's class: by another one it would wait for ever. */

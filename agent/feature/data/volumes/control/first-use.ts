@@ -1,12 +1,12 @@
 /** All that the leader runs until a cluster uses replicated volumes. */
-import { replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
   persistentvolumeclaims,
   storageclasses,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
-import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { nextBackoffMs } from '../../../../../mesh/clock/backoff.ts'
 import { crdNameOf, whenServed } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { ControlContext, ControllerFactory } from '../../../../control/controller-runtime/context.ts'
@@ -20,20 +20,12 @@ import { writeCrds } from '../../../../control/controller-runtime/crd-installer.
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../../control/object/volume-match.ts'
+import { builtInClasses } from './classes.ts'
 import type { VolumeServices } from './services.ts'
 import { volumeCrds } from './settings.ts'
 
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'
-
-const builtInClasses: StorageClass[] = ['copied', 'mirrored'].map((mode) => ({
-  metadata: { name: mode },
-  provisioner: volumeDriver,
-  parameters: { mode },
-  reclaimPolicy: 'Delete',
-  volumeBindingMode: 'WaitForFirstConsumer',
-  allowVolumeExpansion: true,
-}))
 
 const upgradeCheckMs = 10_000
 /** Below the hour for which events are kept, so that a waiting PVC always has one. */

@@ -1,8 +1,11 @@
 import { afterEach, expect, test } from 'bun:test'
-import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { siteLabel } from '../../../../../api/object/site.ts'
+import { replicatedVolumes, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
   events,
+  namespaces,
+  nodes,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../../../../api/schema/generated/resources.ts'
@@ -75,4 +78,28 @@ test('PVCs that cannot be served stay Pending and say why', async () => {
   expect((await scene.of(replicatedVolumes).list()).items.map(({ spec }) => spec.claim.name)).toEqual(['fine'])
   for (const text of ['block volumes', 'free: see skein check', 'absent', 'parameters[evry]: unknown'])
     expect(await scene.events()).toContain(text)
+})
+
+test.each([
+  [['copied', 'mirrored'], { spec: { mode: 'mirrored' }, status: { copies: [], mirror: { peer: 'node-1' } } }],
+  [['copied'], { spec: { mode: 'copied', policy: { everySeconds: 10 } }, status: { copies: ['node-1'] } }],
+])('a protected volume waits until the neighbour has published its modes %j', async (modes, expected) => {
+  scene = await VolumeScene.start(['a', 'a'])
+  const publish = (text: string | null) =>
+    scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
+  await publish(null)
+  await scene.run('protected')
+  await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
+  await scene.pass(10)
+  expect(await scene.volume()).toMatchObject(expected)
+  expect((await scene.volume()).spec.policy.failover).toBe('auto')
+})
+
+test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {
+  scene = await VolumeScene.start()
+  await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })
+  for (const node of ['node-0', 'node-1']) await scene.setRoom(node, 9)
+  await scene.addClaim('data', 'protected', { resources: { requests: { storage: '8Gi' } } })
+  await scene.pass(10)
+  expect(await scene.events()).toContain('needs 10496Mi on each server, and those of the site a have at most 9Gi')
 })

@@ -1,6 +1,9 @@
 /** Creates a PVC's Volume, and its PersistentVolume once the first content is on disk. */
+
+import { boundSiteOf } from '../../../../../api/object/site.ts'
 import { imageBytesFor, type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import {
+  namespaces,
   nodes,
   persistentvolumeclaims,
   persistentvolumes,
@@ -10,7 +13,7 @@ import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { type ControllerDefinition, reads, watch } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
-import { isDeleting, keyOf, nameOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
+import { isDeleting, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import {
   classOf,
@@ -22,6 +25,7 @@ import {
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
+import { classOn, isSupportPending, prefersMirror, supportWaitMs } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
 import type { VolumeServices } from './services.ts'
@@ -51,6 +55,7 @@ export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): C
       watch(storageclasses, openKeys),
       watchNodes(openKeys),
       reads(persistentvolumes),
+      reads(namespaces),
     ],
     async reconcile(key, writer) {
       const claim = claims.get(key)
@@ -60,7 +65,7 @@ export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): C
       const refusal = refusalOf(claim, storageClass)
       if (refusal) return fail(request, refusal)
       // The binder sets this when no existing PersistentVolume fits.
-      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return undefined
+      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
       const name = `pvc-${uidOf(claim)}`
       const volume = view.volumes.get(name)
       if (volume) return finish(request, volume)
@@ -87,14 +92,37 @@ function fail({ writer, claim }: Request, message: string): undefined {
   return undefined
 }
 
+function awaitsSupport({ view: { context }, claim }: Request, site: string | undefined): boolean {
+  const ageMs = context.clock.nowMs() - Date.parse(claim.metadata?.creationTimestamp ?? '')
+  return Math.abs(ageMs) < supportWaitMs && isSupportPending(context.informers.of(nodes).list(), site)
+}
+
+/** A chart's default size often exceeds a small disk. Its user chose no class, and the scheduler's message has no sizes. */
+function explainWait(request: Request): number | undefined {
+  const { view, claim, storageClass } = request
+  const site = boundSiteOf(view.context.informers.of(namespaces).get(namespaceOf(claim)))
+  if (!site) return undefined
+  if (awaitsSupport(request, site)) return retryMs
+  const { spec } = volumeFor(claim, storageClass, '', '')
+  const able = [...view.nodes().values()].filter((node) => node.site === site && node.modes.includes(spec.mode))
+  const [neededBytes, freeBytes] = [imageBytesFor(spec.sizeBytes), Math.max(...able.map((node) => node.freeBytes))]
+  if (neededBytes <= freeBytes) return undefined
+  const problem =
+    able.length === 0
+      ? `No server of the site ${site} supports ${spec.mode} volumes: run skein check there`
+      : `The volume needs ${sizeText(neededBytes)} on each server, and those of the site ${site} have at most ${sizeText(freeBytes)}: free disk space, or create the PVC with a smaller size`
+  return fail(request, `${problem}. For a volume without a replica, create the PVC with the class local-path`)
+}
+
 async function create(request: Request, name: string): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const resolved = await resolveDataSource(view.context.client, claim)
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
-  const volume = volumeFor(claim, storageClass, name, '', resolved.source)
-  const primary = await primaryFor(request, volume)
+  const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
   if (!primary) return retryMs
-  await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, primary, provisioning: true } })
+  if (prefersMirror(storageClass) && awaitsSupport(request, view.nodes().get(primary)?.site)) return retryMs
+  const volume = volumeFor(claim, classOn(storageClass, primary, view.nodes()), name, primary, resolved.source)
+  await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, provisioning: true } })
   writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
   if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')

@@ -13,7 +13,8 @@ import { fenceOf } from '../../../../worker/volume/local-path/conversion.ts'
 import { storageOf } from '../../../../worker/volume/local-path/node-path.ts'
 import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
 import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
-import { volumeFor } from '../control/objects.ts'
+import { withMode } from '../control/classes.ts'
+import { referenceTo, volumeFor } from '../control/objects.ts'
 import { prepareForVolumes } from '../control/prepare.ts'
 import { choose } from '../decision/choice.ts'
 import { inventoryOf } from '../decision/inventory.ts'
@@ -23,7 +24,7 @@ import { type BoundClaim, boundClaim } from '../source/fill/bound-claim.ts'
 import type { SourceContext } from '../source/fill/context.ts'
 import { followFill } from '../source/fill/follow.ts'
 import { chosen, evidenceFrom } from '../source/fill/inventory.ts'
-import { checkSupport, replicatedClass } from '../source/fill/new-volume.ts'
+import { checkSupport, preparedClass, replicatedClass } from '../source/fill/new-volume.ts'
 import { convertStream } from '../source/fill/peer-rpc.ts'
 import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
 import { cancelled, checkFit } from './decisions.ts'
@@ -91,7 +92,7 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
   if (image)
     return adopt(
       context,
-      volumeFor(claim, storageClass, name, nodeName, { kind: 'folder', path }),
+      volumeFor(claim, withMode(storageClass, image.record.mode), name, nodeName, { kind: 'folder', path }),
       image.record,
       request,
       path,
@@ -100,13 +101,13 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)
   const evidence = await evidenceFrom(context, { volume: name, folderNode: nodeName }, [nodeName])
   chosen(choose(inventoryOf(evidence), conversionNeed(nodeName)), request.pvc)
-  const volume = volumeFor(claim, storageClass, name, nodeName, { kind: 'folder', path })
   const sizeBytes = quantityValue(request.size ?? requestedSize(claim))
-  if (sizeBytes < volume.spec.sizeBytes) throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)
-  const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
-  await replaceablePods(client, spec.claim)
+  if (sizeBytes < quantityValue(requestedSize(claim)))
+    throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)
+  await replaceablePods(client, referenceTo(claim))
   checkFit(await diskUsage(folder), sizeBytes)
-  await prepareForVolumes(client, request.storageClass)
+  const volume = volumeFor(claim, await preparedClass(context, storageClass), name, nodeName, { kind: 'folder', path })
+  const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
   await checkSupport(context, spec)
   await client.resource(replicatedVolumes).create({ ...volume, spec, status: { ...volume.status, provisioning: true } })
 }

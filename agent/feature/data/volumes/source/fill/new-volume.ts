@@ -20,6 +20,8 @@ import { modeOfClass, volumeSupportOf } from '../../../../../control/object/repl
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
+import { classOn, isSupportPending, prefersMirror, supportWaitMs } from '../../control/classes.ts'
+import { nodesOf } from '../../control/node-view.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from '../../control/objects.ts'
 import { readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
@@ -32,6 +34,23 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
   const [problem] = readClass(storageClass).problems
   if (problem) throw new Error(`the StorageClass ${name} is invalid: ${problem.field}: ${problem.message}`)
   return storageClass
+}
+
+/** Prepares the cluster for volumes of the class, and returns the class as it applies on this node. */
+export async function preparedClass(
+  { client, nodeName }: SourceContext,
+  storageClass: StorageClass,
+): Promise<StorageClass> {
+  await prepareForVolumes(client, nameOf(storageClass))
+  if (!prefersMirror(storageClass)) return storageClass
+  const deadlineMs = performance.now() + supportWaitMs
+  for (;;) {
+    const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
+    const facts = nodesOf(items, Date.now())
+    if (!isSupportPending(items, facts.get(nodeName)?.site) || performance.now() > deadlineMs)
+      return classOn(storageClass, nodeName, facts)
+    await Bun.sleep(500)
+  }
 }
 
 export async function checkSupport(
@@ -53,12 +72,12 @@ export async function checkSupport(
 /** Creates a bound PVC, whose pods wait until the holder has filled it. Returns the name of its volume. */
 export async function createClaim(context: SourceContext, owner: FolderOwner, source: VolumeSource): Promise<string> {
   const { client, nodeName } = context
-  const storageClass = await replicatedClass(context, owner.storageClassName)
+  const named = await replicatedClass(context, owner.storageClassName)
   const name = `pvc-${crypto.randomUUID()}`
   const claims = client.resource(persistentvolumeclaims, owner.namespace)
   const [, wanted] = manifestFor({ name, path: '' }, owner, nodeName)
   await claims.create(wanted, { dryRun: true })
-  await prepareForVolumes(client, nameOf(storageClass))
+  const storageClass = await preparedClass(context, named)
   await checkSupport(context, volumeFor(wanted, storageClass, name, nodeName).spec)
   const claim = await claims.create(wanted)
   const volume = volumeFor(claim, storageClass, name, nodeName, source)

@@ -1,0 +1,55 @@
+/** The built-in StorageClasses, and the choice of a mode for a class that prefers a mirror. Pure. */
+import { hasCapability } from '../../../../../api/object/capabilities.ts'
+import { preferMirrorAnnotation, protectedClassName } from '../../../../../api/object/protected-class.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
+import { type VolumeMode, volumeDriver, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
+import { type Nodes, shareNetwork } from '../decision/node-facts.ts'
+
+const common = {
+  provisioner: volumeDriver,
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+}
+
+export const builtInClasses: StorageClass[] = [
+  ...['copied', 'mirrored'].map((mode) => ({ metadata: { name: mode }, parameters: { mode }, ...common })),
+  {
+    metadata: { name: protectedClassName, annotations: { [preferMirrorAnnotation]: 'true' } },
+    parameters: { mode: 'copied', every: '10s', failover: 'auto' },
+    ...common,
+  },
+]
+
+/** How long a new volume waits for the nodes of its site to publish their support. */
+export const supportWaitMs = 30_000
+
+export const prefersMirror = ({ metadata }: StorageClass): boolean =>
+  metadata?.annotations?.[preferMirrorAnnotation] === 'true'
+
+/** Nodes publish their support only once the cluster uses replicated volumes, so the first volume can be ahead of them. */
+export function isSupportPending(nodes: readonly Node[], site: string | undefined): boolean {
+  return nodes.some(
+    (node) =>
+      siteOf(node) === site &&
+      hasCapability(node, 'volume-holder') &&
+      !node.metadata?.annotations?.[volumeSupportAnnotation],
+  )
+}
+
+/** A class with a fixed mode is returned unchanged. */
+export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageClass {
+  return prefersMirror(storageClass)
+    ? { ...storageClass, parameters: { ...storageClass.parameters, mode } }
+    : storageClass
+}
+
+/** The class as it applies to a volume with this primary. A neighbour that is down counts, because the mode is permanent. */
+export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
+  const able = [...nodes.values()].filter(({ modes }) => modes.includes('mirrored'))
+  const own = able.find(({ name }) => name === primary)
+  const hasPeer = own && able.some((other) => other !== own && shareNetwork(own, other))
+  return hasPeer ? withMode(storageClass, 'mirrored') : storageClass
+}

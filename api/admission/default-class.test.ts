@@ -1,0 +1,37 @@
+import { expect, test } from 'bun:test'
+import { startTestServer } from '../../test/kubectl/test-server.ts'
+import { siteLabel } from '../object/site.ts'
+import { volumeDriver } from '../object/volume-kind.ts'
+import { namespaces, nodes, persistentvolumeclaims, storageclasses } from '../schema/generated/resources.ts'
+
+test('protected replaces local-path as the default in a bound namespace with two full peers', async () => {
+  const server = await startTestServer()
+  await using _ = { [Symbol.asyncDispose]: () => server.stop() }
+  const { client } = server
+  const labels = { [siteLabel]: 'shop' }
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
+  const classes = client.resource(storageclasses)
+  async function classOf(more = {}, metadata = {}, namespace = 'till'): Promise<string | undefined> {
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...more }
+    const claim = { metadata: { generateName: 'data-', ...metadata }, spec }
+    return (await client.resource(persistentvolumeclaims, namespace).create(claim)).spec?.storageClassName
+  }
+  await classes.create({ metadata: { name: 'local-path', annotations }, provisioner: 'skein/local-path' })
+  await classes.create({ metadata: { name: 'protected' }, provisioner: volumeDriver })
+  await client.resource(nodes).create({ metadata: { name: 'a', labels } })
+  await client.resource(nodes).create({ metadata: { name: 'office' } })
+  await client.resource(namespaces).create({ metadata: { name: 'till', labels } })
+  expect(await classOf()).toBe('local-path')
+
+  await client.resource(nodes).create({ metadata: { name: 'b', labels } })
+  expect(await classOf()).toBe('protected')
+  expect(await classOf({ accessModes: ['ReadWriteMany'] })).toBe('protected')
+  expect(await classOf({}, {}, 'default')).toBe('local-path')
+  for (const spec of [{ storageClassName: 'local-path' }, { volumeName: 'kept' }, { selector: {} }])
+    expect(await classOf(spec)).toBe('local-path')
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'p', controller: true }]
+  expect(await classOf({}, { ownerReferences })).toBe('local-path')
+
+  await classes.create({ metadata: { name: 'a-nas', annotations }, provisioner: 'example.com/nas' })
+  expect(await classOf()).toBe('a-nas')
+})
