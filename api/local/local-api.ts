@@ -4,6 +4,7 @@ import type { Store } from '../../mesh/store/store.ts'
 import { hostClaims } from '../admission/host-claims.ts'
 import { namespaceLifecycle } from '../admission/namespace-lifecycle.ts'
 import { objectChecks } from '../admission/object-checks.ts'
+import { boundNamespaces } from '../admission/site/bound-namespaces.ts'
 import type { Client } from '../client/client.ts'
 import { CustomResources } from '../custom/custom-resources.ts'
 import { builtInResources } from '../kind/built-in.ts'
@@ -52,7 +53,7 @@ export async function startLocalApi(options: LocalApiOptions): Promise<LocalApi>
     peer,
     edgeConfigMaps: options.edgeConfigMaps,
     resources: builtInResources(ranges),
-    admission: new Admission([namespaceLifecycle, hostClaims, objectChecks(checks)]),
+    admission: new Admission([namespaceLifecycle, hostClaims, boundNamespaces, objectChecks(checks)]),
   })
   const actions = new SubresourceActions()
     .add('', 'pods', 'binding', bindPod)

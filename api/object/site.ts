@@ -29,7 +29,19 @@ export function verdictOf(node: KubernetesObject | undefined): Verdict | undefin
   return value === 'dead' || value === 'cut-off' || value === 'lost' ? value : undefined
 }
 
-export const boundSiteOf = (namespace: KubernetesObject | undefined): string | undefined => siteOf(namespace)
+/**
+ * On a Namespace: admission's copy of `siteLabel`. Earlier releases stored `siteLabel` without any check, so alone it binds nothing.
+ * It is a label because edge nodes do not get the annotations of namespaces.
+ */
+export const boundSiteLabel = 'skein.local/bound-site'
+
+/** The labels of a bound Namespace as it is stored. A write through the API needs only `siteLabel`. */
+export const bindingLabels = (site: string): Record<string, string> => ({ [siteLabel]: site, [boundSiteLabel]: site })
+
+export function boundSiteOf(namespace: KubernetesObject | undefined): string | undefined {
+  const site = siteOf(namespace)
+  return site === namespace?.metadata?.labels?.[boundSiteLabel] ? site : undefined
+}
 
 export function isAutonomous(namespace: KubernetesObject | undefined): boolean {
   return namespace?.metadata?.labels?.[autonomyLabel] === 'site' || boundSiteOf(namespace) !== undefined

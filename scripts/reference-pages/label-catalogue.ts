@@ -9,7 +9,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/helm', 'Node', '`false` keeps the Jobs of [HelmCharts](../tasks/helm.md) off this node. Otherwise the node sets `true` at first use.'],
     ['skein.local/ingress', 'Node', '`false` keeps the [ingress proxy](../tasks/ingress-and-tls.md) off this node.'],
     ['skein.local/autonomy', 'Namespace', '`site` lets a cut-off site [manage its share](../tasks/autonomy.md) of the workloads.'],
-    ['skein.local/site', 'Node', 'The [site](../tasks/sites.md) of the node. Skein sets it unless you do.'],
+    ['skein.local/site', 'Node, Namespace', 'The [site](../tasks/sites.md) of a node, which Skein sets unless you do, or the site to which a namespace is bound.'],
   ],
   'Annotations that you set': [
     ['skein.local/alerts', 'Namespace, workload, Pod, Secret, PersistentVolumeClaim', '`"false"` turns off its [application alerts](../tasks/alerts.md#application-alerts).'],
@@ -85,6 +85,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-deployment-hash', 'Deployment', 'The version of its SiteDeployment that was last rolled out to it.'],
     ['skein.local/proxy', 'Node', 'The ports that the ingress proxy serves, and the ports that it could not open, as JSON.'],
     ['skein.local/publish-status', 'Ingress, Service', 'Where the published object is reachable, or why it is not.'],
+    ['skein.local/bound-site', 'Namespace', 'A label that repeats `skein.local/site` once the binding was accepted.'],
     ['skein.local/unbound-replicas', 'Namespace, on a branch', 'The replicas of each Deployment that had no node when the site was cut off. The rest of the cluster places them.'],
     ['skein.local/renewed-by-leader', 'Lease in `kube-node-lease`', 'The leader renews this Lease while the node is alive, so the node does not write it.'],
     ['skein.local/renamed-from', 'Site', 'The former name, while `skein site rename` is in progress.'],

@@ -1,16 +1,19 @@
 import type { Informer, ObjectKey } from '../../../api/client/informer.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
-import { isAutonomous, siteLabel, type Verdict, verdictOf } from '../../../api/object/site.ts'
+import { boundSiteOf, isAutonomous, siteLabel, type Verdict, verdictOf } from '../../../api/object/site.ts'
 import { namespaces, nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { nameOf, namespaceOf } from '../object/meta.ts'
 import type { Watch } from './controller.ts'
 import type { Informers } from './informers.ts'
 
-/** The node's verdict as it applies to this pod. No other site can replace a pod that selects its site, so it is never given up. */
-export function verdictFor(pod: Pod, node: KubernetesObject | undefined): Verdict | undefined {
+/**
+ * The node's verdict as it applies to this pod. No other site can replace a pod that selects its site, or whose namespace is bound, so
+ * it is never given up.
+ */
+export function verdictFor(pod: Pod, node: KubernetesObject | undefined, isBound = false): Verdict | undefined {
   const verdict = verdictOf(node)
-  return verdict === 'lost' && pod.spec?.nodeSelector?.[siteLabel] !== undefined ? 'cut-off' : verdict
+  return verdict === 'lost' && (isBound || pod.spec?.nodeSelector?.[siteLabel] !== undefined) ? 'cut-off' : verdict
 }
 
 /**
@@ -28,8 +31,11 @@ export class AwayPods {
     this.#pods = informers.indexed(pods, 'nodeName', (pod) => (pod.spec?.nodeName ? [pod.spec.nodeName] : []))
   }
 
-  readonly has = (pod: Pod): boolean =>
-    verdictFor(pod, this.#nodes.get(pod.spec?.nodeName ?? '')) === 'cut-off' && this.isInAutonomousNamespace(pod)
+  readonly has = (pod: Pod): boolean => {
+    const namespace = this.#namespaces.get(namespaceOf(pod))
+    const node = this.#nodes.get(pod.spec?.nodeName ?? '')
+    return isAutonomous(namespace) && verdictFor(pod, node, boundSiteOf(namespace) !== undefined) === 'cut-off'
+  }
 
   isInAutonomousNamespace(object: KubernetesObject): boolean {
     return isAutonomous(this.#namespaces.get(namespaceOf(object)))
@@ -53,7 +59,9 @@ export class AwayPods {
         ref: namespaces,
         added: () => [],
         updated: (previous, namespace) =>
-          isAutonomous(previous) === isAutonomous(namespace) ? [] : this.#pods.list(nameOf(namespace)).flatMap(keysOf),
+          isAutonomous(previous) === isAutonomous(namespace) && boundSiteOf(previous) === boundSiteOf(namespace)
+            ? []
+            : this.#pods.list(nameOf(namespace)).flatMap(keysOf),
         deleted: () => [],
       },
     ]

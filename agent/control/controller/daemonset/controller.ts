@@ -1,14 +1,17 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
+import { boundSiteOf } from '../../../../api/object/site.ts'
 import {
   controllerrevisions,
   daemonsets,
+  namespaces,
   nodes as nodesRef,
   pods as podsRef,
 } from '../../../../api/schema/generated/resources.ts'
 import type { ControllerRevision, DaemonSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { confinedToSite } from '../../../../api/schema/site-pod.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
@@ -64,6 +67,7 @@ export function daemonSetController(context: ControlContext): ControllerDefiniti
         updated: (previous, node) => (isOther(previous as Node, node as Node) ? everySet() : []),
         deleted: everySet,
       },
+      watch(namespaces, (namespace) => scope.sets.list(nameOf(namespace)).map(keyOf)),
       reads(controllerrevisions),
     ],
     reconcile: (key, writer) => reconcile(scope, key, writer),
@@ -96,7 +100,15 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const failures = scope.failures.get(uidOf(set)) ?? new Map<string, Failure>()
   scope.failures.set(uidOf(set), failures)
   const nowMs = context.clock.nowMs()
-  const plan = planDaemonSet({ set, nodes: scope.nodes.list(), pods: found.owned, updateHash, failures, nowMs })
+  const site = boundSiteOf(context.informers.of(namespaces).get(namespace))
+  const plan = planDaemonSet({
+    set: asAdmitted(set, site),
+    nodes: scope.nodes.list(),
+    pods: found.owned,
+    updateHash,
+    failures,
+    nowMs,
+  })
   const error = await carryOut(set, plan, updateHash, writer)
   if (!isEquivalent(plan.status, set.status)) await writer.updateStatus(daemonsets, { ...set, status: plan.status })
   const inUse = new Set([updateHash, ...found.owned.map((pod) => pod.metadata?.labels?.[revisionHashLabel])])
@@ -107,6 +119,13 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   if (isDeleting(set)) scope.failures.delete(uidOf(set))
   if (error !== undefined) throw error
   return plan.checkAfterMs
+}
+
+/** The set with the template that admission makes of its pods. */
+function asAdmitted(set: DaemonSet, boundSite: string | undefined): DaemonSet {
+  if (boundSite === undefined) return set
+  const { template } = set.spec!
+  return { ...set, spec: { ...set.spec!, template: { ...template, spec: confinedToSite(template.spec!, boundSite) } } }
 }
 
 /** The hash of the present template; undefined when its name was taken and the set is looked at again. */

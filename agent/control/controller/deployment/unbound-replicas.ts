@@ -1,4 +1,4 @@
-import { siteLabel } from '../../../../api/object/site.ts'
+import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Namespace } from '../../../../api/schema/generated/types/core-v1.ts'
 import { uidOf } from '../../object/meta.ts'
@@ -13,5 +13,6 @@ export const unboundReplicasAnnotation = 'skein.local/unbound-replicas'
 export function unboundReplicasOf(deployment: Deployment, namespace: Namespace | undefined, site: string): number {
   const text = namespace?.metadata?.annotations?.[unboundReplicasAnnotation] ?? '{}'
   const count = (JSON.parse(text) as Record<string, number>)[uidOf(deployment)] ?? 0
-  return deployment.spec?.template.spec?.nodeSelector?.[siteLabel] === site ? Math.min(count, 0) : count
+  const confinedTo = boundSiteOf(namespace) ?? deployment.spec?.template.spec?.nodeSelector?.[siteLabel]
+  return confinedTo === site ? Math.min(count, 0) : count
 }

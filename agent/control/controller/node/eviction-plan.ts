@@ -20,6 +20,8 @@ export interface EvictionFacts {
   isLone: boolean
   /** The pod's namespace is autonomous. */
   isAutonomous: boolean
+  /** The pod's namespace is bound to a site. */
+  isBound?: boolean
   settings: FailoverSettings
 }
 
@@ -35,7 +37,7 @@ const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoE
 /** Undefined if the pod stays. Verdicts and settings replace only the default toleration of the unreachable taint. */
 export function planEviction(facts: EvictionFacts, nowMs: number): Eviction | undefined {
   const { pod, node, isAutonomous, settings } = facts
-  const verdict = verdictFor(pod, node)
+  const verdict = verdictFor(pod, node, facts.isBound)
   const applies = verdict === 'dead' ? isAutonomous || settings.isEnabled : verdict === 'lost' && isAutonomous
   // A node that has just returned still has its verdict.
   const isGivenUp = applies && readiness(node) === 'Unknown'

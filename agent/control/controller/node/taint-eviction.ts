@@ -1,6 +1,6 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
-import { isAutonomous, siteOf, verdictOf } from '../../../../api/object/site.ts'
+import { boundSiteOf, isAutonomous, siteOf, verdictOf } from '../../../../api/object/site.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import {
   configmaps,
@@ -92,6 +92,7 @@ function evictionFacts(context: ControlContext, pod: Pod, node: Node): EvictionF
     node,
     replicaSet: replicaSet?.metadata?.uid === owner?.uid ? replicaSet : undefined,
     isLone: othersInSite(context, node).length === 0,
+    isBound: boundSiteOf(informers.of(namespaces).get(namespaceOf(pod))) !== undefined,
     isAutonomous: isAutonomous(informers.of(namespaces).get(namespaceOf(pod))),
     settings: failoverSettings(informers.of(configmaps).get(failoverConfigMapKey)),
   }
