@@ -44,7 +44,12 @@ export interface LocalVolume {
   /** The key of the node that last backed it up or restored it. */
   holder?: string
   isExcluded: boolean
+  /** It is backed up unless an administrator has turned volume backups off. */
+  isOnByDefault?: boolean
 }
+
+export const isScheduled = (volume: LocalVolume, enabled: boolean | undefined): boolean =>
+  enabled ?? volume.isOnByDefault ?? false
 
 /** Leaves out generic ephemeral volumes, whose data ends with their pod. */
 export function localVolumes(

@@ -1,3 +1,4 @@
+import { isScheduled } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
 import { claimOf } from './model/backup.ts'
 import { canWork, checkerOf } from './model/placement.ts'
@@ -39,8 +40,8 @@ export class CheckRound {
       }
     }
     const first = nodes.find((node) => canWork(node) && node.destinations.length > 0)
-    if (settings().enabled && first?.name === nodeName)
-      for (const volume of volumes()) await backups.findMissing(volume)
+    if (first?.name === nodeName)
+      for (const volume of volumes()) if (isScheduled(volume, settings().enabled)) await backups.findMissing(volume)
     this.#lastMs = startMs
     return intervalMs
   }

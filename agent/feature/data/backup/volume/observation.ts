@@ -1,6 +1,7 @@
 import type { MetricSample } from '../../../../../api/server/metrics.ts'
 import { gauge } from '../../../../framework/metrics.ts'
 import type { Warning } from '../../../../framework/warning.ts'
+import { isScheduled } from '../shared/volume.ts'
 import { type BackupContext, hasData } from './context.ts'
 import { edgeVolumes } from './edge-round.ts'
 import type { Engine } from './engine.ts'
@@ -20,7 +21,7 @@ export function warningsOf(context: BackupContext, engine: Engine | undefined, s
     const [backup, restore] = [engine?.backups, engine?.restores].map((part) => part?.jobs.failures.get(name))
     if (restore && (volume.node !== context.nodeName || !hasData(context, volume)))
       return volumeRestoreFailed(claim, restore.reason)
-    return backup && enabled ? volumeBackupFailed(claim, backup.reason) : []
+    return backup && isScheduled(volume, enabled) ? volumeBackupFailed(claim, backup.reason) : []
   })
   const damage = (engine?.stores.own ?? []).flatMap(({ name, damaged }) =>
     [...damaged].map(([repository, reason]) => volumeBackupDamaged(claimOf(repository), name, reason)),

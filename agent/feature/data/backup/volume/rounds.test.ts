@@ -69,3 +69,16 @@ test("a namespace whose hook hangs holds one turn, and the others' rounds share 
   stopping.abort()
   expect(begun).toEqual(['a1', 'b1', 'c1', 'b2', 'c2', 'a2'])
 })
+
+test.each([
+  [undefined, ['bound']],
+  [false, []],
+  [true, ['bound', 'other']],
+])('with the setting %p, a round backs up %j', async (enabled, expected) => {
+  const volumes = [{ ...volume('bound'), isOnByDefault: true }, volume('other')]
+  const context = contextWith({ volumes: () => volumes, isInHours: () => true, settings: () => ({ enabled }) })
+  const done: string[] = []
+  const backups = { jobs: new Jobs(1000), backUp: async ({ name }: LocalVolume) => done.push(name) }
+  await backupRound(context, { open: async () => ({ backups }) as unknown as Engine }, 'shop', new Turns(1))
+  expect(done).toEqual([...expected])
+})

@@ -1,6 +1,6 @@
 /** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
 import type { Reconciler } from '../../../../framework/reconciler.ts'
-import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
+import { isDue, isInherited, isScheduled, type LocalVolume } from '../shared/volume.ts'
 import { type BackupContext, hasData, isHere } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Jobs } from './job/jobs.ts'
@@ -43,9 +43,10 @@ export async function backupRound(
   const snapshotMs = Date.parse(context.snapshots.status()?.newest?.taken ?? '') || 0
   const hasFailed = (name: string) => engine.loaded?.backups.jobs.failures.has(name)
   const wanted = () =>
-    (context.settings().enabled && context.isInHours() ? ownVolumes(context) : []).filter(
+    (context.isInHours() ? ownVolumes(context) : []).filter(
       (volume) =>
         volume.namespace === namespace &&
+        isScheduled(volume, context.settings().enabled) &&
         (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) &&
         hasData(context, volume),
     )

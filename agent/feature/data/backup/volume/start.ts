@@ -15,6 +15,7 @@ import type { TrafficAttribution } from '../../../../framework/traffic-attributi
 import { type LocalVolume, localVolumes } from '../shared/volume.ts'
 import { CheckRound } from './check-round.ts'
 import type { BackupContext } from './context.ts'
+import { type DefaultSelection, watchDefaultSelection } from './default-selection.ts'
 import { type DiskContext, type DiskNeeds, diskContext, wasInterrupted } from './disk/context.ts'
 import { Sessions } from './edge/sessions.ts'
 import { EdgeRound } from './edge-round.ts'
@@ -59,6 +60,7 @@ export async function start(node: Needs): Promise<Started> {
   await Promise.all(informers.map((informer) => informer.synced()))
   const stopping = new AbortController()
   let replicated: Informer<ReplicatedVolume> | undefined
+  let byDefault: DefaultSelection | undefined
   let cached: LocalVolume[] | undefined
   const events = new EventRecorder(client, node.mesh.consensus.clock, log)
   const context: BackupContext = {
@@ -73,7 +75,7 @@ export async function start(node: Needs): Promise<Started> {
         volumes.list(),
         (key) => claims.get(key),
         (name) => replicated?.get(name),
-      )),
+      ).map((volume) => ({ ...volume, isOnByDefault: byDefault?.has(volume) }))),
   }
   const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
   const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
@@ -98,6 +100,7 @@ export async function start(node: Needs): Promise<Started> {
   for (const informer of informers) informer.addHandler({ added: wake, updated: wake, deleted: wake })
   void node.replicatedData.started.then(() => {
     if (stopping.signal.aborted) return
+    byDefault = watchDefaultSelection(client, log, wake)
     replicated = createInformer(client, replicatedVolumes, { log })
     replicated.addHandler({ added: wake, updated: wake, deleted: wake })
   })
@@ -116,7 +119,7 @@ export async function start(node: Needs): Promise<Started> {
     // The reconcilers are not runnables, because a running transfer must be aborted before the node waits for it.
     async stop() {
       stopping.abort(new Error('the agent was stopped'))
-      for (const part of [...reconcilers, ...informers, replicated, events]) void part?.stop()
+      for (const part of [...reconcilers, ...informers, replicated, byDefault, events]) void part?.stop()
       await Promise.all([engine.loaded?.backups.jobs.stopped(), engine.loaded?.restores.jobs.stopped()])
     },
     warnings: () => [

@@ -1,6 +1,6 @@
 /** The warnings that follow from the cluster's objects, so that they also cover nodes that are down or older. Pure. */
 import type { Warning } from '../../../../../framework/warning.ts'
-import type { LocalVolume } from '../../shared/volume.ts'
+import { isScheduled, type LocalVolume } from '../../shared/volume.ts'
 import {
   volumeBackupInconsistent,
   volumeBackupOverdue,
@@ -54,8 +54,8 @@ export function coverageWarnings({
     replicated?.holders.some((holder) => holder !== node && members.includes(holder))
   return [
     ...(enabled === undefined ? warn(volumesWithoutBackup, (volume) => isForgotten(volume) && !hasCopy(volume)) : []),
-    ...(enabled ? warn(volumeBackupOverdue, isOverdue) : []),
-    ...(enabled ? warn(volumeBackupInconsistent, ({ isInconsistent }) => isInconsistent) : []),
+    ...warn(volumeBackupOverdue, (volume) => isScheduled(volume, enabled) && isOverdue(volume)),
+    ...warn(volumeBackupInconsistent, (volume) => isScheduled(volume, enabled) && volume.isInconsistent),
     ...warn(
       volumeNodeLost,
       ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node) && !isAwaited?.(node),
