@@ -1,3 +1,5 @@
+import type { Prediction, ThirdVote } from './prediction.ts'
+
 /** What `skein site check` can find. The codes are printed as JSON and never change. */
 export const remedies = {
   'single-node': 'Add a second server to the site.',
@@ -42,4 +44,10 @@ export interface SiteReport {
   cut: Finding[]
   /** What would not survive the death of one of its nodes. */
   nodeFailure: Finding[]
+  /** What else would not survive a death during a cut. Release 0.3.0 lacks this field and those below. */
+  nodeFailureDuringCut?: Finding[]
+  /** For each workload and failure. */
+  predictions?: Prediction[]
+  /** Only for a site that has a site log and several servers. */
+  thirdVote?: ThirdVote
 }

@@ -1,0 +1,49 @@
+/** What `skein site check` and `skein protect` predict. It is printed as JSON: fields are only added. */
+import type { Finding } from './finding.ts'
+
+export interface Failure {
+  /** In `death-during-cut`, the server dies when the site has been cut off for a few minutes. */
+  failure: 'cut' | 'death' | 'death-during-cut'
+  /** The server that dies. */
+  node?: string
+}
+
+export interface Workload {
+  kind: string
+  namespace: string
+  name: string
+}
+
+export interface Outcome {
+  /**
+   * - `continues`: no pod is interrupted. A CronJob still starts its Jobs.
+   * - `recovers`: the pods work again without an administrator.
+   * - `stops`: a pod waits for the server, the connection or an administrator.
+   * - `unknown`: the check cannot tell.
+   */
+  outcome: 'continues' | 'recovers' | 'stops' | 'unknown'
+  /** With `recovers`: an estimate from Skein's timeouts, without the application's own start. */
+  seconds?: number
+  /** With `recovers`, if it has replicated volumes: the period whose writes may be lost. */
+  lossSeconds?: number
+  /** The finding that explains a stop or a delay. */
+  code?: Finding['code']
+  reason?: string
+}
+
+/** The outcome is that of the workload's worst affected pod in the site. */
+export interface Prediction extends Workload, Failure, Outcome {
+  /** Its pods in the site that continue. */
+  unaffectedPods: number
+}
+
+/** What decides between the servers of a site. */
+export interface ThirdVote {
+  kind: 'third-server' | 'local-witness' | 'remote-witness' | 'cluster' | 'router'
+  /** The servers whose death the site log survives. */
+  survivesDeathOf: string[]
+  survivesDeathDuringCutOf: string[]
+  allowsTwoWriters: boolean
+}
+
+export const subjectOf = ({ kind, namespace, name }: Workload): string => `${kind.toLowerCase()} ${namespace}/${name}`
