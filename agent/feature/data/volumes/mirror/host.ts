@@ -1,5 +1,5 @@
 /** The kernel's DRBD module, which all programs of a host share. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { runProgram } from '../../../../../mesh/program/program.ts'
 import { succeeds } from '../image/program.ts'
@@ -35,11 +35,21 @@ export function conflictOn(host: DrbdHost): string | undefined {
   return isUsed ? 'this machine already uses DRBD (see /proc/drbd and /etc/drbd.d)' : undefined
 }
 
+function isInHostNetwork(): boolean {
+  try {
+    return readlinkSync('/proc/self/ns/net') === readlinkSync('/proc/1/ns/net')
+  } catch {
+    // Only root may read it, and `skein check` also runs without root.
+    return true
+  }
+}
+
 /** Why this machine cannot hold a mirror; undefined if it can. Loads no module. */
 export async function mirrorObstacle(): Promise<string | undefined> {
   const procDrbd = readProcDrbd()
   const version = procDrbd ? '' : await runProgram(['modinfo', '--field', 'version', 'drbd']).catch(() => undefined)
   if (version === undefined) return 'this machine lacks the kernel module drbd'
+  if (!isInHostNetwork()) return "this node runs in a network namespace, and DRBD uses only the host's network"
   return conflictOn({
     procDrbd: procDrbd || `version: ${version}`,
     helper: textOf(helperParameter).trim(),
