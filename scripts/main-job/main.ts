@@ -2,9 +2,10 @@
 
 import { parseArgs } from 'node:util'
 import { Lab } from '../../test/lab/lab.ts'
-import { MainJob, mainJob, mainJobOutage } from '../../test/lab/main-job.ts'
-import { playAutonomyScene } from '../../test/lab/sites/autonomy-scene.ts'
-import { Shop } from '../../test/lab/sites/shop.ts'
+import { MainJob, mainJob } from '../../test/lab/main-job.ts'
+import { playSellingScene } from '../../test/lab/sites/selling-scene.ts'
+import { Shop, smallShop } from '../../test/lab/sites/shop.ts'
+import { Till, tillImages } from '../../test/lab/sites/till.ts'
 
 const name = 'quickstart'
 const shopName = 'quickshop'
@@ -29,22 +30,21 @@ async function show(): Promise<void> {
     `${seconds()}  create a rendezvous host, server 1 with a public address, servers 2 and 3 each behind a NAT`,
   )
   await job.openHosts()
-  let shopSteps: ReturnType<typeof playShop> | undefined
+  // The second cluster mostly waits.
+  const shopSteps = playShop()
   for (const step of mainJob) {
-    // This step mostly waits, and so does the second cluster.
-    if (step === mainJobOutage[1]) shopSteps = playShop()
     console.log(`${seconds()}  ${step.title}`)
     printOutput(await step.run(job))
   }
   await job.close()
   console.log(
-    `${seconds()}  meanwhile, in a second cluster: head office and a shop, each with two servers behind a NAT`,
+    `${seconds()}  meanwhile, in a second cluster: head office (n1), and a shop with two servers behind a NAT`,
   )
-  for (const [title, output] of await shopSteps!) {
+  for (const [title, output] of await shopSteps) {
     console.log(`         ${title}`)
     printOutput(output)
   }
-  console.log(`${seconds()}  no other container was restarted; the second cluster was removed`)
+  console.log(`${seconds()}  the second cluster was removed`)
   console.log(`${seconds()}  done; the first cluster keeps running. To list the pods on each server:\n`)
   for (const server of job.servers) {
     const inside = `nsenter --net=/run/netns/${server.host.name}`
@@ -56,10 +56,13 @@ async function show(): Promise<void> {
 /** Runs in a second cluster, which is removed afterwards. Returns each step's title and output. */
 async function playShop(): Promise<[string, string][]> {
   const steps: [string, string][] = []
-  const shop = await Shop.open(await Lab.open(shopName))
+  const shop = await Shop.open(await Lab.open(shopName), { ...smallShop, images: tillImages })
   try {
     await shop.start()
-    await playAutonomyScene(shop, { report: (...step) => steps.push(step) })
+    const till = new Till(shop)
+    await till.install()
+    await shop.useRouter()
+    await playSellingScene(till, { report: (...step) => steps.push(step) })
     return steps
   } finally {
     await shop.close()

@@ -1,24 +1,28 @@
 /**
  * `scripts/bench sites [SCENE...]`: head office and a shop on real agents. Each scene prints its figures, and fails if an
- * invariant is broken. Scenes: main, power, conflict, slow-line, faults, long-cut. Default: all, which takes 90 minutes.
+ * invariant is broken. Scenes: main, power, conflict, slow-line, faults, long-cut; with PostgreSQL: router, witness,
+ * takeover, reboots, ticks, flaps, idle. Default: all, which takes four hours.
  *
  *   --cut-seconds 3600   length of the long cut
- *   --faults 100         the least number of faults        --seed 1   selects the faults
+ *   --faults 100         the least number of faults or flaps --seed 1   selects the faults
  *   --logs DIRECTORY     keep the agents' logs there
  */
+
 import { cp } from 'node:fs/promises'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Shop } from '../lab/sites/shop.ts'
+import { Shop, smallShop } from '../lab/sites/shop.ts'
 import type { SiteClusterOptions } from '../lab/sites/site-cluster.ts'
+import { tillImages } from '../lab/sites/till.ts'
 import { playFaults } from './faults.ts'
 import { playImageConflict } from './image-conflict.ts'
 import { playLongCut } from './long-cut.ts'
 import { playMainScene } from './main-scene.ts'
 import { playPowerCuts } from './power-cuts.ts'
 import type { SceneContext } from './scene.ts'
+import { playDeaths, playFlaps, playIdle, playReboots, playTakeover, playTicksInCut } from './selling.ts'
 import { playSlowLine } from './slow-line.ts'
 
 const { values, positionals } = parseArgs({
@@ -38,6 +42,8 @@ function integer(option: 'cut-seconds' | 'faults' | 'seed'): number {
 
 const [cutSeconds, faults, seed] = [integer('cut-seconds'), integer('faults'), integer('seed')]
 
+const withTill = { ...smallShop, images: tillImages }
+
 // A packet between the sites crosses two uplinks, so the round trip is twice that of `line`.
 const scenes: Record<string, { play(context: SceneContext): Promise<string> } & Partial<SiteClusterOptions>> = {
   main: { play: playMainScene },
@@ -51,6 +57,12 @@ const scenes: Record<string, { play(context: SceneContext): Promise<string> } & 
     diskMb: 600,
   },
   'long-cut': { play: (context) => playLongCut(context, cutSeconds) },
+  router: { play: (context) => playDeaths(context, () => context.shop.useRouter()), ...withTill },
+  takeover: { play: playTakeover, ...withTill },
+  reboots: { play: playReboots, ...withTill },
+  ticks: { play: (context) => playTicksInCut(context, cutSeconds), ...withTill },
+  flaps: { play: (context) => playFlaps(context, faults, seed), ...withTill },
+  idle: { play: playIdle, ...withTill },
 }
 const names = positionals.length > 0 ? positionals : Object.keys(scenes)
 for (const name of names)

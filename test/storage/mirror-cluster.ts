@@ -24,13 +24,19 @@ export class MirrorCluster {
   #router!: Host
   readonly #scratch = mkdtempSync(join(tmpdir(), 'skein-mirror-'))
 
+  /** @param isShop the machines are the site `shop`, and the server is its head office, on the other side of the router */
+  constructor(readonly isShop = false) {}
+
   async open(): Promise<void> {
     const lab = await Lab.forTest('mirror')
     this.#lab = lab
     const { router } = await (await lab.segment()).network('shop', network, 'plain')
     this.#router = router
     this.registry = await lab.publicServer('registry', registryNumber, { images: ['busybox'], sharesExecutable: true })
-    this.server = await lab.networkServer('s1', router, network, 2, { flags: ['--dht', 'none'], images: ['busybox'] })
+    const equipment = { flags: ['--dht', 'none'], images: ['busybox'] }
+    this.server = await (this.isShop
+      ? lab.publicServer('s1', 1, equipment)
+      : lab.networkServer('s1', router, network, 2, equipment))
     await nameRegistry(this.#scratch)
     const files = {
       ...(await databaseFiles(this.#scratch)),
@@ -56,8 +62,9 @@ export class MirrorCluster {
   }
 
   async startAgent(name: string, flags = ''): Promise<void> {
+    const site = this.isShop ? '--site shop' : ''
     // Compiling costs more than it gains under emulation.
-    const start = `BUN_JSC_useDFGJIT=0 skein start --data-dir /var/lib/skein --name ${name} --dht none ${flags}`
+    const start = `BUN_JSC_useDFGJIT=0 skein start --data-dir /var/lib/skein --name ${name} --dht none ${site} ${flags}`
     // As a service would, because containerd may start too slowly. Status 137 is that of `killAgent`.
     const service = `until ${start} & echo $! >/run/agent.pid; wait $!; [ $? = 137 ]; do sleep 1; done`
     await this.machines[name]!.output(`setsid sh -c '${service}' >>/root/agent.log 2>&1 &`)
@@ -75,6 +82,12 @@ export class MirrorCluster {
   async setCable(name: string, cable: 'plugged' | 'pulled'): Promise<void> {
     const bridge = cable === 'plugged' ? ['master', 'lan'] : ['nomaster']
     await this.#router.output(['ip', 'link', 'set', `host${lastBytes[name]}`, ...bridge])
+  }
+
+  async setLine(line: 'up' | 'cut'): Promise<void> {
+    const cut =
+      'table inet cut { chain cut { type filter hook forward priority -10; iifname "wan" drop; oifname "wan" drop; }; }'
+    await this.#router.output(['nft', '-f', '-'], { stdin: `${line === 'cut' ? cut : 'delete table inet cut'}\n` })
   }
 
   untilWhole(): Promise<void> {

@@ -10,17 +10,17 @@ import { emptyTrash, externalTests, writeTestDriver } from './external-tests.ts'
 import type { MirrorCluster } from './mirror-cluster.ts'
 
 const dataOn = `$(grep -m1 "^/dev/drbd.*subvol=/ " /proc/mounts | cut -d" " -f2)/data`
-const secondsSince = (startMs: number): number => Math.round((Date.now() - startMs) / 1000)
+export const secondsSince = (startMs: number): number => Math.round((Date.now() - startMs) / 1000)
 
 /** From the machine's own files, which works without its agent and its network. */
-async function logOn(cluster: MirrorCluster, node: string): Promise<string> {
+export async function logOn(cluster: MirrorCluster, node: string): Promise<string> {
   return (await cluster.machines[node]!.run('cat /root/db.log')).stdout
 }
 
-const lastCommitIn = (log: string): number => Number([...log.matchAll(/committed (\d+)/g)].at(-1)?.[1] ?? 0)
+export const lastCommitIn = (log: string): number => Number([...log.matchAll(/committed (\d+)/g)].at(-1)?.[1] ?? 0)
 
 /** Follows the pod's log into a file that outlasts the pod. Returns the log once the pod has committed. */
-async function untilStarted(cluster: MirrorCluster, node: string): Promise<string> {
+export async function untilStarted(cluster: MirrorCluster, node: string): Promise<string> {
   const uid = await cluster.server.kubectl(['get', 'pod', 'db-0', '-o', 'jsonpath={.metadata.uid}'])
   const log = `$(find /var/lib/skein /var/log -xdev -name containerd -prune -o -path '*${uid}/main/*.log' -print | sort | tail -1)`
   await cluster.machines[node]!.output(`ln -f ${log} /root/db.log`)
@@ -28,12 +28,12 @@ async function untilStarted(cluster: MirrorCluster, node: string): Promise<strin
   return logOn(cluster, node)
 }
 
-async function untilCommits(cluster: MirrorCluster, node: string): Promise<void> {
+export async function untilCommits(cluster: MirrorCluster, node: string): Promise<void> {
   const before = lastCommitIn(await logOn(cluster, node))
   await cluster.until(`${node} commits`, async () => lastCommitIn(await logOn(cluster, node)) > before + 1)
 }
 
-function untilRunning(cluster: MirrorCluster, node: string): Promise<void> {
+export function untilRunning(cluster: MirrorCluster, node: string): Promise<void> {
   const place = () => cluster.server.kubectl(['get', 'pod', 'db-0', '-o', 'jsonpath={.spec.nodeName} {.status.phase}'])
   return cluster.until(`the pod runs on ${node}`, async () => (await place()) === `${node} Running`)
 }
@@ -52,12 +52,17 @@ async function untilMoved(
   return { found: Math.min(Number(found[1]), Number(found[2])), times }
 }
 
-export async function provision(cluster: MirrorCluster): Promise<string> {
+/** The StatefulSet `db`, which counts on the PVC `db`. */
+export async function countingDatabase(cluster: MirrorCluster): Promise<object> {
   for (const machine of Object.values(cluster.machines)) await machine.output('ln -f /opt/postgres.tar /usr/')
   const script = `export PGUSER=postgres; [ -e /data/pg ] || { tar -xf /usr/postgres.tar -C /data; sync; }
 ${countingScript.replace('usleep 200000', 'sleep 2').replace('\nserve\n', '\nserve -c recovery_init_sync_method=syncfs\n')}`
+  return databaseSet('db', script)
+}
+
+export async function provision(cluster: MirrorCluster): Promise<string> {
   const withCopy = storageClass('with-copy', { mode: 'mirrored', copies: '1' })
-  await create(cluster.server, withCopy, sizedClaim('db', '256Mi', 'with-copy'), databaseSet('db', script))
+  await create(cluster.server, withCopy, sizedClaim('db', '256Mi', 'with-copy'), await countingDatabase(cluster))
   const { primary } = await cluster.untilCurrent('db')
   // A cordoned node gets no copy.
   await cluster.server.kubectl(['uncordon', 's1'])

@@ -31,6 +31,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'agent/feature/data/volumes/copy/power-cuts': scaled(20, { SKEIN_POWER_CUTS: '20' }),
   'agent/feature/data/volumes/test/simulator/simulator': 20,
   'mesh/branch/test/simulation': 20,
+  'mesh/site-log/test/simulation': 20,
   'mesh/hypercore-store/test/power-cut': 20,
   'mesh/raft/test/simulator/simulator': 20,
   'test/cluster/cgroup-v2': 45,

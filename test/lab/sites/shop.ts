@@ -44,9 +44,16 @@ export function isServing({ metadata, status }: Pod): boolean {
   return isReady === true && !metadata!.deletionTimestamp
 }
 
+/** Head office is one public server, the only voter. The shop has n2 and n3. */
+export const smallShop: Partial<SiteClusterOptions> = { nodes: 3, publicMembers: 1, siteNames: ['shop'], voters: 1 }
+
 /** The sites `office` (n1, n2), which has the quorum, and `shop` (n3, n4), each behind NAT, with the autonomous namespace `retail`. */
 export class Shop {
-  private constructor(readonly cluster: SiteCluster) {}
+  readonly #byAddress: Server[]
+
+  private constructor(readonly cluster: SiteCluster) {
+    this.#byAddress = [...this.servers]
+  }
 
   static async open(lab: Lab | string, options: Partial<SiteClusterOptions> = {}): Promise<Shop> {
     return new Shop(
@@ -88,9 +95,29 @@ export class Shop {
     )
     await this.until('head office has the quorum', async () => {
       const { voters } = (await office.status())!.quorum!
-      return voters.length === 3 && this.servers.filter(({ name }) => voters.includes(name)).length < 2
+      return this.servers.filter(({ name }) => voters.includes(name)).length < voters.length / 2
     })
     for (const server of cluster.servers) await this.untilState(server, 'connected')
+  }
+
+  addressOf(server: Server): string {
+    return `192.168.${this.cluster.siteOf(server).number}.${this.#byAddress.indexOf(server) + 2}`
+  }
+
+  /** Needs a bound namespace. */
+  async useRouter(): Promise<void> {
+    await this.office.kubectl(['patch', 'site', 'shop', '--type=merge', '-p', '{"spec":{"tieBreaker":"router"}}'])
+    await this.untilPaired('router')
+  }
+
+  /** Waits until both servers vote in the site log, with this kind of arbiter. */
+  async untilPaired(arbiter: string): Promise<void> {
+    for (const server of this.servers) {
+      await this.until(`${server.name} has the arbiter ${arbiter}`, async () => {
+        const log = (await server.status())!.siteLog!
+        return log.leader !== undefined && log.arbiter!.startsWith(arbiter)
+      })
+    }
   }
 
   /** Runs kubectl in the namespace. In the shop it uses the context `site`. */
@@ -141,9 +168,9 @@ export class Shop {
   }
 
   /** A check that throws counts as false. */
-  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  async until(what: string, holds: () => Promise<boolean>, timeoutMs = patienceMs): Promise<void> {
     let cause: unknown
-    for (const deadline = performance.now() + patienceMs; performance.now() < deadline; await Bun.sleep(300)) {
+    for (const deadline = performance.now() + timeoutMs; performance.now() < deadline; await Bun.sleep(300)) {
       this.cluster.signal?.throwIfAborted()
       try {
         if (await holds()) return

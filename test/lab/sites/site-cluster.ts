@@ -35,6 +35,8 @@ export interface SiteClusterOptions {
   flags?: string[]
   /** Creates the cluster at a feature level that nodes of earlier releases can join. */
   acceptsOldNodes?: boolean
+  /** Keeps the first server as the only voter. */
+  voters?: 1
   /** Makes every wait throw. */
   signal?: AbortSignal
 }
@@ -90,6 +92,7 @@ export class SiteCluster {
   async start(joined?: (server: Server) => void): Promise<void> {
     const [first, ...waiting] = this.servers as [Server, ...Server[]]
     await first.up(this.#options.acceptsOldNodes ? ['--disable-secrets-encryption'] : [])
+    if (this.#options.voters) await first.ask('node', 'voters', '1')
     const token = await first.token('--uses', String(this.servers.length))
     const joinNext = async () => {
       for (let server = waiting.shift(); server !== undefined; server = waiting.shift()) {
@@ -102,7 +105,7 @@ export class SiteCluster {
     }
     const results = await Promise.allSettled(Array.from({ length: concurrentStarts }, joinNext))
     for (const result of results) if (result.status === 'rejected') throw result.reason
-    const voters = this.servers.length < 3 ? 1 : 3
+    const voters = this.#options.voters ?? (this.servers.length < 3 ? 1 : 3)
     await this.until(
       'the voters are chosen',
       async () => ((await first.status())?.quorum?.voters.length ?? 0) >= voters,

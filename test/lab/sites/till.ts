@@ -1,0 +1,188 @@
+/** A shop's application: a till, its orders in PostgreSQL, and a CronJob. The manifests name no site and no StorageClass. */
+import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Server } from '../server.ts'
+import { isServing, type Shop } from './shop.ts'
+
+export const tillImages = ['postgres']
+const nodePort = 30080
+
+const database = `set -e
+export PGDATA=/data/pg
+if [ ! -e $PGDATA ]; then
+  rm -rf /data/new
+  initdb -D /data/new --data-checksums --no-locale --wal-segsize=1 --auth=trust >/dev/null
+  echo 'host all all all trust' >>/data/new/pg_hba.conf
+  echo 'create table orders(number integer); create table ticks(job text, at timestamptz default now())' |
+    postgres --single -D /data/new postgres >/dev/null
+  mv /data/new $PGDATA
+fi
+rm -f $PGDATA/postmaster.pid
+exec postgres -k /tmp -h '*' -c recovery_init_sync_method=syncfs`
+
+const till = `mkdir -p /tmp/cgi-bin; cd /tmp; echo open >index.html
+cat >cgi-bin/sql <<'END'
+#!/bin/sh
+result=$(timeout 5 psql -qAt -v ON_ERROR_STOP=1 2>&1) || printf 'Status: 503 No database\\r\\n'
+printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$result"
+END
+chmod +x cgi-bin/sql; exec httpd -f -p 8080`
+
+function template(app: string, script: string, container: object = {}, spec: object = {}) {
+  const env = [
+    ...Object.entries({ PGHOST: 'db', PGDATABASE: 'postgres', PGCONNECT_TIMEOUT: '2' }).map(([name, value]) => ({
+      name,
+      value,
+    })),
+    { name: 'JOB', valueFrom: { fieldRef: { fieldPath: "metadata.labels['job-name']" } } },
+  ]
+  const containers = [
+    { name: 'main', image: 'skein.local/postgres:1', command: ['sh', '-c', script], env, ...container },
+  ]
+  return {
+    metadata: { labels: { app } },
+    spec: { containers, securityContext: { runAsUser: 65534 }, terminationGracePeriodSeconds: 5, ...spec },
+  }
+}
+
+const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
+  apiVersion,
+  kind,
+  metadata: { name },
+  spec,
+})
+const besideDatabase = { labelSelector: { matchLabels: { app: 'db' } }, topologyKey: 'kubernetes.io/hostname' }
+
+const databaseObjects = [
+  object('v1', 'Service', 'db', { selector: { app: 'db' }, ports: [{ port: 5432 }] }),
+  object('apps/v1', 'StatefulSet', 'db', {
+    selector: { matchLabels: { app: 'db' } },
+    template: template('db', database, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+    volumeClaimTemplates: [
+      {
+        metadata: { name: 'data' },
+        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '256Mi' } } },
+      },
+    ],
+  }),
+]
+/** The till starts beside the database, so that one power failure takes both. */
+const tillObjects = [
+  object('v1', 'Service', 'till', { type: 'NodePort', selector: { app: 'till' }, ports: [{ port: 8080, nodePort }] }),
+  object('apps/v1', 'Deployment', 'till', {
+    selector: { matchLabels: { app: 'till' } },
+    template: template(
+      'till',
+      till,
+      {},
+      {
+        affinity: {
+          podAffinity: {
+            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: besideDatabase }],
+          },
+        },
+      },
+    ),
+  }),
+]
+export const tickingCronJob = object('batch/v1', 'CronJob', 'report', {
+  schedule: '* * * * *',
+  jobTemplate: {
+    spec: {
+      template: template('report', `psql -c "insert into ticks values ('$JOB')"`, {}, { restartPolicy: 'Never' }),
+    },
+  },
+})
+
+export class Till {
+  /** When each order was acknowledged, by `performance.now()`. */
+  readonly sold = new Map<number, number>()
+  #nextOrder = 1
+
+  constructor(readonly shop: Shop) {}
+
+  /** Binds the namespace, and waits until the first order is on both servers. */
+  async install(): Promise<void> {
+    const { shop } = this
+    await shop.office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
+    await shop.create(...databaseObjects)
+    await shop.until('the database runs', async () => Boolean(await this.roles(shop.office)))
+    await shop.create(...tillObjects)
+    await this.untilSelling(shop.servers[0]!)
+    await this.untilCopied()
+  }
+
+  async untilCopied(): Promise<void> {
+    const sinceMs = Date.now()
+    const server = this.shop.servers[0]!
+    await this.shop.until('the other server has the orders', async () => {
+      // An unchanged volume gets no new snapshot.
+      await this.query(server, 'checkpoint')
+      await Bun.sleep(2000)
+      const { copies }: VolumeSummary = JSON.parse(
+        await server.ask('volumes', 'describe', 'retail/data-db-0', '-o', 'json'),
+      )
+      return copies.some(({ takenAt }) => Date.parse(takenAt!) > sinceMs)
+    })
+  }
+
+  /** Throws unless the database's pod is ready, as this server sees it. */
+  async roles(server: Server): Promise<{ primary: Server; standby: Server }> {
+    const { servers } = this.shop
+    const { nodeName } = (await this.shop.pods(server)).find((pod) => pod.metadata!.name === 'db-0' && isServing(pod))!
+      .spec!
+    return {
+      primary: servers.find(({ name }) => name === nodeName)!,
+      standby: servers.find(({ name }) => name !== nodeName)!,
+    }
+  }
+
+  /** The IDs of the till's and the database's containers. */
+  async containers(server: Server): Promise<string[]> {
+    const isMeant = (pod: Pod) => isServing(pod) && pod.metadata!.labels!.app !== 'report'
+    return (await this.shop.pods(server))
+      .filter(isMeant)
+      .map(({ status }) => status!.containerStatuses![0]!.containerID!)
+      .sort()
+  }
+
+  /** From the shop's router, to the till's port on this server. */
+  request(server: Server, path: string, ...flags: string[]): Promise<string> {
+    const { uplink } = this.shop.cluster.siteOf(server)
+    return uplink.output([
+      'curl',
+      '-sSf',
+      '--noproxy',
+      '*',
+      '--connect-timeout',
+      '1',
+      '-m',
+      '6',
+      ...flags,
+      `http://${this.shop.addressOf(server)}:${nodePort}${path}`,
+    ])
+  }
+
+  async query(server: Server, sql: string): Promise<string[]> {
+    return (await this.request(server, '/cgi-bin/sql', '--data-binary', sql)).split('\n').filter(Boolean)
+  }
+
+  async sell(server: Server): Promise<boolean> {
+    const number = this.#nextOrder++
+    const [stored] = await this.query(server, `insert into orders values (${number}) returning number`).catch(() => [])
+    if (Number(stored) === number) this.sold.set(number, performance.now())
+    return this.sold.has(number)
+  }
+
+  untilSelling(server: Server): Promise<void> {
+    return this.shop.until(`the till sells on ${server.name}`, () => this.sell(server), 240_000)
+  }
+
+  /** Forgets the acknowledged orders that the database lacks, and returns their times. */
+  async takeLost(server: Server): Promise<number[]> {
+    const stored = (await this.query(server, 'select number from orders')).map(Number)
+    const lost = [...this.sold].filter(([number]) => !stored.includes(number))
+    for (const [number] of lost) this.sold.delete(number)
+    return lost.map(([, atMs]) => atMs)
+  }
+}
