@@ -13,11 +13,11 @@ seconds=$1 frozen=$2 thawed=$3 status=0
 shift 3
 for file; do echo "$frozen" >"$file" || status=1; done
 [ $status = 0 ] && timeout -s KILL "$seconds" cat || status=1
-for file; do echo "$thawed" >"$file"; done
+for file; do read -r state <"$file" && [ "$state" = "$thawed" ] && status=1; echo "$thawed" >"$file"; done
 exit $status`
 
 const isVersion2 = (freezer: string): boolean => freezer.endsWith('cgroup.freeze')
-const statesOf = (freezer: string): [string, string] => (isVersion2(freezer) ? ['1', '0'] : ['FROZEN', 'THAWED'])
+export const statesOf = (freezer: string): [string, string] => (isVersion2(freezer) ? ['1', '0'] : ['FROZEN', 'THAWED'])
 
 export interface FreezeResult {
   /** All pods were frozen from the return of `freeze` until the thaw was requested. */

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, readlinkSync, rmdirSync, rmSync, statSync } 
 import { join } from 'node:path'
 import { isOpen } from '../../agent/feature/access/lock/disk/mounting.ts'
 import { detachLoopsBelow } from '../../agent/feature/data/volumes/image/loop.ts'
+import { thawAll } from '../../agent/worker/pod-freeze.ts'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
 import { output, run } from './command.ts'
 import type { Server } from './server.ts'
@@ -16,11 +17,14 @@ const namespaces = '/run/netns'
 export async function cutPower(server: Server, cgroupRoot: string): Promise<void> {
   const worker = join(server.dataDirectory, 'worker')
   const state = stateDirectoryOf(worker)
+  const guard = `${state}-guard`
   // Read before the processes are gone: it is they who tell which namespaces are this server's.
-  const pids = [...processesIn(cgroupRoot), ...processesNaming([`${server.dataDirectory}/`, `${state}/`])]
+  const pids = [...processesIn(cgroupRoot), ...processesNaming([`${server.dataDirectory}/`, `${state}/`, `${guard}/`])]
   const podNamespaces = namespacesOf(pids)
   for (const pid of new Set(pids)) kill(pid)
   await server.end('SIGKILL')
+  // With cgroup v1, a frozen process dies only when it is thawed.
+  thawAll(cgroupDirectories(cgroupRoot).map((directory) => join(directory, 'freezer.state')))
   await gone(pids)
   // A sandbox that is starting or stopping has a namespace, but no process.
   const recorded = read(join(worker, 'containerd/io.containerd.metadata.v1.bolt/meta.db'))
@@ -33,7 +37,7 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   if (isUnlocked) await output(['umount', '-l', server.dataDirectory])
   await server.disk?.remount()
   for (const name of new Set(podNamespaces)) await run(['ip', 'netns', 'delete', name])
-  rmSync(state, { recursive: true, force: true })
+  for (const directory of [state, guard]) rmSync(directory, { recursive: true, force: true })
   // A real disk keeps the folder, with its stale sockets and the reserve for a full disk.
   if (!server.disk) rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })
   removeCgroups(cgroupRoot)

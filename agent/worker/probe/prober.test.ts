@@ -42,7 +42,9 @@ test('a probe that runs once in a month runs once', async () => {
   await server.stop(true)
 })
 
-test('a probe that overlaps a pause does not count', async () => {
+test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', async (cause) => {
+  let frozenChecks = 0
+  const isFrozen = () => frozenChecks-- > 0
   const prober = new Prober({} as RuntimeConnection)
   let requests = 0
   await using server = Bun.serve({
@@ -50,7 +52,8 @@ test('a probe that overlaps a pause does not count', async () => {
     hostname: '127.0.0.1',
     fetch() {
       if (requests++ > 0) return new Response()
-      prober.pause('uid')()
+      if (cause === 'pause') prober.pause('uid')()
+      else frozenChecks = 1
       return new Response(null, { status: 500 })
     },
   })
@@ -59,7 +62,10 @@ test('a probe that overlaps a pause does not count', async () => {
   const pod = { metadata: { name: 'p', uid: 'uid' }, spec: { containers } }
   const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
   const memory = newPodWorkerState()
-  prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell() {} }, containers)
+  prober.sync(
+    { pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, isFrozen, changed() {}, tell() {} },
+    containers,
+  )
   await until('the probe has run again or failed', () => requests > 1 || memory.probes.get('c')?.liveness === 'failure')
   prober.stopAll()
   expect(memory.probes.get('c')?.liveness).toBe('success')

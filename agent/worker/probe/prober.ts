@@ -22,6 +22,8 @@ export interface ProbedPod {
   running: readonly ContainerState[]
   /** Then its readiness alone is still probed: services send to a pod that ends for as long as it serves. */
   isEnding(): boolean
+  /** A fenced pod cannot respond, which is no reason to restart it. */
+  isFrozen?(): boolean
   changed(): void
   tell(reason: 'Unhealthy' | 'ProbeWarning', container: string, message: string): void
 }
@@ -102,11 +104,12 @@ export class Prober {
       if (kind === 'startup' ? hasStarted() : results[kind] === 'failure' && kind === 'liveness') return
       if (kind !== 'readiness' && probed.isEnding()) return
       const attempt = { uid: probed.pod.metadata?.uid ?? '', isIgnored: false }
-      if (this.#paused.has(attempt.uid)) return
+      const isExcused = () => kind !== 'readiness' && probed.isFrozen?.()
+      if (this.#paused.has(attempt.uid) || isExcused()) return
       this.#inFlight.add(attempt)
       const outcome = await runProbe(this.#connection, probe, target, timeoutMs)
       this.#inFlight.delete(attempt)
-      if (stopped || attempt.isIgnored) return
+      if (stopped || attempt.isIgnored || (!outcome.succeeded && isExcused())) return
       const { succeeded, isWarning, message } = outcome
       countProbe(probed, container.name, title, succeeded)
       if (!succeeded) probed.tell('Unhealthy', container.name, `${title} probe failed: ${message}`)

@@ -8,6 +8,8 @@ import { type NeighbourProbes, type Probe, planProbes } from './probe-plan.ts'
 
 /** More than a socket's buffer holds. */
 const maxFrames = 2048
+/** In the first byte of a frame's destination. */
+const multicastBit = 1
 
 const keyOf = (device: number, address: Address): string => `${device} ${formatAddress(address)}`
 
@@ -31,15 +33,16 @@ export class Prober {
     this.#asked = asked
   }
 
-  /** The results of the last `ask`, once. */
-  collect(): ProbeResult[] {
+  /** The results of the last `ask`, once. Any frame is a sign of life, but only a reply shows that the neighbour hears this host. */
+  collect({ repliesOnly = false } = {}): ProbeResult[] {
     const heard = new Set<string>()
     for (const { device, fd } of this.#sockets.values()) {
       for (let count = 0; count < maxFrames; count++) {
         const size = whileUp(() => receive(fd, this.#buffer, 0))
         if (size === undefined) break
         const message = readNeighbourFrame(this.#buffer.subarray(0, size))
-        if (message) heard.add(keyOf(device, message.from.address))
+        const isReply = message?.asked === undefined && (this.#buffer[0]! & multicastBit) === 0
+        if (message && (isReply || !repliesOnly)) heard.add(keyOf(device, message.from.address))
       }
     }
     const isHeard = ({ device, target }: Probe) => heard.has(keyOf(device, target))

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path'
+import { killWithoutWaiting, terminate } from '../../../../worker/runtime/cgroup-signals.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
 import { isConnected } from './decisions.ts'
-import { killWithoutWaiting, terminate } from './kill.ts'
 import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
 

@@ -11,7 +11,7 @@ function unlessGone<T>(work: () => T): T | undefined {
   }
 }
 
-function processesBelow(cgroup: string): number[] {
+export function processesBelow(cgroup: string): number[] {
   const own = unlessGone(() => readFileSync(join(cgroup, 'cgroup.procs'), 'utf8').split('\n')) ?? []
   const entries = unlessGone(() => readdirSync(cgroup, { withFileTypes: true })) ?? []
   const below = entries.flatMap((entry) => (entry.isDirectory() ? processesBelow(join(cgroup, entry.name)) : []))
