@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { readFileSync } from 'node:fs'
 import { inFakeTime } from '../branch/test/fake-time.ts'
 import { sleep } from '../branch/test/sleep.ts'
 import { routerArbiter } from '../pair/arbiter.ts'
@@ -119,3 +120,14 @@ pair('the file stays small, and one kind of record cannot crowd out another', as
   expect(await put(a, large, 'jobs/2')).toBe('TooLarge')
   expect(await put(a, large, 'volumes/1')).toBe('stored')
 })
+
+test('a file of format 1 opens with its records and its pairing', () =>
+  inFakeTime(1, async () => {
+    const site = new ToySite(2)
+    const b = site.nodes[1]!
+    b.disk.files.set('log', readFileSync(`${import.meta.dir}/test/format-1.bin`))
+    await site.start(b)
+    expect(b.log!.status).toMatchObject({ generation: 1, voters: ['a', 'b'], arbiter: 'witness' })
+    await sleep(10_000)
+    expect(await read(b)).toBe('first')
+  }))

@@ -4,8 +4,8 @@ import * as configuration from '../../raft/configuration.ts'
 import { simulate } from './simulation.ts'
 import type { ToySite } from './toy-site.ts'
 
-async function runSeeds(count: number, mutate?: (site: ToySite) => void) {
-  for (let seed = 1; seed <= count; seed++) await simulate(seed, mutate)
+async function runSeeds(count: number, mutate?: (site: ToySite) => void, first = 1) {
+  for (let seed = first; seed < first + count; seed++) await simulate(seed, mutate)
 }
 const violation = /read \d+ after|incremented twice/
 
@@ -20,6 +20,6 @@ test('the simulation notices a takeover by a server that was giving up its vote'
   const spy = spyOn(configuration, 'claimablePairing').mockImplementation((current, id) =>
     configuration.isVoter(current, id) ? current.pairing : undefined,
   )
-  const failure = await failureOf(runSeeds(1000)).finally(() => spy.mockRestore())
-  expect(String(failure)).toMatch(/^Error: seed/)
+  const failure = await failureOf(runSeeds(1000, undefined, 240)).finally(() => spy.mockRestore())
+  expect(String(failure)).toMatch(violation)
 }, 120_000)

@@ -36,3 +36,14 @@ test('a lasting lack of witnesses is noted until the link returns', () => {
   watch.linked('b')
   expect(watch.unwitnessed).toEqual([])
 })
+
+test.each([
+  ['a dead host', 'w'.repeat(8), true],
+  ['a host that dies long after its agent', `${'r'.repeat(60)}wwwwwww`, true],
+  ['a host that still responds', 'r'.repeat(60), false],
+  ['a cable that was pulled and is back', `${'-'.repeat(20)}wwwwwwww`, false],
+  ['a later gap', `${'r'.repeat(20)}--------wwwwwwww`, false],
+  ['a router that has gone too', 'wwwwwwww--------', false],
+])('the router as a tie-breaker: %s', (_, script, hasOutlived) => {
+  expect(watched(script).hasOutlived('b', -4000, script.length * 1000)).toBe(hasOutlived)
+})

@@ -32,3 +32,11 @@ export function boundSites({ localApi }: Source): Set<string> {
       .flatMap((namespace) => boundSiteOf(namespace) ?? []),
   )
 }
+
+/** Whether an administrator has given the site up, or has removed or moved all its servers. */
+export function isGivenUp(node: Pick<Needs, 'localApi' | 'cluster'>, site: string): boolean {
+  if (specOf(node, site).lost) return true
+  const { members, awaited } = node.cluster.membership
+  // A member without a Node or a label may still be in the site.
+  return [...members, ...awaited].every(({ name }) => (siteOfNode(node, name) ?? site) !== site)
+}

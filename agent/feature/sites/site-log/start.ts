@@ -15,7 +15,7 @@ import { connectSiteLogs } from './peer-rpc.ts'
 import { registrationBy, registrationOfLost } from './registration.ts'
 import { Registrations } from './registrations.ts'
 import { takeoverCall } from './rpc.ts'
-import { boundSites, serversOf, siteOfNode, specOf } from './site-facts.ts'
+import { boundSites, isGivenUp, serversOf, siteOfNode } from './site-facts.ts'
 import { siteLogKeys, siteLogUse } from './state.ts'
 import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
 
@@ -71,7 +71,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     async reconcile() {
       const { role, leader } = mesh.consensus.leadership
       obstacle = role === 'leader' && boundSites(node).size > 0 ? await cluster.levels.tryRaise(siteLogUse) : undefined
-      const isLost = (site: string): boolean => specOf(node, site).lost === true
+      const isLost = (site: string): boolean => isGivenUp(node, site)
       if (role === 'leader')
         for (const site of known.keys())
           await registrations.update(site, (stored) => (isLost(site) ? registrationOfLost(stored) : undefined))
