@@ -6,6 +6,7 @@ import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { BulkTransfers } from '../framework/bulk/bulk-transfers.ts'
 import type { HealthFailure } from '../framework/health.ts'
+import type { PodGates } from '../framework/state/pod-gates.ts'
 import type { RunTransfer } from '../framework/traffic-attribution.ts'
 import type { Warning } from '../framework/warning.ts'
 import type { Payload } from '../payload/payload.ts'
@@ -53,6 +54,7 @@ export interface WorkerOptions extends LabelsAndTaints {
   client: Client
   /** Whether `client` follows the site's branch. Absent: it always follows main. */
   branch?: BranchState
+  podGates?: PodGates
   nodeName: string
   /** Kept over reboots: images, volumes, container logs. */
   dataDirectory: string

@@ -136,6 +136,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const parts: WorkerContext = {
     client,
     branch: options.branch,
+    podGates: options.podGates,
     isEdge: options.isEdge,
     connection,
     clock,

@@ -9,6 +9,7 @@ import type { NodeMesh } from '../../cluster/node-mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
+import type { PodGates } from '../../framework/state/pod-gates.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { lanAddress } from '../../network/ownership/host-facts.ts'
 import type { SecondaryState } from '../../network/pod-network/secondary-family.ts'
@@ -27,6 +28,7 @@ interface Needs extends ComponentSources {
   siteSwitch: SiteSwitch
   /** Absent on an edge node. */
   localApi?: LocalApi
+  podGates?: PodGates
   podStreams: NodePodStreams
   signal: AbortSignal
   imagePeers?: WorkerOptions['imagePeers']
@@ -59,6 +61,7 @@ export async function start(
     lanAddress:
       hostIp === 'lan' ? () => lanAddress(isOverlay, nodeIps, undefined, node.ranges.families[0]!.family) : undefined,
     branch: node.siteSwitch,
+    podGates: node.podGates,
     clockSkewMs: () => mesh.skewMs,
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
     // A node on a branch sends none either, so that main treats it as cut off until it has merged.

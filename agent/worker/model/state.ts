@@ -1,4 +1,5 @@
 import type { Container, ContainerUser, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Hold } from '../../framework/state/pod-gates.ts'
 import type { ContainerSize, PodSize } from './pod-size.ts'
 
 /** The runtime's state of one pod. Times are milliseconds since the Unix epoch, or 0 if not yet reached. */
@@ -106,6 +107,8 @@ export interface PodWorkerState {
   sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
   /** Why the pod is terminated permanently or was rejected, for its status. */
   podFailure?: PodFailure
+  /** Why a gate keeps the pod from starting. */
+  hold?: Hold
   /** The node has admitted the pod's resource requests. */
   isTaken?: boolean
   /** Volumes and cgroups have been released. */

@@ -4,7 +4,7 @@ import { Backoff } from '../../../mesh/clock/backoff.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { readUsers } from '../container-config/process-user.ts'
 import { timedStep } from '../metrics/kubelet-metrics.ts'
-import { allContainers, imageVolumePrefix, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
+import { allContainers, imageVolumePrefix, isAlive, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
@@ -26,6 +26,7 @@ const volumeRefreshMs = 60_000
 const syncBackoff = { firstMs: 500, maxMs: 30_000 }
 /** The worker plans again after each executed plan; more consecutive steps than this indicate a loop. */
 const maxStepsAtOnce = 200
+const unread: PodRuntimeState = { sandboxes: [], containers: [] }
 
 /**
  * Reconciles one pod: reads the runtime's state, plans, executes, and repeats until nothing is left to do. Only this
@@ -42,7 +43,7 @@ export class PodWorker {
   readonly #known: KnownPodState = { containers: new Map(), ips: new Map() }
   readonly #reporter: ContainerReporter
   readonly #onForgotten: () => void
-  #runtime: PodRuntimeState = { sandboxes: [], containers: [] }
+  #runtime: PodRuntimeState = unread
   #gone = false
   #forgotten = false
   #stopped = false
@@ -113,6 +114,12 @@ export class PodWorker {
 
   get isGone(): boolean {
     return this.#gone
+  }
+
+  /** As last read; undefined before the first read. */
+  get isRunning(): boolean | undefined {
+    const { sandboxes, containers } = this.#runtime
+    return this.#runtime === unread ? undefined : sandboxes.some(({ ready }) => ready) || containers.some(isAlive)
   }
 
   observe(pod: Pod): void {
@@ -275,6 +282,7 @@ export class PodWorker {
     if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
       this.memory.volumes.retryAtMs = this.#refreshAtMs = 0
     }
+    this.#askGates()
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
@@ -295,6 +303,12 @@ export class PodWorker {
       wakeAtMs = Math.min(wakeAtMs, this.#refreshAtMs)
     }
     if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000), plan.wakeAtMs === undefined)
+  }
+
+  #askGates(): void {
+    const { podGates } = this.#parts
+    this.memory.hold = this.claim && podGates?.hold(this.pod, this.isRunning!)
+    podGates?.podsChanged()
   }
 
   #plan() {

@@ -3,6 +3,7 @@ import { keyOf } from '../../../api/client/reflector.ts'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
+import type { GatedWorker, LocalPod } from '../../framework/state/pod-gates.ts'
 import type { FolderContent } from '../manifest/manifest-folder.ts'
 import { isMirror, isStaticUid } from '../model/static-pod.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
@@ -19,7 +20,7 @@ const retryMs = 2_000
  * Keeps one PodWorker for each pod of this node: pods in the API, static pods, and orphans that exist only in the
  * runtime or on disk.
  */
-export class PodWorkers {
+export class PodWorkers implements GatedWorker {
   readonly #parts: WorkerContext
   readonly #informer: Informer<Pod>
   /** By uid. */
@@ -35,6 +36,8 @@ export class PodWorkers {
   /** The informer's objects at the last switch between main and a branch. It reports these very objects if the new list lacks them. */
   #beforeSwitch = new WeakSet<Pod>()
   readonly #changeListeners = new Set<() => void>()
+  /** The last scan of the runtime, without the pods that were removed since. */
+  #scanned: Map<string, RuntimePod> | undefined
   #static: FolderContent = { pods: [], isWhole: false }
 
   readonly #neighbors: PodNeighbors = {
@@ -54,6 +57,7 @@ export class PodWorkers {
   }
 
   async start(): Promise<void> {
+    if (this.#parts.podGates) this.#parts.podGates.worker = this
     this.#parts.branch?.onSwitch(() => {
       this.#beforeSwitch = new WeakSet(this.#informer.list())
     })
@@ -95,6 +99,26 @@ export class PodWorkers {
 
   wake(uid: string): void {
     this.#workers.get(uid)?.wake()
+  }
+
+  localPods(): LocalPod[] | undefined {
+    if (!this.#scanned || this.#stopped) return undefined
+    const local = new Map<string, LocalPod>(this.#scanned)
+    for (const { uid, pod, isGone, isRunning = local.get(uid)?.isRunning ?? false } of this.all()) {
+      const { namespace = '', name = '' } = pod.metadata!
+      local.set(uid, { uid, namespace, name, isRunning, pod: isGone ? undefined : pod })
+    }
+    return [...local.values()]
+  }
+
+  wakeHeld(): void {
+    for (const podWorker of this.all()) if (podWorker.memory.hold) podWorker.wake()
+  }
+
+  kill(uid: string): void {
+    const [podWorker, scanned] = [this.#workers.get(uid), this.#scanned?.get(uid)]
+    if (podWorker?.isGone === false) podWorker.vanish()
+    else if (!podWorker && scanned) this.#addGone(scanned)
   }
 
   async stop(): Promise<void> {
@@ -145,6 +169,8 @@ export class PodWorkers {
     const uid = pod.metadata!.uid!
     const forgotten = () => {
       this.#workers.delete(uid)
+      this.#scanned?.delete(uid)
+      this.#parts.podGates?.podsChanged()
       for (const listener of this.#changeListeners) listener()
       this.#neighbors.resourcesFreed()
       // Its object may still be there when deleting it failed for a precondition.
@@ -172,21 +198,25 @@ export class PodWorkers {
    * or came too early.
    */
   async #removeOrphans(): Promise<boolean> {
-    const { client, connection, volumes, cgroups, log, nodeName } = this.#parts
+    const { client, connection, volumes, cgroups, log, nodeName, podGates } = this.#parts
     try {
       const runtimePods = await listRuntimePods(connection)
+      this.#scanned = new Map(runtimePods.map((pod) => [pod.uid, pod]))
+      podGates?.podsChanged()
       const logs = (await this.#parts.logs.names()).keys()
       const grouped = cgroups.podUids().filter((uid) => !this.#workers.has(uid) && !cgroups.isOthers(uid))
       const onDisk = [...(await volumes.podUids()), ...grouped, ...logs]
       const orphans = new Map<string, RuntimePod>()
-      for (const uid of onDisk) orphans.set(uid, { uid, namespace: '', name: '' })
+      for (const uid of onDisk) orphans.set(uid, { uid, namespace: '', name: '', isRunning: false })
       for (const pod of runtimePods) orphans.set(pod.uid, pod)
       for (const uid of this.#workers.keys()) orphans.delete(uid)
       this.#removeStatic(orphans)
       if (this.#hasHeard && orphans.size === 0 && this.#unsure.size === 0) return true
+      // Asked before the list, because a gate lets go of a pod once the API has it.
+      const kept = this.localPods()?.filter((pod) => podGates?.keeps(pod)) ?? []
       // A list without a resourceVersion is linearizable.
       const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${nodeName}` })
-      const known = new Set(items.map(({ metadata }) => metadata!.uid!))
+      const known = new Set([...items.map(({ metadata }) => metadata!.uid!), ...kept.map(({ uid }) => uid)])
       for (const pod of orphans.values()) {
         if (known.has(pod.uid) || this.#workers.has(pod.uid)) continue
         log.info('removing a pod without an API object', { pod: pod.name, namespace: pod.namespace, uid: pod.uid })
@@ -221,8 +251,8 @@ export class PodWorkers {
     }
   }
 
-  #addGone(pod: RuntimePod): void {
-    this.#add({ apiVersion: 'v1', kind: 'Pod', metadata: { ...pod }, spec: { containers: [] } }, true)
+  #addGone({ uid, namespace, name }: RuntimePod): void {
+    this.#add({ apiVersion: 'v1', kind: 'Pod', metadata: { uid, namespace, name }, spec: { containers: [] } }, true)
   }
 
   /**

@@ -39,6 +39,8 @@ export interface RuntimePod {
   uid: string
   namespace: string
   name: string
+  /** It has a ready sandbox or a running container. */
+  isRunning: boolean
 }
 
 /** Every pod that has a sandbox or a container. */
@@ -49,10 +51,20 @@ export async function listRuntimePods({ runtime }: RuntimeConnection): Promise<R
     runtime.listContainers({}, options),
   ])
   const pods = new Map<string, RuntimePod>()
+  const live = [
+    ...items.filter(({ state }) => state === PodSandboxState.SANDBOX_READY),
+    ...containers.filter(({ state }) => state === CriContainerState.CONTAINER_RUNNING),
+  ]
+  const running = new Set(live.map(({ labels }) => labels[podLabels.uid]))
   for (const { labels } of [...items, ...containers]) {
     const uid = labels[podLabels.uid]
     if (!uid) continue
-    pods.set(uid, { uid, namespace: labels[podLabels.namespace] ?? '', name: labels[podLabels.name] ?? '' })
+    pods.set(uid, {
+      uid,
+      namespace: labels[podLabels.namespace] ?? '',
+      name: labels[podLabels.name] ?? '',
+      isRunning: running.has(uid),
+    })
   }
   return [...pods.values()]
 }

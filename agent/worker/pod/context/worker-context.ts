@@ -5,6 +5,7 @@ import type { Pod, PodStatus, Service } from '../../../../api/schema/generated/t
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { PodGates } from '../../../framework/state/pod-gates.ts'
 import type { ClusterDns, DnsConfiguration } from '../../container-config/dns.ts'
 import type { HardwareManager } from '../../hardware/hardware-manager.ts'
 import type { Images } from '../../image/images.ts'
@@ -24,6 +25,7 @@ export interface WorkerContext {
   client: Client
   /** See WorkerOptions. */
   branch?: BranchState
+  podGates?: PodGates
   isEdge?: boolean
   connection: RuntimeConnection
   cgroups: PodCgroups

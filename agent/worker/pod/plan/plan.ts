@@ -76,6 +76,7 @@ class LivePlan {
     const { runtime, memory } = this.input
     const [sandbox, ...olderSandboxes] = runtime.sandboxes
     this.#prune(olderSandboxes.map(({ id }) => id))
+    if (memory.hold) return
     const { volumes } = memory
     const isDue = volumes.state === 'none' || (volumes.state === 'failed' && this.#due(volumes.retryAtMs))
     if (isDue && this.#hasVolumeImages()) this.#actions.push({ type: 'prepareVolumes' })

@@ -132,7 +132,8 @@ function withoutInstance(
 /** Errors quote the pod's image, command and paths. A termination message is no longer than this either. */
 const maxMessageLength = 4096
 
-function waitingReason({ images, failures }: PodWorkerState, name: string) {
+function waitingReason({ images, failures, hold }: PodWorkerState, name: string) {
+  if (hold) return hold
   const image = images.get(name)
   const waiting = image?.state === 'failed' ? image.waiting : failures.get(name)?.waiting
   return waiting?.message ? { ...waiting, message: shortened(waiting.message, maxMessageLength) } : waiting
