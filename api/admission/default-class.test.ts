@@ -17,15 +17,15 @@ test('protected replaces local-path as the default in a bound namespace with two
     return (await client.resource(persistentvolumeclaims, namespace).create(claim)).spec?.storageClassName
   }
   await classes.create({ metadata: { name: 'local-path', annotations }, provisioner: 'skein/local-path' })
-  await classes.create({ metadata: { name: 'protected' }, provisioner: volumeDriver })
+  await classes.create({ metadata: { name: 'skein-protected' }, provisioner: volumeDriver })
   await client.resource(nodes).create({ metadata: { name: 'a', labels } })
   await client.resource(nodes).create({ metadata: { name: 'office' } })
   await client.resource(namespaces).create({ metadata: { name: 'till', labels } })
   expect(await classOf()).toBe('local-path')
 
   await client.resource(nodes).create({ metadata: { name: 'b', labels } })
-  expect(await classOf()).toBe('protected')
-  expect(await classOf({ accessModes: ['ReadWriteMany'] })).toBe('protected')
+  expect(await classOf()).toBe('skein-protected')
+  expect(await classOf({ accessModes: ['ReadWriteMany'] })).toBe('skein-protected')
   expect(await classOf({}, {}, 'default')).toBe('local-path')
   for (const spec of [{ storageClassName: 'local-path' }, { volumeName: 'kept' }, { selector: {} }])
     expect(await classOf(spec)).toBe('local-path')

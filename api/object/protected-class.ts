@@ -1,5 +1,5 @@
 /** The built-in StorageClass with a replica and automatic failover. It is the default in the bound namespaces of a site with two full peers. */
-export const protectedClassName = 'protected'
+export const protectedClassName = 'skein-protected'
 
 /**
  * On a `copied` StorageClass, with the value `true`: a new volume is `mirrored` if its servers support that. It is not a

@@ -88,7 +88,7 @@ test.each([
   const publish = (text: string | null) =>
     scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
   await publish(null)
-  await scene.run('protected')
+  await scene.run('skein-protected')
   await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
   await scene.pass(10)
   expect(await scene.volume()).toMatchObject(expected)
@@ -99,7 +99,7 @@ test("a PVC that is too large for its site's disks gets an event with the sizes"
   scene = await VolumeScene.start()
   await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })
   for (const node of ['node-0', 'node-1']) await scene.setRoom(node, 9)
-  await scene.addClaim('data', 'protected', { resources: { requests: { storage: '8Gi' } } })
+  await scene.addClaim('data', 'skein-protected', { resources: { requests: { storage: '8Gi' } } })
   await scene.pass(10)
   expect(await scene.events()).toContain('needs 10496Mi on each server, and those of the site a have at most 9Gi')
 })
