@@ -4,7 +4,7 @@ import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { AdminRefusal } from '../framework/admin-rpc.ts'
 import { PeerCall } from '../framework/peer-rpc.ts'
-import type { LevelUse } from '../framework/state/declaration.ts'
+import type { LevelCheck, LevelUse } from '../framework/state/declaration.ts'
 
 interface LevelRequest {
   level: number
@@ -23,7 +23,7 @@ interface LevelGateOptions {
 }
 
 /** Raises the feature level when a feature is first used. Works on any node. */
-export class LevelGate {
+export class LevelGate implements LevelCheck {
   /** Set by the feature that takes snapshots. Resolves to the snapshot's name. */
   takeSnapshot: (() => Promise<string>) | undefined
   readonly #options: LevelGateOptions
@@ -67,6 +67,10 @@ export class LevelGate {
       if (error instanceof AdminRefusal) return error.message
       throw error
     }
+  }
+
+  async assertPossible(use: LevelUse): Promise<void> {
+    if (!this.has(use.level)) await this.#request(use, true)
   }
 
   async #check(use: LevelUse): Promise<void> {

@@ -13,6 +13,7 @@ import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
+import type { LevelCheck } from './state/declaration.ts'
 import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
@@ -35,7 +36,7 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   /** The `warnings.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads its admission plugins. They are in force whether or not the feature runs. */
-  admission?(): Promise<{ admissionPlugins(registry: Registry): AdmissionPlugin[] }>
+  admission?(): Promise<{ admissionPlugins(registry: Registry, levels: LevelCheck): AdmissionPlugin[] }>
   /** Loads the code that runs in a full peer. */
   load(): Promise<FeatureModule<Needs, Gives>>
   edge: OnEdgeNode

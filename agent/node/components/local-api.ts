@@ -55,6 +55,6 @@ export async function start({
   const localApi = await startLocalApiOn(cluster.apiStore)
   const { registry } = localApi
   for (const module of await Promise.all(features.map((feature) => feature.admission?.())))
-    for (const plugin of module?.admissionPlugins(registry) ?? []) registry.admission.add(plugin)
+    for (const plugin of module?.admissionPlugins(registry, cluster.levels) ?? []) registry.admission.add(plugin)
   return { gives: { declared, localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

@@ -1,14 +1,17 @@
 /** What `skein site` does on the node. Reading needs no quorum. */
+
 import type { Client } from '../../../../api/client/client.ts'
 import { objectWhen } from '../../../../api/client/object-when.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
-import { siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
+import { siteLabel, siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../api/object/site-kind.ts'
-import { nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
+import { replicatedVolumes, siteOwnerOf } from '../../../../api/object/volume-kind.ts'
+import { namespaces, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { namespacesBoundTo } from './binding/bindings.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import type { SiteDetails } from './rpc.ts'
 import type { SiteSettings } from './site-settings.ts'
@@ -52,7 +55,8 @@ export function siteNamed(summaries: readonly SiteSummary[], name: string): Site
 export async function showSite(client: Client, voters: readonly string[], name: string): Promise<SiteDetails> {
   const { summaries, stored } = await readSites(client, voters)
   const { metadata: { labels = {} } = {}, spec: { witnesses = [], values = {} } = {} } = stored.get(name) ?? {}
-  return { ...siteNamed(summaries, name), labels, witnesses, values }
+  const { items } = await client.resource(namespaces).list({ resourceVersion: '0' })
+  return { ...siteNamed(summaries, name), namespaces: namespacesBoundTo(name, items), labels, witnesses, values }
 }
 
 export async function setHome(client: Client, name: string | undefined): Promise<void> {
@@ -103,6 +107,7 @@ export async function renameSite(client: Client, settings: SiteSettings, from: s
   if (phase === 'CutOff' || phase === 'Lost')
     throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
   if (!isResumed && exists(to)) throw new AdminRefusal(`the site ${to} already exists: choose another name`)
+  if (moving.length > 0 || old) await assertUnbound(client, from)
   const api = client.resource(sites)
   if (old !== undefined && !isResumed) {
     const annotations = { ...old.metadata?.annotations, [renamedFromAnnotation]: from }
@@ -120,6 +125,21 @@ export async function renameSite(client: Client, settings: SiteSettings, from: s
   if (old) await api.delete(from).catch(unless('NotFound'))
   if (old || stored.has(to))
     await api.patch(to, { metadata: { annotations: { [renamedFromAnnotation]: null } } }, merge)
+}
+
+/** The site's log and the selectors of its pods have the site's name. */
+async function assertUnbound(client: Client, site: string): Promise<void> {
+  const bound = namespacesBoundTo(site, (await client.resource(namespaces).list()).items).join(' ')
+  if (bound)
+    throw new AdminRefusal(
+      `the site ${site} has bound namespaces: run kubectl label namespace ${bound} ${siteLabel}-, rename the site, bind them to the new name, and restart their pods`,
+    )
+  const volumes = (await client.resource(replicatedVolumes).list().catch(unless('NotFound')))?.items
+  const claim = volumes?.find((volume) => siteOwnerOf(volume)?.site === site)?.spec.claim
+  if (claim)
+    throw new AdminRefusal(
+      `the log of the site ${site} has not returned the volume ${claim.namespace}/${claim.name} yet: check that the site's servers are ready, and try again`,
+    )
 }
 
 /** Installs the CRD in a cluster that has none yet, and waits until the leader has created the Site. */

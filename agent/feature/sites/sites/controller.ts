@@ -4,9 +4,9 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { siteNamePattern } from '../../../../api/object/site.ts'
+import { boundSiteOf, siteLabel, siteNamePattern } from '../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../api/object/site-kind.ts'
-import { customresourcedefinitions, nodes } from '../../../../api/schema/generated/resources.ts'
+import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Member } from '../../../../mesh/identity/member.ts'
@@ -14,6 +14,8 @@ import type { Membership } from '../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { crdNameOf, isEstablished } from '../../../control/controller-runtime/built-in-crd.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { bindingWarnings } from './binding/bindings.ts'
 import { discoverSitesWithEdges, type SiteMember } from './discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
@@ -34,6 +36,7 @@ export class SiteController {
   summaries: readonly SiteSummary[] = []
   readonly #options: SiteControllerOptions
   readonly #nodes: Informer<Node>
+  readonly #namespaces: Informer<KubernetesObject>
   readonly #crd: Informer<CustomResourceDefinition>
   #sites: Informer<Site> | undefined
   #areSitesListed = false
@@ -51,19 +54,31 @@ export class SiteController {
   constructor(options: SiteControllerOptions) {
     this.#options = options
     this.#nodes = this.#watch(nodes)
-    this.#crd = this.#watch(customresourcedefinitions, `metadata.name=${crdNameOf(sites)}`)
+    this.#namespaces = this.#watch(namespaces, { labelSelector: siteLabel })
+    this.#crd = this.#watch(customresourcedefinitions, { fieldSelector: `metadata.name=${crdNameOf(sites)}` })
     this.#unwatch = options.onChange(() => this.#reconciler.wake())
+  }
+
+  get bindingWarnings(): Warning[] {
+    return bindingWarnings(this.#namespaces.list(), this.summaries)
+  }
+
+  get #boundSites(): Set<string | undefined> {
+    return new Set(this.#namespaces.list().flatMap((namespace) => boundSiteOf(namespace) ?? []))
   }
 
   async stop(): Promise<void> {
     this.#unwatch()
     await this.#reconciler.stop()
-    for (const informer of [this.#nodes, this.#crd, this.#sites]) informer?.stop()
+    for (const informer of [this.#nodes, this.#namespaces, this.#crd, this.#sites]) informer?.stop()
   }
 
-  #watch<T extends KubernetesObject>(ref: ResourceRef<T>, fieldSelector?: string): Informer<T> {
+  #watch<T extends KubernetesObject>(
+    ref: ResourceRef<T>,
+    only: { fieldSelector?: string; labelSelector?: string } = {},
+  ): Informer<T> {
     const { client, log } = this.#options
-    const informer = createInformer(client, ref, { fieldSelector, log })
+    const informer = createInformer(client, ref, { ...only, log })
     const wake = (): void => this.#reconciler.wake()
     informer.addHandler({ added: wake, updated: wake, deleted: wake })
     return informer
@@ -79,7 +94,7 @@ export class SiteController {
     const allNodes = this.#nodes.list()
     this.summaries = summarize(allNodes, stored ?? [], voters())
     if (stored !== undefined) {
-      const objects = { api: client.resource(sites), stored, nodes: allNodes }
+      const objects = { api: client.resource(sites), stored, nodes: allNodes, bound: this.#boundSites }
       // A cluster with several voters may survive the loss of any one site today. A home site would end that.
       const isNew = stored.length === 0 && voters().length === 1
       writes.push(...this.summaries.map((site) => syncSite(site, objects, isNew && voterCount(site) > 0)))
@@ -138,6 +153,7 @@ export class SiteController {
   /** The members that have announced themselves, oldest first. */
   #members(members: Member[]): SiteMember[] {
     const { membership } = this.#options
+    const bound = this.#boundSites
     const gone = new Set(membership.gone)
     // A member that has rejoined a restored cluster is as old as its Node, whose timestamp is rounded down to a second.
     const sinceMs = ({ name, joinedMs }: Member): number =>
@@ -155,6 +171,7 @@ export class SiteController {
           router: finding.router,
           flag: siteNamePattern.test(finding.site ?? '') ? finding.site : undefined,
           label: validSiteOf(node),
+          isBound: bound.has(validSiteOf(node)),
           assigned: storedAssignment(node),
         }
       })

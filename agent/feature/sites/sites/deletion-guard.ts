@@ -19,5 +19,3 @@ export const siteDeletionGuard: AdmissionPlugin = {
     )
   },
 }
-
-export const admissionPlugins = (): AdmissionPlugin[] => [siteDeletionGuard]

@@ -5,7 +5,7 @@ import { discoverSites, type SiteMember, settleMs } from './discovery.ts'
  * Each step lists the networks as `ROUTER:NODE,NODE`, where the router `?` is unknown and `NODE=NAME` has --site. A node
  * that a step leaves out is silent.
  */
-function after(steps: readonly string[]): SiteMember[] {
+function after(steps: readonly string[], bound: string[] = []): SiteMember[] {
   const members = new Map<string, SiteMember>()
   for (const step of steps) {
     for (const member of members.values()) member.isGone = true
@@ -17,18 +17,19 @@ function after(steps: readonly string[]): SiteMember[] {
         members.set(name, { ...members.get(name), name, flag, neighbours, router: known, isGone: false })
       }
     }
-    settle([...members.values()])
+    settle([...members.values()], bound)
   }
   return [...members.values()]
 }
 
-function settle(members: SiteMember[]): void {
+function settle(members: SiteMember[], bound: string[] = []): void {
   for (let round = 0; round < 5; round++) {
     const before = JSON.stringify(members)
     const proposals = discoverSites(members)
     for (const member of members) {
       member.assigned = proposals.get(member.name)!.assignment
       member.label = member.assigned.site
+      member.isBound = bound.includes(member.label)
     }
     if (JSON.stringify(members) === before) return
   }
@@ -83,4 +84,13 @@ test('neighbours follow at once when a node restarts with --site and has not hea
   const members = after(['1:a,b'])
   Object.assign(members[0]!, { flag: 'x', neighbours: [] })
   expect(discoverSites(members).get('b')).toMatchObject({ assignment: { site: 'x' }, settleMs: 0 })
+})
+
+test.each([
+  ['meets a larger site', ['1:a,b 1:c', '1:a,b,c'], 'c c c'],
+  ['is carried to the office', ['1:a,b 2:c,d', '1:a,b,c,d'], 'a a c c'],
+  ['gets a server with another --site', ['2:c,d', '2:c,d,e=x'], 'c c x'],
+  ['gives one server to the office', ['1:a,b 2:c,d', '1:a,b,d 2:c'], 'a a c a'],
+])('a site with bound namespaces remains when it %s', (_, steps, expected) => {
+  expect(labels(after(steps, ['site-c']))).toBe(expected)
 })

@@ -21,6 +21,8 @@ export interface SiteMember {
   flag?: string
   /** The present value of its site label. */
   label?: string
+  /** A namespace is bound to the site of that label. */
+  isBound?: boolean
   assigned?: Assignment
 }
 
@@ -39,8 +41,8 @@ export function discoverSites(members: readonly SiteMember[]): Map<string, Propo
   const taken = new Set(members.flatMap((member) => [member.label, member.flag]))
   for (const network of networksOf(members)) {
     const others = members.filter((member) => !network.includes(member))
-    const rooted = network.filter((member) => !hasLeft(member, network, others))
-    const named = rooted.filter((member) => isNamed(member, members, network))
+    const rooted = network.filter((member) => isAnchored(member, others) || !hasLeft(member, network, others))
+    const named = rooted.filter((member) => isAnchored(member, others) || isNamed(member, members, network))
     const fallback = commonSite(rooted, others) ?? automaticName(network[0]!.name, taken)
     taken.add(fallback)
     const siteFor = (member: SiteMember): string => {
@@ -116,6 +118,12 @@ const differ = (a: string | undefined, b: string | undefined): boolean => a !== 
 /** It is behind another router than before: it was moved, or the router was replaced. */
 function hasMoved({ router, assigned }: SiteMember): boolean {
   return differ(router, assigned?.router)
+}
+
+/** A site with bound namespaces loses a node only if that node has moved, and another is heard to have stayed. */
+function isAnchored(member: SiteMember, others: readonly SiteMember[]): boolean {
+  const hasStayed = (other: SiteMember): boolean => other.label === member.label && !other.isGone && !hasMoved(other)
+  return member.isBound === true && !(hasMoved(member) && others.some(hasStayed))
 }
 
 /** Whether a node of its site may still be behind its former router. */

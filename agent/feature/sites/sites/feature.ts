@@ -11,7 +11,7 @@ export const sites = defineFeature({
     },
   ],
   warnings: () => [import('./warnings.ts')],
-  admission: () => import('./deletion-guard.ts'),
+  admission: () => import('./admission.ts'),
   state: () => import('./state.ts'),
   load: () => import('./start.ts'),
   edge: servedByPeers,

@@ -22,6 +22,8 @@ export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'witne
   labels: Record<string, string>
   /** Absent from nodes before release 0.4.0. */
   settings?: SiteSetting[]
+  /** The bound namespaces. Absent from nodes before release 0.4.0. */
+  namespaces?: string[]
 }
 
 const optionalText = field.optional(field.string)

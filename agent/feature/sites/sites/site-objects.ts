@@ -12,6 +12,8 @@ export interface SiteObjects {
   api: ResourceClient<Site>
   stored: readonly Site[]
   nodes: readonly Node[]
+  /** The sites that have bound namespaces. */
+  bound: ReadonlySet<string | undefined>
 }
 
 /** Makes the next write for one site, if any is needed. The event of that write leads to the next. */
@@ -32,7 +34,7 @@ export async function syncSite(summary: SiteSummary, objects: SiteObjects, start
   } else if (heir !== undefined) {
     await api.patch(heir, { spec: { home: true } }, { type: 'merge' })
     await api.patch(name, { spec: { home: null } }, { type: 'merge' })
-  } else if (phase === 'Empty' && isDisposable(site)) {
+  } else if (phase === 'Empty' && isDisposable(site) && !objects.bound.has(name)) {
     await api.delete(name, { preconditions: { resourceVersion: site.metadata!.resourceVersion } })
   } else if (!Bun.deepEquals(site.status, status)) await api.updateStatus({ ...site, status })
 }

@@ -45,7 +45,11 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
-    warnings: () => [...(controller?.summaries.flatMap(warningsOf) ?? []), ...settings.warnings()],
+    warnings: () => [
+      ...(controller?.summaries.flatMap(warningsOf) ?? []),
+      ...(controller?.bindingWarnings ?? []),
+      ...settings.warnings(),
+    ],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
     admin: [
       handle(listSitesCall, async () => ({

@@ -1,5 +1,6 @@
 import { sites } from '../../../../api/object/site-kind.ts'
-import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
+import { siteLogLevel } from '../../../../mesh/log/codec/feature-level.ts'
+import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
 
 export const siteCrds: DeclaredCrds = {
   kind: 'crds',
@@ -7,4 +8,6 @@ export const siteCrds: DeclaredCrds = {
   load: () => import('./crd.ts'),
 }
 
-export const state = (): Declaration[] => [siteCrds]
+export const bindingUse = levelUse(siteLogLevel, 'a bound namespace')
+
+export const state = (): Declaration[] => [siteCrds, bindingUse]

@@ -29,6 +29,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
     ['Home:', site.home ? 'yes' : 'no'],
     ['Lost after:', site.lostAfter],
     ['Witnesses:', site.witnesses.join(', ') || '-'],
+    ['Namespaces:', site.namespaces?.join(', ') || '-'],
     ['Labels:', pairs(site.labels)],
     ['Values:', pairs(site.values)],
   ]

@@ -35,3 +35,14 @@ export const siteUnknownWarning = defineWarning(
     text: `the ${what} of ${site} in ${object} has no effect: no node is in that site${others > 0 ? ` (and ${others} more)` : ''}`,
   }),
 )
+
+export const bindingWarning = defineWarning(
+  {
+    code: 'namespace-binding',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A namespace names a site, but the site has no node, or the label is from before the upgrade.',
+    remedy: 'Add a node to the site, confirm the label as the message says, or remove the label skein.local/site.',
+  },
+  (namespace: string, problem: string) => ({ subject: namespace, text: `the namespace ${namespace} ${problem}` }),
+)

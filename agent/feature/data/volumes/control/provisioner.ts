@@ -22,6 +22,7 @@ import {
   selectedNodeAnnotation,
   waitsForConsumer,
 } from '../../../../control/object/volume-match.ts'
+import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
@@ -151,10 +152,12 @@ async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<s
   const { spec } = volume
   const facts = view.nodes(nameOf(volume))
   const { [selectedNodeAnnotation]: selected, ...annotations } = claim.metadata?.annotations ?? {}
-  const needs = `The volume needs a ready node that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec.sizeBytes))} free`
+  const boundSite = boundSiteOf(view.context.informers.of(namespaces).get(spec.claim.namespace))
+  const isInSite = ({ site }: NodeFacts): boolean => boundSite === undefined || site === boundSite
+  const needs = `The volume needs a ready node${boundSite ? ` in site ${boundSite}` : ''} that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec.sizeBytes))} free`
   if (selected) {
     const node = facts.get(selected)
-    if (node && canHold(node, spec)) return selected
+    if (node && isInSite(node) && canHold(node, spec)) return selected
     await writer.update(persistentvolumeclaims, withMetadata(claim, { annotations }))
     return fail(request, `${needs}, unlike ${selected}`)
   }
@@ -163,7 +166,7 @@ async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<s
     .of(nodes)
     .list()
     .filter((node) => isInAllowedTopology(storageClass, node))
-  const candidates = allowed.flatMap((node) => facts.get(nameOf(node)) ?? [])
+  const candidates = allowed.flatMap((node) => facts.get(nameOf(node)) ?? []).filter(isInSite)
   // A clone stays in the site of its source if it can.
   const source = spec.source && 'volume' in spec.source ? view.volumes.get(spec.source.volume) : undefined
   const near = source ? candidates.filter(({ site }) => site === facts.get(source.status.primary)?.site) : []

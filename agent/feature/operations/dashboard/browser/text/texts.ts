@@ -169,6 +169,7 @@ export const texts = {
   sites: {
     only: "The cluster's only site",
     unnamed: 'No site yet',
+    boundNamespaces: 'Bound namespaces',
     states: { 'cut-off': 'Cut off', critical: 'Critical', unknown: 'Unknown', warning: 'Warning', healthy: 'Healthy' },
     up: (up: number, all: number) => `Servers up: ${up} of ${all}`,
     healthy: (healthy: number, all: number) => `Workloads healthy: ${healthy} of ${all}`,

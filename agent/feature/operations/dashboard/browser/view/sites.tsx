@@ -1,15 +1,18 @@
 import { useState } from 'preact/hooks'
+import { boundSiteOf } from '../../../../../../api/object/site.ts'
 import type { ClusterHealth, Incident } from '../../../cluster-health/shared/health.ts'
 import { isUp } from '../../model/server.ts'
 import { uplinksOf } from '../../model/site.ts'
 import type { AdminResponse } from '../cluster/admin.ts'
+import { useCollection } from '../cluster/collection.ts'
+import { namespaces } from '../cluster/kinds.ts'
 import { useMesh } from '../cluster/mesh.ts'
 import { useServers } from '../cluster/servers.ts'
 import { disconnection } from '../cluster/streams.ts'
 import { useWorkloads } from '../cluster/workloads.ts'
 import { featureViews } from '../extension/installed.ts'
 import { useLive } from '../state/live.ts'
-import { chosenNamespace, linkTo, route } from '../state/route.ts'
+import { chosenNamespace, linkTo, linkToObject, route } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
 import { texts } from '../text/texts.ts'
 import { Search } from '../widget/controls.tsx'
@@ -96,6 +99,21 @@ function SiteList({ sites, health }: HealthProps & { sites: Site[] }) {
   )
 }
 
+/** Shows nothing to a user who may not list namespaces. */
+function BoundNamespaces({ site }: { site: string }) {
+  const { rows } = useCollection(namespaces, {})
+  const bound = rows.filter(({ object }) => boundSiteOf(object) === site)
+  return bound.length === 0 ? null : (
+    <Card title={words.boundNamespaces}>
+      {bound.map(({ key, object }) => (
+        <p key={key}>
+          <a href={linkToObject(namespaces.id, object.metadata)}>{object.metadata.name}</a>
+        </p>
+      ))}
+    </Card>
+  )
+}
+
 function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: boolean }) {
   const { view } = useMesh()
   const scope = { site: site.name, nodes: site.servers.map(({ key }) => key) }
@@ -111,6 +129,7 @@ function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: 
       <Doubts health={health} />
       <Incidents title={words.incidents} incidents={incidents} />
       <ServerList title={texts.views.servers} servers={site.servers} />
+      <BoundNamespaces site={site.name} />
       <SiteWorkloads workloads={site.workloads} />
       {featureViews.map(({ name, SiteCard }) => SiteCard && <SiteCard key={name} {...scope} />)}
       {view && !isOnly && (

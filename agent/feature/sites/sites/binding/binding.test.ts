@@ -1,0 +1,128 @@
+import { expect, test } from 'bun:test'
+import { boundSiteLabel, boundSiteOf, siteLabel, verdictAnnotation } from '../../../../../api/object/site.ts'
+import { objectKey } from '../../../../../api/resource/cache/key.ts'
+import { createObject } from '../../../../../api/resource/write/write.ts'
+import {
+  clusterrolebindings,
+  clusterroles,
+  daemonsets,
+  namespaces,
+  nodes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { renameSite, showSite } from '../admin.ts'
+import { admissionPlugins } from '../admission.ts'
+import { SiteSettings } from '../site-settings.ts'
+import { siteLab } from '../test/site-lab.ts'
+import { bindingRefusal, unbindingRefusal } from './rules.ts'
+
+const containers = [{ name: 'main', image: 'till' }]
+
+async function guardedLab() {
+  const lab = await siteLab()
+  const { registry } = lab.api
+  const old: string[] = []
+  const assertPossible = async (): Promise<void> => {
+    if (old.length > 0) throw new AdminRefusal(`upgrade ${old}`)
+  }
+  for (const plugin of admissionPlugins(registry, { assertPossible })) registry.admission.add(plugin)
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  await lab.client.resource(namespaces).create({ metadata: { name: 'till' } })
+  const label = (labels: object, name = 'till') =>
+    lab.client.resource(namespaces).patch(name, { metadata: { labels } }, { type: 'merge' })
+  return { ...lab, registry, old, label, bind: (site: string | null) => label({ [siteLabel]: site }) }
+}
+
+test('a binding needs a known site, new nodes and no pod elsewhere; it then confines DaemonSets and prevents a rename', async () => {
+  await using lab = await guardedLab()
+  const { client, bind } = lab
+  await client.resource(pods, 'till').create({ metadata: { name: 'web' }, spec: { containers, nodeName: 'c' } })
+  await expect(bind('typo')).rejects.toThrow('no such site')
+  await expect(bind('')).rejects.toThrow('lower-case')
+  lab.old.push('b')
+  await expect(bind('site-c')).rejects.toThrow('upgrade b')
+  lab.old.pop()
+  await bind('site-c')
+  await expect(bind('site-a')).rejects.toThrow('the pod web is on c, outside the site')
+  expect((await showSite(client, [], 'site-c')).namespaces).toEqual(['till'])
+
+  const labels = { app: 'scale' }
+  const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
+  await client.resource(daemonsets, 'till').create({ metadata: { name: 'scale' }, spec })
+  const desired = async () => (await client.resource(daemonsets, 'till').get('scale')).status?.desiredNumberScheduled
+  await lab.until(desired)
+  expect(await desired()).toBe(2)
+
+  const rename = () => renameSite(client, new SiteSettings([], lab.registry.view()), 'site-c', 'shop')
+  await expect(rename()).rejects.toThrow('kubectl label namespace till skein.local/site-')
+  await bind(null)
+  await lab.until(async () => (await desired()) === 4)
+  await rename()
+}, 30_000)
+
+test('a user needs the permission to use the site', async () => {
+  await using lab = await guardedLab()
+  const { client, registry } = lab
+  const metadata = { name: 'shop' }
+  const rules = [{ apiGroups: ['skein.local'], resources: ['sites'], resourceNames: ['site-c'], verbs: ['use'] }]
+  await client.resource(clusterroles).create({ metadata, rules })
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', ...metadata }
+  await client.resource(clusterrolebindings).create({ metadata, roleRef, subjects: [{ kind: 'User', name: 'ann' }] })
+  const context = { user: { name: 'ann', groups: [] }, warn() {} }
+  const create = (site: string) =>
+    createObject(registry, { definition: registry.definitionOf(namespaces), namespace: '', context }, () => ({
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: 'ann', labels: { [siteLabel]: site } },
+    }))
+  await expect(create('site-a')).rejects.toThrow('needs the verb "use"')
+  await create('site-c')
+}, 30_000)
+
+test('a label from an earlier release binds nothing until it is confirmed', async () => {
+  await using lab = await guardedLab()
+  const stored = await lab.client.resource(namespaces).get('till')
+  const value = Buffer.from(
+    JSON.stringify({
+      ...stored,
+      metadata: { ...stored.metadata, resourceVersion: undefined, labels: { [siteLabel]: 'site-c' } },
+    }),
+  )
+  const changes = [{ key: objectKey(namespaces, '', 'till'), value }]
+  await lab.membership.change('join', () => ({ changes, preconditions: [], value: undefined }))
+  await lab.until(() => lab.controller.bindingWarnings.length === 1)
+  expect(boundSiteOf(await lab.label({ team: 'sales' }))).toBeUndefined()
+  expect(boundSiteOf(await lab.label({ [boundSiteLabel]: 'site-c' }))).toBe('site-c')
+  await lab.until(() => lab.controller.bindingWarnings.length === 0)
+}, 30_000)
+
+function viewOf(objects: Record<string, object[]>, verdict?: string): Parameters<typeof bindingRefusal>[0] {
+  const node = {
+    metadata: { name: 'c', labels: { [siteLabel]: 'shop' }, annotations: { [verdictAnnotation]: verdict } },
+  }
+  const list = (ref: { resource: string }) => (ref === nodes ? [node] : (objects[ref.resource] ?? [])) as never[]
+  return { list, get: (ref) => list(ref).map((object) => ({ object, key: '', revision: 1 }))[0] }
+}
+
+const claim = { namespace: 'till', name: 'orders' }
+const onA = {
+  required: { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['a'] }] }] },
+}
+
+test.each<[string, Record<string, object[]>]>([
+  ['accepted', { volumes: [{ spec: { claim }, status: { primary: 'c' } }] }],
+  ['orders is on a', { volumes: [{ spec: { claim }, status: { primary: 'a' } }] }],
+  ['can mount', { persistentvolumes: [{ spec: { claimRef: claim, nodeAffinity: onA }, status: { phase: 'Bound' } }] }],
+  ['could still be scheduled', { pods: [{ metadata: claim, spec: {} }] }],
+  ['accepted', { pods: [{ spec: { nodeName: 'a' }, status: { phase: 'Succeeded' } }] }],
+])('binding: %s', (expected, objects) => {
+  expect(bindingRefusal(viewOf(objects), 'till', 'shop') ?? 'accepted').toContain(expected)
+})
+
+test('system namespaces are not bound, and silence alone does not allow unbinding', () => {
+  expect(bindingRefusal(viewOf({}), 'kube-system', 'shop')).toContain('whole cluster')
+  for (const verdict of ['cut-off', 'lost'])
+    expect(unbindingRefusal(viewOf({}, verdict), 'shop')).toContain('skein site lost')
+  expect(unbindingRefusal(viewOf({ sites: [{ spec: { lost: true } }] }, 'lost'), 'shop')).toBeUndefined()
+})

@@ -1,0 +1,66 @@
+import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
+import { boundSiteOf } from '../../../../../api/object/site.ts'
+import { sites } from '../../../../../api/object/site-kind.ts'
+import { forbidden } from '../../../../../api/object/status.ts'
+import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
+import { pods } from '../../../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import type { LevelCheck } from '../../../../framework/state/declaration.ts'
+import { bindingUse } from '../state.ts'
+import { bindingRefusal, unbindingRefusal } from './rules.ts'
+
+/** Checks each change of a namespace's site, also by an undo, an import or a controller. */
+export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): AdmissionPlugin {
+  /** A binding sends Secrets to the site's edge nodes and takes its addresses, so editing the Namespace is not enough. */
+  function permissionRefusal({ context: { user, isTrusted } }: AdmissionRequest, name: string): string | undefined {
+    const { group, version, resource } = sites
+    const use = {
+      user,
+      verb: 'use',
+      isResource: true,
+      group,
+      version,
+      resource,
+      subresource: '',
+      namespace: '',
+      name,
+      path: '',
+    }
+    if (isTrusted || authorizer.authorize(use).allowed) return undefined
+    return `that needs the verb "use" on ${resource}.${group}/${name}: ask a cluster administrator`
+  }
+
+  async function levelRefusal(): Promise<string | undefined> {
+    try {
+      await levels.assertPossible(bindingUse)
+      return undefined
+    } catch (error) {
+      if (error instanceof AdminRefusal) return error.message
+      throw error
+    }
+  }
+
+  async function check(request: AdmissionRequest, from: string | undefined, to: string | undefined): Promise<void> {
+    const { definition, object, context, view } = request
+    const name = object!.metadata.name!
+    if (from !== undefined) {
+      const why = permissionRefusal(request, from) ?? unbindingRefusal(view, from)
+      if (why) throw forbidden(definition, name, `cannot unbind it from site ${from}: ${why}`)
+    }
+    if (to !== undefined) {
+      const why = permissionRefusal(request, to) ?? (await levelRefusal()) ?? bindingRefusal(view, name, to)
+      if (why) throw forbidden(definition, name, `cannot bind it to site ${JSON.stringify(to)}: ${why}`)
+    } else if (view.list(pods, name).length > 0)
+      context.warn(`existing pods keep their nodeSelector for site ${from}: delete them to let them run elsewhere`)
+  }
+
+  return {
+    name: 'NamespaceBinding',
+    validate(request) {
+      const { definition, object, current } = request
+      if (!object || definition.group !== '' || definition.resource !== 'namespaces') return undefined
+      const [from, to] = [boundSiteOf(current), boundSiteOf(object)]
+      return from === to ? undefined : check(request, from, to)
+    },
+  }
+}
