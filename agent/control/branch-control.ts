@@ -10,10 +10,12 @@ import { endpointSliceController } from './controller/endpointslice/controller.t
 import { type BranchScope, branchNodeControllers, branchVerdictsWritten } from './controller/node/branch-controllers.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import { replicaSetController } from './controller/replicaset/controller.ts'
-import type { ControlContext, Runnable } from './controller-runtime/context.ts'
+import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
 import { Controller } from './controller-runtime/controller.ts'
 import { Informers } from './controller-runtime/informers.ts'
 import { Scheduler } from './scheduler/scheduler.ts'
+import { withSiteVolumes } from './volume-state/client.ts'
+import { branchVolumeCopier } from './volume-state/copies.ts'
 
 export interface BranchControlOptions extends BranchScope {
   /** A client of the branch's API. */
@@ -21,6 +23,8 @@ export interface BranchControlOptions extends BranchScope {
   clock: Clock
   log: Logger
   siteLogs?: ControlContext['siteLogs']
+  /** They act only on the volumes that the site's log owns. */
+  volumeControllers?: ControllerFactory
   /** [0, 1). Default Math.random. */
   random?: () => number
 }
@@ -31,7 +35,8 @@ const counted = [pods, replicasets, deployments, configmaps, secrets]
 
 /** Starts the scheduler and controllers of one opening of a branch, on its primary, and returns at once. */
 export function startBranchControl(options: BranchControlOptions): Control {
-  const { client, clock, site, random = Math.random } = options
+  const { clock, site, random = Math.random } = options
+  const client = withSiteVolumes(options.client, options.siteLogs)
   const log = options.log.child('branch-control')
   const manager = client.as('system:kube-controller-manager')
   const informers = new Informers(manager, log, random)
@@ -55,12 +60,16 @@ export function startBranchControl(options: BranchControlOptions): Control {
     return Promise.all(runnables.map((runnable) => runnable.start()))
   }
   const start = async () => {
+    await run([branchVolumeCopier({ ...context, client: options.client })])
+    stopping.signal.throwIfAborted()
     await run(branchNodeControllers(context, options).map((definition) => new Controller(context, definition)))
     // The base has main's verdicts, by which the wrong pods would be away.
     await branchVerdictsWritten(context, options, stopping.signal)
     stopping.signal.throwIfAborted()
     const controllers = workloadControllers.map((define) => new Controller(context, define(context)))
     await run([new Scheduler(context), new QuotaUsage(context, counted), ...controllers])
+    stopping.signal.throwIfAborted()
+    if (options.volumeControllers) await run([options.volumeControllers(context)])
   }
   const ready = start()
   const settled = ready.catch((error) => {

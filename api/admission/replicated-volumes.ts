@@ -1,5 +1,11 @@
 import { ApiError } from '../object/api-error.ts'
-import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerAnnotation,
+  siteOwnerUser,
+  volumeDriver,
+} from '../object/volume-kind.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
 import { storageclasses } from '../schema/generated/resources.ts'
 import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
@@ -11,11 +17,31 @@ export const replicatedVolumeRules: AdmissionPlugin = {
   name: 'ReplicatedVolumes',
   validate(request) {
     const { operation, definition, context } = request
+    protectSiteState(request)
     if (context.isTrusted) return
     if (definition.resource === 'persistentvolumeclaims' && operation === 'CREATE') warnAboutClaim(request)
     const refusal = refusalOf(request)
     if (refusal) throw new ApiError(403, 'Forbidden', refusal)
   },
+}
+
+/** Also applies to the agent's own writes, so that no decision can bypass the site's log. */
+function protectSiteState({ definition: { group, resource }, current, object, context }: AdmissionRequest): void {
+  if (!object || resource !== replicatedVolumes.resource || group !== replicatedVolumes.group) return
+  if (context.isTrusted && context.user.name === siteOwnerUser) return
+  const [before, after] = [current, object].map((one) => one?.metadata.annotations?.[siteOwnerAnnotation])
+  if (before !== after)
+    throw new ApiError(
+      403,
+      'Forbidden',
+      `only Skein sets or removes the annotation ${siteOwnerAnnotation}: leave it out of a new Volume, and otherwise keep it`,
+    )
+  if (before !== undefined && !Bun.deepEquals(current?.status, object.status))
+    throw new ApiError(
+      403,
+      'Forbidden',
+      "this Volume's status is a copy from its site's log: use skein volumes promote",
+    )
 }
 
 function refusalOf({ operation, definition, current, object, view }: AdmissionRequest): string | undefined {

@@ -92,6 +92,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-assignment', 'Node', 'How the node got its site, as JSON.'],
     ['skein.local/site-zone', 'Node', 'The value that Skein gave to `topology.kubernetes.io/zone`. Skein leaves any other value alone.'],
     ['skein.local/silent-neighbours', 'Node', 'The neighbours that respond neither on their link nor to ARP, separated by commas.'],
+    ['skein.local/site-log', 'Volume', "The site whose log decides the status, and the version that the Volume shows."],
     ['skein.local/verdict', 'Node', '`dead`, `cut-off` or `lost`, while the node is [unreachable](../tasks/failover.md).'],
     ['skein.local/verdict-time', 'Node', 'When the node got its verdict.'],
     ['skein.local/volume-support', 'Node', 'Whether the node can hold `copied` and `mirrored` volumes, and its room for them.'],

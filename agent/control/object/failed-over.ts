@@ -9,6 +9,9 @@ export const verdictTimeAnnotation = 'skein.local/verdict-time'
 /** The reason of the DisruptionTarget condition of a pod that was evicted from a dead or lost node. */
 export const failoverReason = 'DeletionByFailover'
 
+/** The controller and service account that deletes the pods on a volume's former primary. */
+export const volumeFailoverController = 'volume-failover'
+
 /** Such a pod stays Terminating until its node returns, so nothing should wait for it. */
 export function isFailedOver(pod: Pod): boolean {
   return isDeleting(pod) && podCondition(pod, 'DisruptionTarget')?.reason === failoverReason

@@ -3,6 +3,7 @@ import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { ControlContext, Runnable } from '../../../../control/controller-runtime/context.ts'
 import { Controller, type ControllerDefinition, reads } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
 import { expand } from './expansion.ts'
 import { reconcileFailover } from './failover.ts'
 import { reconcilePlacement } from './placement.ts'
@@ -22,16 +23,20 @@ export function createControllers(context: ControlContext, services: VolumeServi
     watches: [...view.watches(), reads(namespaces)],
     async reconcile(key, writer) {
       const volume = view.volumes.get(key)
-      return volume && step(view, volume, writer)
+      return volume && view.canDecide(volume) ? step(view, volume, writer) : undefined
     },
   })
   const controllers = [
-    provisioner(view, services),
     // One at a time, because two mirrors must not get the same slot.
     perVolume('volume-placement', 1, reconcilePlacement),
-    perVolume('volume-failover', 16, reconcileFailover),
-    perVolume('volume-expansion', 1, expand),
-    perVolume('volume-reclaim', 4, reclaim),
+    perVolume(volumeFailoverController, 16, reconcileFailover),
+    ...(context.branch
+      ? []
+      : [
+          provisioner(view, services),
+          perVolume('volume-expansion', 1, expand),
+          perVolume('volume-reclaim', 4, reclaim),
+        ]),
   ].map((definition) => new Controller(context, definition))
   return {
     name: 'volumes',

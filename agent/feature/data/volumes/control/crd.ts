@@ -69,6 +69,7 @@ const status = object(
       { forced: typed.flag, podsDeleted: typed.flag, accepted: typed.flag },
     ),
     confirmedEpoch: typed.integer,
+    epochFloor: typed.integer,
     behindSince: typed.mapOf(typed.text),
     snapshots: typed.listOf(
       typed.fieldsOf<UserSnapshot>({
@@ -87,7 +88,7 @@ const status = object(
   },
 )
 
-export const revision = 2
+export const revision = 3
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

@@ -1,6 +1,8 @@
 /** Promotes a copy when the primary is dead, and deletes the pods that any promotion has left behind. */
 
+import { verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumes, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import {
   nodes as nodesRef,
   persistentvolumeclaims,
@@ -9,20 +11,29 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { creationTimeMs, verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { fencedAfterMs } from '../../../../control/object/fencing.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { failOver, failoverDueInMs } from '../decision/failover.ts'
+import { awaitsFence, failOver, failoverDueInMs } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { describeLoss } from '../decision/promote.ts'
-import { askNodes } from './node-view.ts'
+import { askNodes, isPrimaryFenced } from './node-view.ts'
 import { claimKeysOf, type VolumeView, writeState } from './volume-view.ts'
 
 /** Whether the pod is on a former primary. Other pods on a wrong node are waiting for a handover. */
 export function isLeftBehind({ spec, status }: Pod, { primary, promotion }: VolumeState): boolean {
   if (!spec?.nodeName || spec.nodeName === primary) return false
   return status?.phase === 'Running' || (spec.nodeName === promotion?.from && !promotion.podsDeleted)
+}
+
+/** `podsDeleted` may have been set for another store. A pod that is newer than the verdict has chosen the dead node itself. */
+function isStranded({ context }: VolumeView, volume: ReplicatedVolume, pod: Pod): boolean {
+  const from = volume.status.promotion?.from
+  const node = from && from === pod.spec?.nodeName && siteOwnerOf(volume) && context.informers.of(nodesRef).get(from)
+  return node ? verdictOf(node) === 'dead' && creationTimeMs(pod) < (verdictTimeMs(node) ?? 0) : false
 }
 
 export async function reconcileFailover(
@@ -33,7 +44,13 @@ export async function reconcileFailover(
   const { status } = volume
   if (!status.populated || status.trashedAt || !view.persistentVolumeOf(volume)) return undefined
   const nodes = view.nodes()
-  for (const pod of view.podsOf(volume).filter((one) => isLeftBehind(one, status))) {
+  const leftBehind = view.podsOf(volume).filter((pod) => isLeftBehind(pod, status) || isStranded(view, volume, pod))
+  if (leftBehind.length > 0 && siteOwnerOf(volume)) {
+    // By an outdated copy, the new primary's pod is left behind. The next copy queues the volume again.
+    const current = await view.context.client.resource(replicatedVolumes).get(nameOf(volume))
+    if (current.status.epoch !== status.epoch) return undefined
+  }
+  for (const pod of leftBehind) {
     // A StatefulSet waits until its pod is gone, which an absent node cannot confirm.
     if (nodes.get(pod.spec!.nodeName!)?.health !== 'ready') await writer.delete(pods, pod, { gracePeriodSeconds: 0 })
     else if (!isDeleting(pod)) await writer.delete(pods, pod)
@@ -63,6 +80,14 @@ async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: W
   if (primary?.health === 'away') block('no neighbour confirms that it is off')
   else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
   if (!primary || dueInMs !== 0) return dueInMs
+  const guarded = set.find(awaitsFence)
+  if (guarded && primary.health === 'dead') {
+    const isFenced = await isPrimaryFenced(view.context.siteLogs, guarded).catch(() => undefined)
+    const overdueMs = (primary.deadForMs ?? primary.forMs) - fencedAfterMs
+    if (isFenced === undefined) block('its site has no quorum (see skein site takeover)')
+    else if (!isFenced && overdueMs > fencedAfterMs) block('its site has not fenced it')
+    if (!isFenced) return view.context.branch ? 1000 : Math.min(60_000, Math.max(1000, overdueMs / 4))
+  }
 
   const candidates = namedNodes(volume.status).filter(
     (name) =>

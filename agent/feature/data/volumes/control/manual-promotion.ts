@@ -1,14 +1,19 @@
 /** `skein volumes promote`, for a volume and all that share a pod with it. Callable on any node. */
 
-import type { Client } from '../../../../../api/client/client.ts'
+import type { Client, ReadOptions } from '../../../../../api/client/client.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
-import { type ReplicatedVolume, replicatedVolumes, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { nodes, persistentvolumeclaims, pods } from '../../../../../api/schema/generated/resources.ts'
 import { nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { promoteSet } from '../decision/failover.ts'
+import { promoteSet, type SetOptions } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import type { HolderReports } from '../holder/report.ts'
 import type { Loss } from '../shared/promotion.ts'
@@ -26,14 +31,23 @@ export async function planPromotion(
   client: Client,
   holders: HolderReports,
   name: string,
-  options: { to?: string; isForced?: boolean } = {},
+  options: Omit<SetOptions, 'objection'> & { read?: ReadOptions } = {},
 ): Promise<PromotionPlan & { isHolderDown: boolean }> {
-  const { items: all } = await client.resource(replicatedVolumes).list()
+  const { read } = options
+  const volumes = client.resource(replicatedVolumes)
+  const { items } = await volumes.list(read)
+  const namespace = items.find((one) => nameOf(one) === name)?.spec.claim.namespace
+  // A list shows only the copy of a state that a site's log owns.
+  const all = await Promise.all(
+    items
+      .filter(({ spec }) => spec.claim.namespace === namespace)
+      .map((one) => (siteOwnerOf(one) ? volumes.get(nameOf(one)) : one)),
+  )
   const volume = all.find((one) => nameOf(one) === name)
   if (!volume) throw new AdminRefusal(`there is no volume ${name}: see skein volumes list`)
   const from = volume.status.primary
   if (options.to === from) throw new AdminRefusal(`${from} is the primary already`)
-  const { items: allNodes } = await client.resource(nodes).list()
+  const { items: allNodes } = await client.resource(nodes).list(read)
   const facts = nodesOf(allNodes, Date.now())
   const asked = namedNodes(volume.status).filter((node) => node !== from && (options.to ?? node) === node)
   const reports = await askNodes(holders, asked, volume)
@@ -42,6 +56,7 @@ export async function planPromotion(
     volume,
     all,
     reports.flatMap(({ set = [] }) => set),
+    read,
   )
   const set = linked.filter(({ status }) => status.primary === from)
   const members = await Promise.all(
@@ -79,12 +94,13 @@ async function linkedVolumes(
   volume: ReplicatedVolume,
   all: ReplicatedVolume[],
   copiedTogether: string[],
+  read: ReadOptions | undefined,
 ): Promise<ReplicatedVolume[]> {
   const { namespace } = volume.spec.claim
-  const claimUids = new Set((await client.resource(persistentvolumeclaims, namespace).list()).items.map(uidOf))
+  const claimUids = new Set((await client.resource(persistentvolumeclaims, namespace).list(read)).items.map(uidOf))
   if (!claimUids.has(volume.spec.claim.uid)) return [volume]
   const bound = all.filter(({ spec, status }) => status.populated && claimUids.has(spec.claim.uid))
-  const groups = (await client.resource(pods, namespace).list()).items
+  const groups = (await client.resource(pods, namespace).list(read)).items
     .filter((pod) => !isFinished(pod))
     .map(claimNamesOf)
   return setOf(volume, ({ spec }) => {

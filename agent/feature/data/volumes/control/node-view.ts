@@ -3,10 +3,14 @@
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { type Fence, fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { networkOf, volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
+import { logOf } from '../../../../control/volume-state/client.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { NodeFacts, Nodes } from '../decision/node-facts.ts'
 import type { HolderReport, HolderReports } from '../holder/report.ts'
 
@@ -17,7 +21,8 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
     name: nameOf(node),
     site: siteOf(node),
     network: networkOf(node),
-    health: ready?.status === 'True' ? 'ready' : absenceOf(node),
+    // A branch leaves the conditions of the nodes that it does not reach as they were.
+    health: ready?.status === 'True' && verdictOf(node) !== 'cut-off' ? 'ready' : absenceOf(node),
     forMs: Math.max(0, nowMs - Date.parse(ready?.lastTransitionTime ?? '')) || 0,
     deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
     isHolderDown: !hasCapability(node, 'volume-holder'),
@@ -50,4 +55,10 @@ export async function askNodes(
 ): Promise<HolderReport[]> {
   const answers = await Promise.allSettled(nodes.map(async (node) => holders.ask(node, nameOf(volume), verifies)))
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+}
+
+/** Whether the site's log says that the pods on the volume's primary are frozen or gone. Throws StoreError. */
+export async function isPrimaryFenced(logs: SiteLogs | undefined, volume: ReplicatedVolume): Promise<boolean> {
+  const fences = (await logOf(logs, siteOwnerOf(volume))?.list<Fence>(fencePrefix)) ?? []
+  return fencedPrecondition(fences, volume.status.primary) !== undefined
 }

@@ -1,5 +1,10 @@
 /** Keeps a volume's copies placed, and moves its primary to where its pods need it. */
-import { holdersOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  holdersOf,
+  type ReplicatedVolume,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
@@ -34,9 +39,10 @@ export async function reconcilePlacement(
     view.event(writer, volume, 'Normal', ...describeMove(status, moved))
     return undefined
   }
+  if (view.context.branch) return undefined
   const placed = place(status, spec, nodes, {
     together: holdersToFollow(view, volume),
-    freeSlot: spec.mode === 'mirrored' && !status.mirror ? freeSlot(view) : undefined,
+    freeSlot: spec.mode === 'mirrored' && !status.mirror && !siteOwnerOf(volume) ? freeSlot(view) : undefined,
     peer: demand.isUsed ? undefined : demand.wanted,
   })
   const others = holdersOf(placed).slice(1)

@@ -2,6 +2,7 @@ import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { nodeDataCall } from '../../../../cluster/rpc.ts'
+import { whenServed } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
 import type { Started } from '../../../../framework/feature.ts'
@@ -20,8 +21,12 @@ export async function start({
   cluster,
   localApi,
   holderReports,
-}: Needs): Promise<Started<{ volumeControllers: ControllerFactory[] }>> {
+}: Needs): Promise<Started<{ volumeControllers: ControllerFactory[]; branchVolumeControllers: ControllerFactory }>> {
   const raiseLevel = () => cluster.levels.tryRaise(replicatedVolumesUse)
+  const services = { holderReports, raiseLevel }
+  const branchVolumeControllers = whenServed([replicatedVolumes], async (context) =>
+    (await import('./controllers.ts')).createControllers(context, services),
+  )
   const check =
     (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
     async ({ name, onlyMovable }: { name: string; onlyMovable?: boolean }): Promise<string[]> => {
@@ -31,7 +36,7 @@ export async function start({
         : (await import('./node-removal.ts'))[step](name, volumes, holderReports, onlyMovable)
     }
   return {
-    gives: { volumeControllers: volumeControllers({ holderReports, raiseLevel }) },
+    gives: { volumeControllers: volumeControllers(services), branchVolumeControllers },
     admin: [handle(nodeDataCall, check('dataOnlyOn')), handle(verifySuccessorsCall, check('unverifiedSuccessors'))],
   }
 }

@@ -1,10 +1,12 @@
 import type { EventType } from '../../../../../api/client/event/event-sink.ts'
 import type { Informer } from '../../../../../api/client/informer.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import {
   holdersOf,
   imageBytesFor,
   type ReplicatedVolume,
   replicatedVolumes,
+  siteOwnerOf,
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
 import {
@@ -70,6 +72,20 @@ export class VolumeView {
       watch(pods, ofPod),
       watchNodes(all),
     ]
+  }
+
+  /** A branch decides only through its site's log. Main does not keep asking a site of which no node is ready. */
+  canDecide(volume: ReplicatedVolume): boolean {
+    const { branch, informers } = this.context
+    const site = siteOwnerOf(volume)?.site
+    if (branch) return site === branch.site
+    return (
+      site === undefined ||
+      informers
+        .of(nodes)
+        .list()
+        .some((node) => siteOf(node) === site && factsOf(node, 0).health === 'ready')
+    )
   }
 
   /** The room excludes the images of other volumes that are just being created, which the nodes may not have reported yet. */

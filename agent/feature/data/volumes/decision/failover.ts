@@ -1,6 +1,8 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
 
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { fencedAfterMs } from '../../../../control/object/fencing.ts'
 import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
 import { choose } from './choice.ts'
@@ -15,7 +17,10 @@ export const copiedFailoverDelayMs = 45_000
 /** A copy that became ready less than this before the primary was missed may have had no contact with it. */
 const contactMs = 60_000
 
-export interface Member extends Pick<ReplicatedVolume, 'spec' | 'status'> {
+/** A verdict follows the loss of a link within this time, even if a branch has to open first. */
+const verdictMs = 30_000
+
+export interface Member extends Pick<ReplicatedVolume, 'metadata' | 'spec' | 'status'> {
   /** Of the holders that answered. */
   reports: readonly HolderReport[]
 }
@@ -23,11 +28,19 @@ export interface Member extends Pick<ReplicatedVolume, 'spec' | 'status'> {
 /** `promoted` is in the order of the members. */
 export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: Loss }[] } | { refusal: string }
 
+/** Whether the site's log accepts a promotion only once the primary is fenced, or by force. */
+export const awaitsFence = (member: Pick<Member, 'metadata' | 'spec'>): boolean =>
+  member.spec.mode === 'copied' && siteOwnerOf(member) !== undefined
+
 /** Milliseconds until automatic failover is due. Undefined if waiting alone will not make it due. */
-export function failoverDueInMs(set: readonly Pick<Member, 'spec'>[], primary: NodeFacts): number | undefined {
+export function failoverDueInMs(
+  set: readonly Pick<Member, 'metadata' | 'spec'>[],
+  primary: NodeFacts,
+): number | undefined {
   if (primary.health === 'out-of-service') return 0
   if (primary.health !== 'dead' || set.some(({ spec }) => spec.policy.failover !== 'auto')) return undefined
-  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, copiedFailoverDelayMs - deadForMs(primary))
+  const delayMs = set.every(siteOwnerOf) ? fencedAfterMs : copiedFailoverDelayMs
+  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
 }
 
 const deadForMs = ({ deadForMs, forMs }: NodeFacts): number => Math.min(deadForMs ?? forMs, forMs)
@@ -59,14 +72,21 @@ export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to
 /** A copy's own bound holds only if it was in contact with the primary until that died. */
 function lossSecondsOf(
   { takenAtMs, lossSeconds, version }: Place,
-  { reports, status }: Member,
+  { reports, status, metadata }: Member,
   node: NodeFacts,
   primary: NodeFacts,
   nowMs: number,
 ): number | undefined {
-  const isUnchecked = reports.some((report) => report.node === node.name && report.isUnchecked)
-  const hadContact = !isUnchecked && node.forMs >= primary.forMs + contactMs
-  if (hadContact && lossSeconds !== undefined) return lossSeconds
+  const { isUnchecked, primarySilentMs } = reports.find((report) => report.node === node.name) ?? {}
+  if (!isUnchecked && lossSeconds !== undefined) {
+    // In and after a cut, the times of the Ready conditions say nothing about the contact within the site.
+    if (!siteOwnerOf({ metadata })) {
+      if (node.forMs >= primary.forMs + contactMs) return lossSeconds
+    } else if (primarySilentMs !== undefined) {
+      const unseenMs = primarySilentMs - deadForMs(primary)
+      return lossSeconds + (unseenMs > verdictMs ? unseenMs / 1000 : 0)
+    }
+  }
   // A former primary's own last version can be recent, and still lack all that its successor wrote.
   if (version?.epoch !== status.epoch || version.isDiverged) return undefined
   // A restored cluster does not know whether another node went on writing after the verdict.
@@ -94,6 +114,8 @@ export interface SetOptions {
   /** By default the node with the newest data, and among equals a neighbour of the primary. */
   to?: string | undefined
   isForced?: boolean | undefined
+  /** The primary is known not to write, so it needs no fencing. */
+  isStopped?: boolean | undefined
   objection?: Objection
 }
 
@@ -105,9 +127,10 @@ export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOpt
   if (ahead) return { refusal: `${ahead.node} has a later epoch than the cluster; try again shortly` }
   const answered = set.flatMap(({ reports }) => reports.map(({ node }) => node)).filter((node) => node !== from)
   const refusals: string[] = []
+  const isStopped = options.isStopped || primary?.health === 'out-of-service'
   const possible = (options.to ? [options.to] : [...new Set(answered)].sort()).flatMap((name) => {
     const node = nodes.get(name)
-    const result = node ? promoteAllTo(node, set, options) : { refusal: `there is no node ${name}` }
+    const result = node ? promoteAllTo(node, set, { ...options, isStopped }) : { refusal: `there is no node ${name}` }
     if ('refusal' in result) refusals.push(result.refusal)
     return node && 'to' in result ? [{ node, result }] : []
   })
@@ -124,16 +147,27 @@ export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOpt
   return best?.result ?? { refusal: refusals.join('; ') || 'no node with a copy answers' }
 }
 
-function promoteAllTo(node: NodeFacts, set: readonly Member[], { isForced, objection }: SetOptions): SetPromotion {
+function promoteAllTo(
+  node: NodeFacts,
+  set: readonly Member[],
+  { isForced, isStopped, objection }: SetOptions,
+): SetPromotion {
   const promoted = []
   for (const member of set) {
     const about = set.length > 1 ? `PVC ${member.spec.claim.name}: ` : ''
+    const site = siteOwnerOf(member)?.site
+    if (site !== undefined && node.site !== site)
+      return {
+        refusal: `${about}${node.name} is outside site ${site}; if that site is gone, run skein site lost ${site} first`,
+      }
     const report = member.reports.find((each) => each.node === node.name)
     if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }
     const result = promote(member.status, member.spec.mode, report, isForced)
     if ('refusal' in result) return { refusal: about + result.refusal }
     const refusal = objection?.(member, node)
     if (refusal) return { refusal: about + refusal }
+    if (awaitsFence(member) && (isForced || isStopped))
+      result.state.promotion = { from: member.status.primary, forced: true }
     promoted.push(result)
   }
   return { to: node.name, promoted }

@@ -16,6 +16,8 @@ export interface HolderReport {
   newest?: PlaceVersion & { takenAtMs: number }
   /** Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary. Absent if unknown. */
   lagSeconds?: number
+  /** Since this node last had a lasting link to the primary. Absent if it has had none since its agent started. */
+  primarySilentMs?: number
   /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */
   set?: string[]
   /** Of the primary: the version from which its data descends. */

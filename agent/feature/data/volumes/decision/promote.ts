@@ -28,14 +28,14 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   if (breaksGuarantee && !isForced)
     return { refusal: `${node} may lack acknowledged writes; bring ${state.primary} back, or use --force` }
   const promotion = { from: state.primary, ...(breaksGuarantee && { forced: true }) }
-  const epoch = state.epoch + (report.isUnchecked ? forgottenEpochs : 1)
+  const epoch = Math.max(state.epoch + (report.isUnchecked ? forgottenEpochs : 1), state.epochFloor ?? 0)
   const next = { ...withPrimary(state, node, epoch), promotion }
   return { state: loss.kind === 'nothing' ? next : { ...next, confirmedEpoch: epoch }, loss }
 }
 
 /** A person lets a waiting primary continue with its own data. Newer copies then become diverged versions. */
 export function confirmPrimary({ handover: _, ...state }: VolumeState): VolumeState {
-  const epoch = state.epoch + forgottenEpochs
+  const epoch = Math.max(state.epoch + forgottenEpochs, state.epochFloor ?? 0)
   return { ...state, epoch, confirmedEpoch: epoch }
 }
 

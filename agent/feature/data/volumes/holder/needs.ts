@@ -4,6 +4,7 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
 import type { NetworkAccess } from '../../../../network/network-access.ts'
 import type { Payload } from '../../../../payload/payload.ts'
@@ -19,6 +20,7 @@ export interface HolderNeeds {
   mesh: Mesh
   attribution: TrafficAttribution
   localApi: LocalApi
+  siteLogs: SiteLogs
   networkAccess: NetworkAccess
   volumeUsers: VolumeUsers
   replicatedUsers: ReplicatedUsers

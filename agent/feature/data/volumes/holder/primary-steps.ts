@@ -1,5 +1,6 @@
 /** The steps of the node that a Volume names as its primary. Each can be repeated after a crash at any point. */
 
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { markFlushed } from '../decision/handover.ts'
 import type { HeldState } from './held-state.ts'
 import { missingData } from './image-steps.ts'
@@ -63,7 +64,9 @@ export async function announce(held: HeldState): Promise<void> {
 export async function seal(held: HeldState): Promise<void> {
   const { status, metadata } = held.volume
   if (status.handover && held.isPrimary && !held.seal && !held.parts.users.isUsed(held.name)) {
-    await held.image.note({ sealedAt: metadata!.resourceVersion! })
+    // The resourceVersion stays the same while a cut-off site's log changes the state.
+    const suffix = siteOwnerOf(held.volume) ? `.${status.epoch}` : ''
+    await held.image.note({ sealedAt: metadata!.resourceVersion! + suffix })
   }
   if (!held.seal || !held.layer) return
   await held.unmount()

@@ -1,5 +1,6 @@
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
+import { newestOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import { mountRefusal, withDiskEpoch } from './decisions.ts'
@@ -12,7 +13,6 @@ import { ReportCache } from './report-cache.ts'
 import { correctRestoredVolume, isWronglyTrashed, logNote, timelineNote } from './restored-cluster.ts'
 import { checkFollower } from './start-check.ts'
 
-const revisionOf = ({ metadata }: ReplicatedVolume): number => Number(metadata!.resourceVersion)
 /** The first failures are often a wait for another node, and get no event. */
 const quietFailures = 3
 
@@ -47,8 +47,9 @@ export class VolumeHolder extends HeldState {
     return this.#reconciler.runNow()
   }
 
-  observe(volume: ReplicatedVolume): void {
-    if (revisionOf(volume) <= revisionOf(this.stored)) return
+  observe(seen: ReplicatedVolume): void {
+    const volume = newestOf(this.stored, seen)
+    if (volume === this.stored) return
     const wasPrimary = this.role === 'primary'
     this.stored = volume
     const isDeposed = wasPrimary && this.role !== 'primary'

@@ -5,9 +5,11 @@ import { join } from 'node:path'
 import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
-import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, volumeRecordPrefix } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
+import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import { type BtrfsPrograms, unpackBtrfs } from '../../../../payload/btrfs-programs.ts'
 import { shortage } from '../../../../worker/volume/local-path/trash-policy.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
@@ -17,6 +19,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { supportPublisher } from './support.ts'
@@ -34,17 +37,20 @@ const stopPatienceMs = 5000
 const beforeStopPatienceMs = 20_000
 
 export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<Engine> {
-  const { mesh, localApi, replicatedUsers: users, holderReports: reports } = node
+  const { mesh, localApi, siteLogs, replicatedUsers: users, holderReports: reports } = node
   const { nodeName } = node.assignment
   const log = node.log.child('volumes')
   const images = await DiskImageStore.open(node.directory.volumeImages, lazyPrograms(node))
-  // Not the site's client: a branch never changes a Volume.
+  // Not the site's client: a branch has only copies of what the site's log decides.
   const client = localApi.client('system:skein:volume-holder')
   const informer = createInformer(client, replicatedVolumes, { log })
   // Otherwise every image would look like an orphan at first.
   if (hasCrd) await informer.synced()
-  const volumes = () => informer.list()
-  const volume = (name: string) => informer.get(name)
+  const volumes = () => informer.list().map((one) => withOwnRecord(one, siteLogs))
+  const volume = (name: string) => {
+    const stored = informer.get(name)
+    return stored && withOwnRecord(stored, siteLogs)
+  }
   const nodeOf = (name: string) => localApi.registry.view().get(nodes, '', name)?.object
   const events = new EventRecorder(client, mesh.consensus.clock, log)
   const plugins: HolderPlugin[] = []
@@ -56,7 +62,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const own = new NodeHolders(
     {
       ...shared,
-      stored: client.resource(replicatedVolumes),
+      stored: withSiteVolumes(client, siteLogs).resource(replicatedVolumes),
       users,
       events,
       plugins,
@@ -84,6 +90,11 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
   volumes().forEach(changed)
+  const unsubscribe = siteLogs.onChange(() => {
+    for (const { key } of siteLogs.own?.records.list(volumeRecordPrefix) ?? [])
+      own.changed(key.slice(volumeRecordPrefix.length))
+  })
+  const stopKeeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, isKnown, log })
   support.wake()
   const engine: Engine = {
     context,
@@ -95,6 +106,8 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
           log.warn('not all work on volumes has stopped', { error: message }),
         )
       await waitFor(Promise.all(plugins.map((one) => one.beforeStop?.())), beforeStopPatienceMs)
+      unsubscribe()
+      stopKeeper()
       informer.stop()
       const stopped = Promise.all([
         support.stop(),

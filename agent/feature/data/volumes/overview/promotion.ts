@@ -1,20 +1,28 @@
 /** The node's side of `skein volumes promote`. */
 
-import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
+import { isPrimaryFenced } from '../control/node-view.ts'
+import { awaitsFence } from '../decision/failover.ts'
 import { confirmPrimary } from '../decision/promote.ts'
 import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
 import { planFolderPromotion } from './folder-promotion.ts'
 import { pvcOf } from './health.ts'
-import type { Sources } from './sources.ts'
+import { locally, type Sources } from './sources.ts'
 import { describe, nameOf } from './survey.ts'
 
 type Request = RequestOf<typeof promoteVolumeCall>
 
-const needsQuorum = 'a promotion needs quorum: bring the voters back, or see skein recover --help'
 const quorumTimeoutMs = 10_000
 const primaryTimeoutMs = 3000
 
@@ -29,15 +37,39 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   const keepsPrimary = mirror && request.force && request.to === current && current === sources.nodeName
   if (keepsPrimary || !(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
     return promoteAlone(sources, volume, request)
-  const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
+  const options = { to: request.to, isForced: request.force, isStopped: primary?.missing || primary?.isWaiting }
+  const plan = await (siteOwnerOf(volume)
+    ? planPromotion(sources.siteClient ?? client, holders, name, { ...options, read: locally })
+    : planPromotion(client, holders, name, options))
   const { from, to, isHolderDown } = plan
   const isPrimaryRunning =
     from !== current || isHolderDown || (primary !== undefined && !primary.missing && !primary.isWaiting)
+  // The command itself refuses while the primary runs, with better advice.
+  if (!isPrimaryRunning || request.digest) for (const one of plan.volumes) await checkFenced(sources, one)
   const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
   const digest = digestOf(to, isPrimaryRunning, terms)
   if (isConfirmed(request, digest)) await applyPromotion(client, plan)
   const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
   return { from, to, isPrimaryRunning, isHolderDown, volumes, digest }
+}
+
+async function checkFenced(
+  { siteLogs }: Sources,
+  { volume, state }: { volume: ReplicatedVolume; state: VolumeState },
+): Promise<void> {
+  if (!awaitsFence(volume) || state.promotion?.forced) return
+  // Fencing freezes only the pods of volumes that fail over automatically.
+  const isGuarded = volume.spec.policy.failover === 'auto'
+  if (isGuarded && (await isPrimaryFenced(siteLogs, volume))) return
+  const wait = isGuarded ? `wait until it has been silent for ${fencedAfterMs / 1000} s, or ` : ''
+  throw new AdminRefusal(
+    `${volume.status.primary} may still be writing to ${pvcOf(volume)}: ${wait}make sure that it is off and add --force`,
+  )
+}
+
+function needsQuorum(volume: ReplicatedVolume): string {
+  const site = siteOwnerOf(volume)?.site
+  return `a promotion needs quorum: ${site ? siteQuorumAdvice(site) : 'bring the voters back, or see skein recover --help'}`
 }
 
 async function keepWaitingPrimary(
@@ -49,7 +81,7 @@ async function keepWaitingPrimary(
   if (!request.force)
     throw new AdminRefusal(`another node may have newer data than ${primary}: to give that up, add --force`)
   const volume = await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))
-  if (!volume) throw new AdminRefusal(needsQuorum)
+  if (!volume) throw new AdminRefusal(needsQuorum(cached))
   const digest = digestOf('keep', name, epoch, volume.status.epoch)
   const loss = { kind: 'other-holders' } as const
   const sides = { from: primary, to: primary }
@@ -77,7 +109,7 @@ async function promoteAlone(
 ): Promise<PromotionPlan> {
   const { primary, mirror, epoch } = volume.status
   const name = nameOf(volume)
-  if (!mirror) throw new AdminRefusal(needsQuorum)
+  if (!mirror || (siteOwnerOf(volume) && !request.force)) throw new AdminRefusal(needsQuorum(volume))
   if (!request.force || (request.to ?? nodeName) !== nodeName || ![primary, mirror.peer].includes(nodeName))
     throw new AdminRefusal(
       `there is no quorum: if one of ${primary} and ${mirror.peer} is off, run this command with --force on the other`,

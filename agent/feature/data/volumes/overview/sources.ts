@@ -2,6 +2,7 @@ import type { Client } from '../../../../../api/client/client.ts'
 import { ApiError } from '../../../../../api/object/api-error.ts'
 import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { ClusterVolumes } from '../cluster-volumes.ts'
 import type { Holders } from '../holder/holders.ts'
 import type { NodeLookup } from './health.ts'
@@ -9,6 +10,9 @@ import type { NodeLookup } from './health.ts'
 export interface Sources {
   nodeName: string
   client: Client
+  /** Follows the site's branch while one is open. */
+  siteClient?: Client
+  siteLogs?: SiteLogs
   holders: Holders
   clusterVolumes: ClusterVolumes
   nodeNames(): string[]

@@ -1,3 +1,4 @@
+import type { ClientFactory } from '../../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { JsonSchema } from '../../../../../api/schema/validation/structural/schema.ts'
 import type { VirtualResource } from '../../../../../api/server/verb/virtual.ts'
@@ -5,8 +6,10 @@ import { virtualKind } from '../../../../../api/server/verb/virtual-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
+import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../../framework/feature.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import { listVolumesCall } from '../../../../worker/rpc.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
 import { folderUsageCall } from '../peer-rpc.ts'
@@ -31,6 +34,8 @@ interface Needs extends Pick<Sources, 'holders' | 'clusterVolumes'> {
   mesh: Mesh
   localApi: LocalApi
   running: RunningNode
+  siteClient: ClientFactory
+  siteLogs: SiteLogs
 }
 
 const reportSchema: JsonSchema = {
@@ -49,7 +54,7 @@ const trash = () => import('./trash.ts')
 /** Has no timer and no watch. The code for a request is loaded with the first request. */
 export async function start(node: Needs): Promise<Started> {
   const sources = sourcesOf(node)
-  const { holders, client } = sources
+  const { holders, client, siteClient } = sources
   node.clusterVolumes.connect(client)
   let api: Promise<ReportApi> | undefined
   const resource: VirtualResource = virtualKind(reportGroup, 'VolumeReport', reportSchema, {
@@ -69,7 +74,7 @@ export async function start(node: Needs): Promise<Started> {
       const volumes = holders.volumes()
       // The cached reports may be hours old. They serve only if the images do not respond in time.
       const own = await within(2000, holders.ask(sources.nodeName), () => new Error('late')).catch(() => holders.own())
-      return nodeWarnings(volumes, own, await holderNodes(client, volumes))
+      return nodeWarnings(volumes, own, await holderNodes(siteClient, volumes))
     },
     metrics: () => volumeMetrics(holders.volumes(), holders.own()),
     admin: [
@@ -86,7 +91,16 @@ export async function start(node: Needs): Promise<Started> {
   }
 }
 
-function sourcesOf({ assignment: { nodeName }, mesh, localApi, running, holders, clusterVolumes }: Needs): Sources {
+function sourcesOf({
+  assignment: { nodeName },
+  mesh,
+  localApi,
+  running,
+  holders,
+  clusterVolumes,
+  siteClient,
+  siteLogs,
+}: Needs): Required<Sources> {
   const members = () => mesh.membership?.members ?? []
   const usage = new FolderUsage()
   const ownUsage = async () => {
@@ -98,7 +112,9 @@ function sourcesOf({ assignment: { nodeName }, mesh, localApi, running, holders,
     nodeName,
     holders,
     clusterVolumes,
-    client: localApi.client('system:skein:volumes'),
+    client: withSiteVolumes(localApi.client('system:skein:volumes'), siteLogs),
+    siteClient: withSiteVolumes(siteClient('system:skein:volumes'), siteLogs),
+    siteLogs,
     nodeNames: () => members().map(({ name }) => name),
     isEdge: (node) => mesh.membership?.nodeNamed(node)?.role === 'edge',
     possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),

@@ -125,7 +125,7 @@ async function overviewOf(
   volumes: ReplicatedVolume[],
   { listing, reports, usage, silent }: Responses,
 ): Promise<VolumeOverview> {
-  const nodeOf = await holderNodes(sources.client, volumes)
+  const nodeOf = await holderNodes(sources.siteClient ?? sources.client, volumes)
   const folders = new Map(listing.volumes.map((folder) => [`${folder.node}/${folder.volume}`, folder]))
   const summaries = new Map(
     stored.map((one) => {

@@ -1,3 +1,4 @@
+import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { Conversion } from '../convert/conversion.ts'
 import type { HeldVolume, HolderContext, StartPlugin, VolumeHooks } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from './fill/fills.ts'
@@ -19,7 +20,7 @@ export const startSources: StartPlugin = (context) => {
 }
 
 function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills): VolumeHooks {
-  const client = context.node.localApi.client('system:skein:volume-sources')
+  const client = withSiteVolumes(context.node.localApi.client('system:skein:volume-sources'), context.node.siteLogs)
   const progress: ReportProgress = (...step) => fills.report(held.name, ...step)
   const conversion = new Conversion(context, held, client, fills)
   const fill = async (signal: AbortSignal): Promise<void> => {

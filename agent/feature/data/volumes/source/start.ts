@@ -1,8 +1,10 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
+import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, handle } from '../../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../../framework/feature.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { trashConvertedCall } from '../../../../worker/volume/local-path/rpc.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
@@ -19,6 +21,7 @@ interface Needs {
   assignment: { nodeName: string }
   mesh: Mesh
   localApi: LocalApi
+  siteLogs: SiteLogs
   running: RunningNode
   holderReports: SourceContext['holders']
   clusterVolumes: SourceContext['clusterVolumes']
@@ -32,6 +35,7 @@ export async function start({
   assignment,
   mesh,
   localApi,
+  siteLogs,
   running,
   holderReports,
   clusterVolumes,
@@ -39,7 +43,7 @@ export async function start({
   const context: SourceContext = {
     nodeName: assignment.nodeName,
     storage: directory.volumes,
-    client: localApi.client('system:skein:volume-sources'),
+    client: withSiteVolumes(localApi.client('system:skein:volume-sources'), siteLogs),
     peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
     isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
     possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),

@@ -8,6 +8,7 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../../mesh/store/store.ts'
 import { startBranchControl } from '../../../../control/branch-control.ts'
 import type { Control } from '../../../../control/control.ts'
+import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import { branchGate } from '../api/gate.ts'
 import { hasEndpointsOf, haveReported } from './handover.ts'
@@ -22,6 +23,7 @@ export interface BranchFollowerOptions {
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch
   siteLogs?: SiteLogs
+  branchVolumeControllers?: ControllerFactory
   siteName(): string
   nameOf(key: string): string
   clock: Clock
@@ -120,14 +122,23 @@ export class BranchFollower implements BranchHooks {
   }
 
   async #startControl({ opening, api }: Followed, site: string, openedAt: number): Promise<Control | undefined> {
-    const { clock, log, random, siteLogs } = this.#options
+    const { clock, log, random, siteLogs, branchVolumeControllers: volumeControllers } = this.#options
     const members = () => this.#namesOf(opening)
     await pollUntil(
       () => opening.signal.aborted || haveReported(api.registry.view(), members(), openedAt),
       reportPatienceMs,
     )
     if (opening.signal.aborted) return undefined
-    return startBranchControl({ client: api.client('system:control'), clock, log, site, members, random, siteLogs })
+    return startBranchControl({
+      client: api.client('system:control'),
+      clock,
+      log,
+      site,
+      members,
+      random,
+      siteLogs,
+      volumeControllers,
+    })
   }
 
   #namesOf({ members }: Opening): Set<string> {

@@ -7,6 +7,7 @@ import type { NodeAssignment } from '../../../../cluster/assignment/node-assignm
 import type { OpenCluster } from '../../../../cluster/cluster.ts'
 import type { MemberOptions } from '../../../../cluster/flags.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { ApiServers } from '../api/api-servers.ts'
@@ -25,6 +26,7 @@ export interface Needs {
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch
   siteLogs: SiteLogs
+  branchVolumeControllers: ControllerFactory
   signal: AbortSignal
   log: Logger
 }

@@ -8,6 +8,7 @@ import { Branch } from '../../../../../mesh/branch/branch.ts'
 import { isTrustedFormer } from '../../../../../mesh/identity/rejoin/serve-rejoins.ts'
 import { keyManagementLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
+import { copyVolumeStates } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { SitePort } from '../api/site-port.ts'
 import { branchRules } from '../merge/branch-rules.ts'
@@ -63,11 +64,16 @@ export class SiteBranch {
       isReachable: (name) =>
         [mesh.links.self, ...this.#branch.status.members, ...this.#linkedNeighbours()].map(this.#nameOf).includes(name),
     })
+    // Otherwise main would judge the merged pods by the primaries from before the cut.
+    const merge: typeof rules.merge = async (...request) => {
+      await copyVolumeStates(node.localApi.client('system:skein:autonomy'), node.siteLogs, 'main')
+      return rules.merge(...request)
+    }
     this.#branch = new Branch({
       self: { key: mesh.links.self, number: node.assignment.nodeNumber },
       siteMembers: () => this.#neighbours(),
       isEnabled: () => isEnabled() && this.#site !== undefined && cluster.store.failure === undefined,
-      rules: encryptedRules(rules, cluster.cipher, () => cluster.levels.has(keyManagementLevel)),
+      rules: encryptedRules({ ...rules, merge }, cluster.cipher, () => cluster.levels.has(keyManagementLevel)),
       hooks: this.#follower,
       main: consensusMain(mesh.consensus, cluster.store),
       disk: fileDisk(node.directory.branch),

@@ -7,6 +7,7 @@ import { objectKey, parseKey, resourcePrefix } from '../../../../../api/resource
 import { deployments, namespaces, nodes, pods, replicasets } from '../../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Transaction } from '../../../../../mesh/store/store.ts'
+import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
 import { isReady, podCondition } from '../../../../control/object/pod.ts'
 import { controllerOf, isSameContent, parsedObject } from '../../../data/history/index.ts'
 import { changeableKindOf } from './changeable-kinds.ts'
@@ -69,7 +70,9 @@ function podRecord({ transaction, key, namespaceUid, before, after, get }: Write
     return change && { type: 'status', ...head, ...change }
   }
   const isConfirmed = transaction.author.user === `system:node:${nodeName}`
-  const isEviction = !transaction.requester && !isConfirmed && isSilent(get(objectKey(nodes, '', nodeName)) as Node)
+  // An eviction is dropped if the node returns, but a pod whose volume has left cannot run there again.
+  const isFinal = transaction.requester || transaction.author.user.endsWith(`:${volumeFailoverController}`)
+  const isEviction = !isFinal && !isConfirmed && isSilent(get(objectKey(nodes, '', nodeName)) as Node)
   const gracePeriodSeconds = after && (after.metadata.deletionGracePeriodSeconds ?? 0)
   const disruption = podCondition(pod as Pod, 'DisruptionTarget')
   return { type: 'deletion', ...head, gracePeriodSeconds, isEviction, isConfirmed, disruption }

@@ -21,6 +21,10 @@ export async function refill(
   const spec = { ...volume.spec, source, sizeBytes: Math.max(volume.spec.sizeBytes, quantityValue(leastSize)) }
   if (!fills.holder) throw new Error('this node is still starting: try again')
   if (!fills.holder.images.get(name)) await checkSupport(context, spec)
-  const epoch = Math.max(volume.status.epoch, await checkRestore(context, name, isRequested))
+  const epoch = Math.max(
+    volume.status.epoch,
+    volume.status.epochFloor ?? 0,
+    await checkRestore(context, name, isRequested),
+  )
   await volumes.update({ ...volume, spec, status: refilledState(nodeName, epoch) })
 }
