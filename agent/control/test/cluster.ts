@@ -29,6 +29,7 @@ export interface SimulationOptions {
   /** See ControlOptions. */
   authority?: (api: LocalApi) => ClusterAuthority
   autoscalerSyncMs?: number
+  siteLogs?: ControlOptions['siteLogs']
   /** Default: those of the load balancer. */
   featureControllers?: ControlOptions['featureControllers']
 }
@@ -113,6 +114,7 @@ export class SimulatedCluster {
       },
       readyForCustomObjects,
       clusterCaPem: 'PEM',
+      siteLogs: this.#options.siteLogs,
       authority: authority?.(this.api),
       autoscalerSyncMs: this.#options.autoscalerSyncMs,
     })

@@ -1,4 +1,4 @@
-import type { ResourceClient } from '../../../../../../api/client/client.ts'
+import type { Client, ResourceClient } from '../../../../../../api/client/client.ts'
 import { createInformer } from '../../../../../../api/client/reflector.ts'
 import type { KubernetesObject } from '../../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
@@ -21,6 +21,8 @@ import {
 import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
 import { SimulatedCluster } from '../../../../../control/test/cluster.ts'
 import { VirtualTime } from '../../../../../control/test/virtual-time.ts'
+import { withSiteVolumes } from '../../../../../control/volume-state/client.ts'
+import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
 import type { HolderReport, HolderReports } from '../../holder/report.ts'
 import { volumeControllers } from '../first-use.ts'
 
@@ -30,9 +32,11 @@ export const gibibyte = 2 ** 30
 export class VolumeScene {
   readonly time = new VirtualTime(1)
   cluster!: SimulatedCluster
+  client!: Client
   /** What keeps the feature level from being raised. */
   upgrade: string | undefined
   lagSeconds = 60
+  primarySilentMs: number | undefined = 0
   /** The primaries do nothing, as during a long transfer. */
   isStalled = false
   #stopHolders = (): void => {}
@@ -46,12 +50,12 @@ export class VolumeScene {
       if (primary === node) return [{ ...base, role: 'primary', primaryEpoch: epoch }]
       if (mirror?.peer === node) return [{ ...base, role: 'mirror', mirror: { state: 'disconnected' } }]
       const newest = { epoch, sequence: 1, takenAtMs: this.time.nowMs() - this.lagSeconds * 1000 }
-      return [{ ...base, role: 'copy', newest, lagSeconds: this.lagSeconds }]
+      return [{ ...base, role: 'copy', newest, lagSeconds: this.lagSeconds, primarySilentMs: this.primarySilentMs }]
     },
   }
 
   /** @param sites The site of `node-0`, `node-1` and so on. */
-  static async start(sites = ['a', 'a', 'b']): Promise<VolumeScene> {
+  static async start(sites = ['a', 'a', 'b'], siteLogs?: SiteLogs): Promise<VolumeScene> {
     // The leader loads these at first use, and virtual time would run on while it waits for the disk.
     await Promise.all([import('../controllers.ts'), import('../crd.ts')])
     const scene = new VolumeScene()
@@ -63,8 +67,10 @@ export class VolumeScene {
       nodes: sites.length,
       clock: scene.time,
       featureControllers,
+      siteLogs,
       fateOf: ({ spec }) => (spec?.containers[0]?.name === 'pend' ? 'pend' : 'run'),
     })
+    scene.client = withSiteVolumes(scene.cluster.client, siteLogs)
     await scene.of(namespaces).create({ metadata: { name: 'shop' } })
     for (const [index, site] of sites.entries()) {
       await scene.patch(nodes, `node-${index}`, { metadata: { labels: { [siteLabel]: site } } })
@@ -96,7 +102,7 @@ export class VolumeScene {
   }
 
   of<T extends KubernetesObject>(ref: ResourceRef<T>): ResourceClient<T> {
-    return this.cluster.client.resource(ref, ref.namespaced ? 'shop' : undefined)
+    return this.client.resource(ref, ref.namespaced ? 'shop' : undefined)
   }
 
   patch(ref: ResourceRef, name: string, patch: object): Promise<unknown> {

@@ -1,0 +1,177 @@
+import { afterEach, expect, test } from 'bun:test'
+import { replicatedVolumeRules } from '../../../../../api/admission/replicated-volumes.ts'
+import { createInformer } from '../../../../../api/client/reflector.ts'
+import { siteLabel } from '../../../../../api/object/site.ts'
+import { replicatedVolumes, siteOwnerOf, type VolumeRecord } from '../../../../../api/object/volume-kind.ts'
+import {
+  namespaces,
+  nodes,
+  persistentvolumeclaims,
+  pods,
+  statefulsets,
+} from '../../../../../api/schema/generated/resources.ts'
+import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import { startBranchControl } from '../../../../control/branch-control.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { copyVolumeStates } from '../../../../control/volume-state/copies.ts'
+import { withOwner } from '../../../../control/volume-state/ownership.ts'
+import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
+import { createControllers } from '../control/controllers.ts'
+import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
+import { VolumeScene } from '../control/test/scene.ts'
+import { purgeVolume } from '../control/trash.ts'
+import { promote } from '../overview/promotion.ts'
+import type { Sources } from '../overview/sources.ts'
+import { startKeeper } from './keeper.ts'
+
+let scene: VolumeScene
+let logs: MemorySiteLogs
+let name: string
+let stopKeeper: () => void
+
+afterEach(() => {
+  stopKeeper()
+  return scene.stop()
+})
+
+const recorded = () => logs.records.get<VolumeRecord>(`volumes/${name}`)?.value
+const fence = () => logs.of('a')!.commit([{ key: 'fences/node-0', version: 0, value: { isComplete: true } }])
+
+async function bind(site: string | null): Promise<void> {
+  await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: site } } })
+  await scene.pass(1)
+}
+
+async function start(parameters: Record<string, string> = {}): Promise<void> {
+  logs = new MemorySiteLogs('a', 'node-1')
+  scene = await VolumeScene.start(undefined, logs)
+  const { client, api } = scene.cluster
+  api.registry.admission.add(replicatedVolumeRules)
+  await scene.addClass('auto', { failover: 'auto', ...parameters })
+  await scene.run('auto')
+  name = nameOf(await scene.volume())
+  const volumes = createInformer(client, replicatedVolumes, { log })
+  const stop = startKeeper({ nodeName: 'node-1', client, volumes, siteLogs: logs, isKnown: () => true, log })
+  stopKeeper = () => {
+    stop()
+    volumes.stop()
+  }
+  await bind('a')
+}
+
+async function openBranch(...members: string[]): Promise<void> {
+  const { cluster, time: clock, holders: holderReports } = scene
+  stopKeeper()
+  await cluster.control.stop()
+  cluster.control = startBranchControl({
+    client: cluster.client,
+    clock,
+    log,
+    site: 'a',
+    members: () => new Set(members),
+    siteLogs: logs,
+    volumeControllers: (context) => createControllers(context, { holderReports, raiseLevel: async () => undefined }),
+  })
+  await cluster.control.ready()
+}
+
+async function promoteByCommand(request: { to?: string; force?: boolean } = {}): Promise<void> {
+  const volume = await scene.volume()
+  const sources = {
+    client: scene.client,
+    siteLogs: logs,
+    holders: { ...scene.holders, volumes: () => [volume] },
+  } as unknown as Sources
+  const { digest } = await promote(sources, { ...request, volume: name })
+  await promote(sources, { ...request, volume: name, digest })
+}
+
+test('the site log owns the state while the namespace is bound and the volume is in service', async () => {
+  await start()
+  const volume = await scene.volume()
+  // These are stored formats.
+  expect(volume.metadata!.annotations).toEqual({ 'skein.local/site-log': '{"site":"a","generation":1,"version":1}' })
+  expect(recorded()).toEqual({ uid: volume.metadata!.uid!, status: volume.status })
+  const direct = scene.cluster.client.resource(replicatedVolumes)
+  for (const changed of [{ ...volume, status: { ...volume.status, epoch: 9 } }, withOwner(volume, undefined)])
+    expect(await failureOf(direct.update(changed))).toMatchObject({ reason: 'Forbidden' })
+
+  await scene.of(replicatedVolumes).update({ ...volume, spec: { ...volume.spec, sizeBytes: 2 ** 31 } })
+  await scene.drain('node-0')
+  expect(recorded()!.status).toMatchObject({ primary: 'node-1', capacityBytes: 2 ** 31 })
+  expect(await failureOf(scene.of(replicatedVolumes).update(volume))).toMatchObject({ reason: 'Conflict' })
+  await bind(null)
+  expect(siteOwnerOf(await scene.volume())).toBeUndefined()
+  await scene.patch(nodes, 'node-0', { spec: { unschedulable: false } })
+  await scene.drain('node-1')
+  await bind('a')
+  expect(recorded()!.status).toMatchObject({ primary: 'node-0', epoch: 3 })
+
+  await scene.of(statefulsets).delete('db')
+  await scene.of(persistentvolumeclaims).delete('data')
+  await scene.pass(5)
+  await purgeVolume(scene.cluster.client, name)
+  await scene.pass(3)
+  expect(recorded()).toBeUndefined()
+})
+
+test.each(['main', 'a branch'])('%s fails a copied volume over only once its primary is fenced', async (store) => {
+  await start()
+  const { uid } = (await scene.of(pods).get('db-0')).metadata!
+  await scene.killPrimary()
+  if (store !== 'main') await openBranch('node-1')
+  await scene.pass(36)
+  expect(String(await failureOf(promoteByCommand()))).toContain('node-0 may still be writing')
+  const plan = await planPromotion(scene.client, scene.holders, name)
+  expect(String(await failureOf(applyPromotion(scene.client, plan)))).toContain('was not promoted')
+  await fence()
+  await scene.pass(4)
+  expect((await scene.volume()).status).toMatchObject({ primary: 'node-1', epoch: 2 })
+  expect((await scene.of(pods).list()).items.map(({ metadata }) => metadata!.uid)).not.toContain(uid)
+})
+
+test('a copy that lost its primary long before the verdict is beyond maxLoss', async () => {
+  await start()
+  scene.primarySilentMs = 600_000
+  await scene.killPrimary()
+  await fence()
+  await scene.pass(36)
+  expect(await scene.events()).toContain('and maxLoss is 300 s')
+  await promoteByCommand()
+  expect(recorded()!.status.primary).toBe('node-1')
+})
+
+test('a branch hands a mirrored volume over', async () => {
+  await start({ mode: 'mirrored' })
+  await openBranch('node-0', 'node-1')
+  await scene.drain('node-0')
+  expect(recorded()!.status).toMatchObject({ primary: 'node-1', epoch: 2 })
+})
+
+test("an outdated Volume does not delete the new primary's pod", async () => {
+  await start()
+  stopKeeper()
+  await promoteByCommand({ force: true })
+  const { spec } = await scene.of(pods).get('db-0')
+  await scene.of(pods).create({ metadata: { name: 'merged' }, spec: { ...spec!, nodeName: 'node-1' } })
+  await scene.pass(3)
+  await copyVolumeStates(scene.cluster.client, logs, 'main')
+  await scene.pass(3)
+  expect((await scene.of(pods).get('merged')).status?.phase).toBe('Running')
+  expect(await scene.podNode()).toBe('node-1')
+})
+
+test('a copy outside the site is promoted only after the site is given up, and skips its epochs', async () => {
+  await start({ copies: '2' })
+  const outside = { to: 'node-2', force: true }
+  expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site lost a first')
+  logs.hasQuorum = false
+  expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site takeover')
+  logs.generation++
+  Object.defineProperty(logs, 'own', { value: undefined })
+  await bind(null)
+  await scene.pass(4)
+  await promoteByCommand(outside)
+  expect((await scene.volume()).status).toMatchObject({ primary: 'node-2', epoch: 1 + 2 ** 20 })
+})
