@@ -10,6 +10,7 @@ import { isDeleting, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { matchesNodeAffinity } from '../object/node-selector.ts'
 import { claimNamesOf } from '../object/pod-pvcs.ts'
 import { networkOf, volumeHandleOf } from '../object/replicated-volume.ts'
+import { withSiteVolumes } from '../volume-state/client.ts'
 import { firstRejection, prepareFilters } from './decision.ts'
 import { replicatedVolumesOf, roomRejection, volumePrimary } from './filter/replicated-volume.ts'
 import type { Snapshot } from './framework/snapshot.ts'
@@ -81,7 +82,11 @@ function uses(pod: Pod, { spec: { claim } }: ReplicatedVolume): boolean {
 }
 
 /** The request of another pod goes first. The controller removes it when that pod is bound or gone. */
-export async function requestMove({ client }: ControlContext, pod: Pod, { node, volumes }: Move): Promise<void> {
+export async function requestMove(
+  { client, siteLogs }: ControlContext,
+  pod: Pod,
+  { node, volumes }: Move,
+): Promise<void> {
   const podUid = uidOf(pod)
   if (volumes.some(({ status }) => status.requested && status.requested.podUid !== podUid)) return
   // In one order for all pods, so that two pods cannot each hold a volume that the other needs.
@@ -90,7 +95,7 @@ export async function requestMove({ client }: ControlContext, pod: Pod, { node, 
     .sort((a, b) => nameOf(a).localeCompare(nameOf(b)))
   const write = async (): Promise<void> => {
     for (const volume of open)
-      await client
+      await withSiteVolumes(client, siteLogs)
         .resource(replicatedVolumes)
         .update({ ...volume, status: { ...volume.status, requested: { node, podUid } } })
   }

@@ -10,6 +10,7 @@ import {
   type VolumeRecord,
 } from '../../../api/object/volume-kind.ts'
 import { type SiteLogClient, type SiteLogs, StoreError } from '../../framework/state/site-logs.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
 import { isEquivalent } from '../object/equal.ts'
 import { type Fence, fencePrefix } from '../object/fencing.ts'
 import { nameOf } from '../object/meta.ts'
@@ -42,6 +43,12 @@ export function withSiteVolumes(client: Client, logs: SiteLogs | undefined): Cli
     },
   }
 }
+
+/** For the controllers that write Volumes. */
+export const siteVolumeContext = (context: ControlContext): ControlContext => ({
+  ...context,
+  client: withSiteVolumes(context.client, context.siteLogs),
+})
 
 async function get(stored: Volumes, logs: SiteLogs, name: string, options?: ReadOptions): Promise<ReplicatedVolume> {
   if (options?.resourceVersion) return withOwnRecord(await stored.get(name, options), logs)

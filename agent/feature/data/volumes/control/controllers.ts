@@ -4,6 +4,7 @@ import type { ControlContext, Runnable } from '../../../../control/controller-ru
 import { Controller, type ControllerDefinition, reads } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
+import { siteVolumeContext } from '../../../../control/volume-state/client.ts'
 import { expand } from './expansion.ts'
 import { reconcileFailover } from './failover.ts'
 import { reconcilePlacement } from './placement.ts'
@@ -15,7 +16,8 @@ import { VolumeView } from './volume-view.ts'
 type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Promise<number | undefined>
 
 /** They are separate, so that a failover never waits behind a request to a slow node about something else. */
-export function createControllers(context: ControlContext, services: VolumeServices): Runnable {
+export function createControllers(shared: ControlContext, services: VolumeServices): Runnable {
+  const context = siteVolumeContext(shared)
   const view = new VolumeView(context, services.holderReports)
   const perVolume = (name: string, concurrency: number, step: Step): ControllerDefinition => ({
     name,

@@ -94,7 +94,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     for (const { key } of siteLogs.own?.records.list(volumeRecordPrefix) ?? [])
       own.changed(key.slice(volumeRecordPrefix.length))
   })
-  const stopKeeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, isKnown, log })
+  const stopKeeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, log })
   support.wake()
   const engine: Engine = {
     context,

@@ -26,8 +26,6 @@ export interface KeeperOptions {
   client: Client
   volumes: Informer<ReplicatedVolume>
   siteLogs: SiteLogs
-  /** False once a person has given the node up. */
-  isKnown(node: string): boolean
   log: Logger
 }
 
@@ -37,7 +35,7 @@ type Work = () => Promise<unknown>
 const standbyMs = 3000
 
 /** Returns the function that stops it. */
-export function startKeeper({ nodeName, client, volumes, siteLogs, isKnown, log }: KeeperOptions): () => void {
+export function startKeeper({ nodeName, client, volumes, siteLogs, log }: KeeperOptions): () => void {
   const stored = client.as(siteOwnerUser).resource(replicatedVolumes)
   const [allNamespaces, allNodes] = [
     createInformer(client, namespaces, { log }),
@@ -46,11 +44,7 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, isKnown, log 
 
   function isAbandoned(volume: ReplicatedVolume): boolean {
     const owner = siteOwnerOf(volume)
-    if (!owner) return false
-    if (siteLogs.generationOf(owner.site) > owner.generation) return true
-    const { primary } = volume.status
-    const hasLeft = !isKnown(primary) || (siteOf(allNodes.get(primary)) ?? owner.site) !== owner.site
-    return hasLeft && !allNodes.list().some((node) => siteOf(node) === owner.site)
+    return owner !== undefined && siteLogs.generationOf(owner.site) > owner.generation
   }
 
   function* siteWork(own: OwnSiteLog): Generator<Work> {

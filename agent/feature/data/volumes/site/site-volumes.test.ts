@@ -52,7 +52,7 @@ async function start(parameters: Record<string, string> = {}): Promise<void> {
   await scene.run('auto')
   name = nameOf(await scene.volume())
   const volumes = createInformer(client, replicatedVolumes, { log })
-  const stop = startKeeper({ nodeName: 'node-1', client, volumes, siteLogs: logs, isKnown: () => true, log })
+  const stop = startKeeper({ nodeName: 'node-1', client, volumes, siteLogs: logs, log })
   stopKeeper = () => {
     stop()
     volumes.stop()
