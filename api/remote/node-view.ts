@@ -1,4 +1,5 @@
 /** Decides what an edge node sees of each object. */
+import { boundSiteOf, siteOf } from '../object/site.ts'
 import { edgeReads } from '../auth/node/edge-rules.ts'
 import { type NodeGraph, podEdges } from '../auth/node/node-graph.ts'
 import { localPathNodes, volumeSecrets } from '../auth/node/references.ts'
@@ -84,6 +85,7 @@ export function grantsOf({ resource, object }: Entry, node: string): string {
   if (resource === 'pods') return podEdges(object).join()
   if (resource === 'persistentvolumes')
     return JSON.stringify([object.spec?.claimRef, volumeSecrets(object as PersistentVolume)])
+  if (resource === 'namespaces') return boundSiteOf(object) ?? ''
   const isOwnNode = resource === 'nodes' && object.metadata.name === node
-  return (isOwnNode && object.metadata.annotations?.[ingressNamespacesAnnotation]) || ''
+  return isOwnNode ? [siteOf(object), object.metadata.annotations?.[ingressNamespacesAnnotation]].join(' ') : ''
 }

@@ -1,3 +1,4 @@
+import { siteLabel } from '../object/site.ts'
 import { afterEach, beforeEach, expect, spyOn, test } from 'bun:test'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
@@ -6,17 +7,7 @@ import { until } from '../../test/lab/until.ts'
 import { createInformer } from '../client/reflector.ts'
 import { ingressNamespacesAnnotation } from '../object/edge-node.ts'
 import { unavailable } from '../object/status.ts'
-import {
-  configmaps,
-  deployments,
-  leases,
-  networkpolicies,
-  nodes,
-  persistentvolumeclaims,
-  persistentvolumes,
-  pods,
-  secrets,
-} from '../schema/generated/resources.ts'
+import { configmaps, deployments, leases, networkpolicies, nodes, persistentvolumeclaims, persistentvolumes, pods, secrets, namespaces } from '../schema/generated/resources.ts'
 import { podOn } from './test/node-fixtures.ts'
 import { TestEdge } from './test/test-edge.ts'
 
@@ -85,7 +76,7 @@ test("a volume that is bound later brings the node's CSI Secret, but not the con
   expect(await seen()).toEqual([])
 })
 
-test('TLS Secrets follow the ingress annotation', async () => {
+test('TLS Secrets follow the ingress annotation and the binding', async () => {
   await run('office', 'payroll')
   const tls = { metadata: { name: 'tls' }, type: 'kubernetes.io/tls', data: { 'tls.crt': '', 'tls.key': '' } }
   for (const namespace of ['default', 'kube-system']) await t.client.resource(secrets, namespace).create(tls)
@@ -95,6 +86,13 @@ test('TLS Secrets follow the ingress annotation', async () => {
   await t.client.resource(nodes).create(annotated('web, default'))
   expect(await edge.names(secrets)).toEqual(['tls'])
   await t.client.resource(nodes).patch('shop', annotated('web'), merge)
+  expect(await edge.names(secrets)).toEqual([])
+  const inSite = (site: string) => ({ metadata: { labels: { [siteLabel]: site } } })
+  await t.client.resource(nodes).patch('shop', inSite('north'), merge)
+  expect(await edge.names(secrets)).toEqual([])
+  await t.client.resource(namespaces).patch('default', inSite('north'), merge)
+  expect(await edge.names(secrets)).toEqual(['tls'])
+  await t.client.resource(nodes).patch('shop', inSite('south'), merge)
   expect(await edge.names(secrets)).toEqual([])
 })
 

@@ -85,7 +85,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-deployment-hash', 'Deployment', 'The version of its SiteDeployment that was last rolled out to it.'],
     ['skein.local/proxy', 'Node', 'The ports that the ingress proxy serves, and the ports that it could not open, as JSON.'],
     ['skein.local/publish-status', 'Ingress, Service', 'Where the published object is reachable, or why it is not.'],
-    ['skein.local/bound-site', 'Namespace', 'A label that repeats `skein.local/site` once the binding was accepted.'],
+    ['skein.local/bound-site', 'Namespace, Service', 'A label that repeats `skein.local/site` once the binding was accepted. On a Service of the ingress proxy, the site of its address.'],
     ['skein.local/unbound-replicas', 'Namespace, on a branch', 'The replicas of each Deployment that had no node when the site was cut off. The rest of the cluster places them.'],
     ['skein.local/renewed-by-leader', 'Lease in `kube-node-lease`', 'The leader renews this Lease while the node is alive, so the node does not write it.'],
     ['skein.local/renamed-from', 'Site', 'The former name, while `skein site rename` is in progress.'],

@@ -15,7 +15,7 @@ export interface ClusterViewHandlers {
   nodesChanged(): void
   namespaceAdded(name: string): void
   namespaceRemoved(name: string): void
-  /** The annotations of a namespace, which may grant ports. */
+  /** A namespace, which may grant ports or be bound to a site. */
   grantsChanged(): void
 }
 
@@ -51,7 +51,7 @@ export class ClusterView {
       added: (namespace) => handlers.namespaceAdded(namespace.metadata!.name!),
       deleted: (namespace) => handlers.namespaceRemoved(namespace.metadata!.name!),
     })
-    this.#namespaces.addHandler(onEvery(({ metadata }) => metadata?.annotations && handlers.grantsChanged()))
+    this.#namespaces.addHandler(onEvery(() => handlers.grantsChanged()))
   }
 
   async synced(): Promise<void> {

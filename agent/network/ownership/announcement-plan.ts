@@ -30,6 +30,8 @@ export interface PlannedAddress {
   group: number
   /** A BGPAdvertisement covers the address, so routers may send its traffic to any node. */
   isRouted?: true
+  /** The address exists only in this site. Other sites may have the same one. */
+  site?: string
 }
 
 export interface Plan {

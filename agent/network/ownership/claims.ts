@@ -34,6 +34,8 @@ export interface Claim extends ClaimStamp {
   kind: 'assigned' | 'nodes' | 'externalIP' | 'nodePort' | 'healthCheck' | 'hostPort'
   /** Absent for a hostPort. */
   service?: Service
+  /** It competes with no claim of another site. */
+  site?: string
 }
 
 export const placeKey = ({ address, protocol, port }: PortAddress): string => `${address} ${protocol} ${port}`

@@ -40,17 +40,18 @@ export function servicePermit(owners: PortOwners, service: Service, nodeName: st
   const ports = (service.spec!.ports ?? []).map(({ protocol = 'TCP', port }) => ({ protocol, port }))
   const refuse = (address: string | undefined, { protocol, port }: Omit<PortAddress, 'address'>) =>
     permit.refused.add(permitKey(address, protocol, port))
+  const isElsewhere = owners.places.isElsewhere(service)
   permit.moreAddresses = unlistedOwnAddresses(owners, service, nodeName)
   const served = [...servable(service, statusAddresses(service)), ...permit.moreAddresses]
   for (const address of [...served, ...externalIPs])
-    for (const port of ports) if (owners.refusal(owner, { address, ...port })) refuse(address, port)
+    for (const port of ports) if (isElsewhere || owners.refusal(owner, { address, ...port })) refuse(address, port)
   for (const { protocol, port } of nodePortsOf(service))
     if (owners.refusal(owner, { address: everyAddressOf(nodeName), protocol, port }))
       refuse(undefined, { protocol, port })
 
   const host = owners.reservations.hosts.find(({ name }) => name === nodeName)
   const offered = host?.report.addresses.find((address) => served.includes(address))
-  if (!host || !offered || host.report.isPinned || !owners.isAtAllNodes(service)) return permit
+  if (isElsewhere || !host || !offered || host.report.isPinned || !owners.isAtAllNodes(service)) return permit
   const all = host.node.status?.addresses ?? []
   // The first InternalIP of each family is an overlay address.
   const overlays = ['IPv4', 'IPv6'].map((family) =>
@@ -73,7 +74,7 @@ function unlistedOwnAddresses(owners: PortOwners, service: Service, nodeName: st
   const listed = statusAddresses(service)
   const lacksReadyNode = service.status?.conditions?.some(({ reason }) => reason === waitingReasons.node)
   if (!owners.isAtNodes(service) || (listed.length === 0 && !lacksReadyNode)) return []
-  return owners.nodeAddressesOf(service, ({ name }) => name === nodeName).filter((address) => !listed.includes(address))
+  return owners.places.nodeAddressesOf(service, ({ name }) => name === nodeName).filter((address) => !listed.includes(address))
 }
 
 /** A pod in the host's network has none: it binds its ports itself. */

@@ -1,4 +1,6 @@
 /** Who owns an (address, protocol, port). Pure: the leader's controller and every node's rules get the same answer. */
+import { siteOf } from '../../../api/object/site.ts'
+import { ServicePlaces } from './service-places.ts'
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { ClaimStamps, claimNames } from '../../../api/schema/service/port-claims.ts'
 import { maxPortsTimesAddresses, serviceSizeError } from '../../../api/schema/service/service-size.ts'
@@ -27,8 +29,6 @@ export interface OwnershipSources extends ReservationSources {
   isAtNodes?(service: Service): boolean | undefined
 }
 
-const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers'
-
 /** Outside ports times addresses, the nodes' among them, of all Services of a namespace. The oldest Services come first. */
 const maxPlacesPerNamespace = 2 * maxPortsTimesAddresses
 
@@ -41,6 +41,7 @@ const [everyNode, offeredAddresses] = ['every node', 'offered addresses']
  */
 export class PortOwners {
   readonly reservations: Reservations
+  readonly places: ServicePlaces
   /** By `scope protocol port`. The scope is an address, or one of those above. */
   readonly #claims = new Map<string, Claim[]>()
   /** By `protocol port`: the only owner that wants it anywhere, or null when there are several. */
@@ -49,30 +50,26 @@ export class PortOwners {
   readonly #atNodes = new Set<Service>()
   readonly #sizeFaults = new Map<Service, string>()
   readonly #placeCounts = new Map<string, number>()
-  readonly #offering: Host[]
-  readonly #offered: Set<string>
+  /** By owner. */
+  readonly #sites = new Map<string, string | undefined>()
   readonly #owners = new Map<string, Claim | undefined>()
 
   constructor(sources: OwnershipSources) {
     this.reservations = new Reservations(sources)
-    const { hosts } = this.reservations
-    this.#offering = hosts.filter(
-      ({ node: { metadata } }) => !metadata?.deletionTimestamp && metadata?.labels?.[excludedLabel] === undefined,
-    )
-    this.#offered = new Set(this.#offering.flatMap(({ report }) => report.addresses))
+    this.places = new ServicePlaces(sources, this.reservations)
     const age = ({ metadata }: Service) => `${metadata?.creationTimestamp} ${metadata?.name}`
     for (const service of sources.services.filter(hasPortClaims).sort((a, b) => (age(a) < age(b) ? -1 : 1)))
       this.#addService(service, sources.isAtNodes?.(service))
-    for (const host of hosts) this.#addHostPorts(host, sources.own?.name)
+    for (const host of this.reservations.hosts) this.#addHostPorts(host, sources.own?.name)
   }
 
   /** The claim that has the place; undefined when nobody wants it or nobody may have it. */
-  ownerOf(place: PortAddress): Claim | undefined {
-    const key = placeKey(place)
+  ownerOf(place: PortAddress, site?: string): Claim | undefined {
+    const key = `${placeKey(place)} ${site ?? ''}`
     if (this.#owners.has(key)) return this.#owners.get(key)
     const rank = (claim: Claim) =>
       claim.kind === 'assigned' ? 0 : this.reservations.isPortGranted(claim, place) ? 1 : 2
-    const claims = this.#claimsOn(place)
+    const claims = this.#claimsOn(place).filter((claim) => this.places.competes(claim, place.address, site))
     const owner = claims
       .sort((a, b) => rank(a) - rank(b) || a.sinceMs - b.sinceMs || (a.owner < b.owner ? -1 : 1))
       .find((claim) => this.#obstacle(claim, place) === undefined)
@@ -83,8 +80,8 @@ export class PortOwners {
   /** Why `owner` does not have a place that it claims, and what to do; undefined when it has it. */
   refusal(owner: string, place: PortAddress): string | undefined {
     const isAlone = this.#soleOwners.get(`${place.protocol} ${place.port}`) === owner
-    if (isAlone && this.#isOfNode(place.address) && !this.reservations.mayBeReserved(place.port)) return undefined
-    const holder = this.ownerOf(place)
+    if (isAlone && this.places.isOfNode(place.address) && !this.reservations.mayBeReserved(place.port)) return undefined
+    const holder = this.ownerOf(place, isAddress(place.address) ? this.#sites.get(owner) : undefined)
     if (holder?.owner === owner) return undefined
     const claim = this.#claimsOn(place).find((one) => one.owner === owner)
     // Charts of ingress controllers offer the same pods by hostPorts and by a LoadBalancer.
@@ -100,7 +97,7 @@ export class PortOwners {
   firstRefusal(service: Service): string | undefined {
     const owner = serviceOwner(service)
     const fault = this.sizeFault(service)
-    if (fault || !hasPortClaims(service)) return fault
+    if (fault || !hasPortClaims(service) || this.places.isElsewhere(service)) return fault
     for (const place of this.#placesOf(service)) {
       const refusal = this.refusal(owner, place)
       if (refusal) return refusal
@@ -119,7 +116,7 @@ export class PortOwners {
 
   /** Whether it is a LoadBalancer at the nodes' addresses that has not asked for one of them. */
   isAtAllNodes(service: Service): boolean {
-    return this.#atNodes.has(service) && this.#askedAddress(service) === undefined
+    return this.#atNodes.has(service) && this.places.askedAddress(service) === undefined
   }
 
   /** Whether any Service or pod wants the port, at any address. */
@@ -139,32 +136,9 @@ export class PortOwners {
     return this.ownerOf(place) === undefined && this.#obstacle(claim, place) === undefined
   }
 
-  /**
-   * The addresses that a LoadBalancer without a pool asks for, on nodes that pass the test. If `loadBalancerIP` is the address of
-   * a node, it asks for that one alone. Any other `loadBalancerIP` is ignored, because packets to it could be anybody's.
-   */
-  nodeAddressesOf(service: Service, isUsable: (host: Host) => boolean = () => true): string[] {
-    const hosts = this.#offering.filter(isUsable)
-    const asked = this.#askedAddress(service)
-    if (asked) return hosts.some(({ addresses }) => addresses.includes(asked)) ? [asked] : []
-    return servable(
-      service,
-      hosts.flatMap(({ report }) => report.addresses),
-    ).sort()
-  }
-
-  #askedAddress(service: Service): string | undefined {
-    const [asked] = servable(service, [service.spec?.loadBalancerIP ?? ''])
-    return asked && this.#isOfNode(asked) ? asked : undefined
-  }
-
-  #isOfNode(address: string): boolean {
-    return this.reservations.hostsAt(address).length > 0
-  }
-
   *#placesOf(service: Service): Generator<PortAddress> {
     const { ports = [], externalIPs = [] } = service.spec!
-    const balanced = this.#atNodes.has(service) ? this.nodeAddressesOf(service) : statusAddresses(service)
+    const balanced = this.#atNodes.has(service) ? this.places.nodeAddressesOf(service) : statusAddresses(service)
     for (const address of servable(service, [...balanced, ...externalIPs]))
       for (const { protocol = 'TCP', port } of ports) yield { address, protocol, port }
     for (const { protocol, port } of nodePortsOf(service)) {
@@ -178,28 +152,32 @@ export class PortOwners {
     const { type, ports = [], externalIPs = [] } = service.spec!
     const stamps = new ClaimStamps(service)
     const of = { owner: serviceOwner(service), namespace: service.metadata!.namespace!, service }
+    const site = this.places.siteOf(service)
+    this.#sites.set(of.owner, site)
+    const isHere = !this.places.isElsewhere(service)
     const addPorts = (address: string, kind: Claim['kind'], name: string) => {
-      for (const { protocol = 'TCP', port } of ports)
-        this.#add({ address, protocol, port }, { ...of, kind, ...stamps.of(name, claimNames.port(protocol, port)) })
+      for (const { protocol = 'TCP', port } of isHere ? ports : [])
+        this.#add({ address, protocol, port }, { ...of, site, kind, ...stamps.of(name, claimNames.port(protocol, port)) })
     }
     const inStatus = statusAddresses(service).filter(isAddress)
     const isAtNodes =
       type === 'LoadBalancer' &&
       mayUseNodeAddresses(service) &&
-      (decided ?? (waitsForNodes(service) || inStatus.some((address) => this.#isOfNode(address))))
+      (decided ?? (waitsForNodes(service) || inStatus.some((address) => this.places.isOfNode(address, site))))
     const balancer = claimNames.loadBalancer(service)
-    const asked = this.#askedAddress(service)
-    const addresses = 1 + externalIPs.length + (isAtNodes && !asked ? this.#offered.size : inStatus.length)
+    const asked = this.places.askedAddress(service)
+    const isEverywhere = site === undefined && !asked
+    const wanted = isEverywhere ? this.places.offered : new Set(asked ? [asked] : this.places.nodeAddressesOf(service))
+    const addresses = 1 + externalIPs.length + (isAtNodes ? wanted.size : inStatus.length)
     if (!this.#fits(service, ports.length * addresses)) return
     if (isAtNodes) {
       this.#atNodes.add(service)
-      addPorts(asked ?? offeredAddresses, 'nodes', balancer)
+      for (const scope of isEverywhere ? [offeredAddresses] : wanted) addPorts(scope, 'nodes', balancer)
     }
     for (const address of inStatus) {
-      const isCovered = isAtNodes && (asked ? address === asked : this.#offered.has(address))
-      if (isCovered) continue
-      if (this.#isOfNode(address)) addPorts(address, 'nodes', balancer)
-      else if (decided !== true) {
+      if (isAtNodes && wanted.has(address)) continue
+      if (this.places.isOfNode(address, site)) addPorts(address, 'nodes', balancer)
+      else if (decided !== true && isHere) {
         addPorts(address, 'assigned', balancer)
         this.#assigned.set(address, [...(this.#assigned.get(address) ?? []), service])
       }
@@ -227,7 +205,7 @@ export class PortOwners {
       const hosts = this.reservations.hostsAt(place.address)
       // Another node's hostPort counts only at an address that is that node's and not also this one's.
       if (host.name !== ownName && (!hosts.includes(host) || hosts.some(({ name }) => name === ownName))) continue
-      this.#add(place, { owner: hostPortOwner(namespace), namespace, kind: 'hostPort', sinceMs, author: 'unknown' })
+      this.#add(place, { owner: hostPortOwner(namespace), namespace, site: siteOf(host.node), kind: 'hostPort', sinceMs, author: 'unknown' })
     }
   }
 
@@ -244,7 +222,7 @@ export class PortOwners {
     const hosts = this.reservations.hostsAt(place.address)
     const scopes = new Set([place.address, ...hosts.map(({ name }) => everyAddressOf(name))])
     if (hosts.length > 0 || !isAddress(place.address)) scopes.add(everyNode)
-    if (this.#offered.has(place.address)) scopes.add(offeredAddresses)
+    if (this.places.offered.has(place.address)) scopes.add(offeredAddresses)
     const claims = [...scopes].flatMap((address) => this.#claims.get(placeKey({ ...place, address })) ?? [])
     return claims.filter((claim) => reaches(claim, place))
   }

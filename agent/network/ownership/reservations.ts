@@ -1,4 +1,5 @@
 /** What belongs to the hosts, the nodes, the proxy and the cluster, and so needs an administrator's grant. Pure. */
+import { siteOf } from '../../../api/object/site.ts'
 import { isEdgeNode } from '../../../api/object/edge-node.ts'
 import type { Namespace, Node } from '../../../api/schema/generated/types/core-v1.ts'
 import {
@@ -43,6 +44,7 @@ export class Reservations {
   readonly #sources: ReservationSources
   /** Servers of different sites may have the same private address. */
   readonly #hostsAt = new Map<string, Host[]>()
+  readonly #hostsIn = new Map<string, Host[]>()
   readonly #ranges: Cidr[]
   readonly #areInRange = new Map<string, boolean>()
   readonly #grants = new Map<string, PortGrants>()
@@ -55,13 +57,7 @@ export class Reservations {
     const all: readonly Node[] = isUnregistered ? [...sources.nodes, { metadata: { name: own.name } }] : sources.nodes
     // An edge node could report another node's address, or all ports, and so block or attract any Service's traffic.
     const trusted = all.filter((node) => !isEdgeNode(node) || node.metadata!.name === own?.name)
-    this.hosts = trusted.map((node) => {
-      const name = node.metadata!.name!
-      const report = name === own?.name ? own.report : reportOf(node)
-      const inStatus = (node.status?.addresses ?? []).map(({ address }) => address)
-      const addresses = [...new Set([...inStatus, ...report.addresses, ...report.unlisted])].filter(isAddress)
-      return { name, node, report, proxy: proxyStateOf(node), addresses }
-    })
+    this.hosts = trusted.map((node) => hostOf(node, own))
     for (const host of this.hosts) {
       for (const address of [...host.addresses, everyAddressOf(host.name)])
         this.#hostsAt.set(address, [...this.hostsAt(address), host])
@@ -73,7 +69,15 @@ export class Reservations {
     this.#ranges = [...new Set([...notForClients, ...sources.serviceRanges, ...ofNodes])].flatMap(cidrOrNone)
   }
 
-  hostsAt(address: string): Host[] {
+  /** All hosts, or those of one site. Edge nodes count in their own site. */
+  hostsIn(site: string | undefined): Host[] {
+    if (site === undefined) return this.hosts
+    const { nodes, own } = this.#sources
+    return this.#hostsIn.getOrInsertComputed(site, () => nodes.flatMap((node) => (siteOf(node) === site ? hostOf(node, own) : [])))
+  }
+
+  hostsAt(address: string, site?: string): Host[] {
+    if (site !== undefined) return this.hostsIn(site).filter(({ addresses }) => addresses.includes(address))
     return this.#hostsAt.get(address) ?? []
   }
 
@@ -88,7 +92,8 @@ export class Reservations {
    */
   obstacle(claim: Claim, place: PortAddress, holder: string | undefined): string | undefined {
     const { address, protocol, port } = place
-    const hosts = this.hostsAt(address)
+    // A tenant chooses an external IP, and must not intercept what its site sends to the nodes of another.
+    const hosts = this.hostsAt(address, claim.kind === 'nodes' || claim.kind === 'assigned' ? claim.site : undefined)
     const grant = (annotation: string, value: string) =>
       `or have an administrator add ${value} to the annotation ${annotation} of the namespace ${claim.namespace}`
     const ofAddress = hosts.length > 0 ? undefined : this.#addressUse(claim, place, holder)
@@ -166,6 +171,14 @@ export class Reservations {
     if (author === 'unknown' && (kind === 'externalIP' || statusAddresses(service).includes(address))) return true
     return this.hosts.some(({ proxy }) => proxy.taken.some((one) => one.port === port && one.by === owner))
   }
+}
+
+function hostOf(node: Node, own: ReservationSources['own']): Host {
+  const name = node.metadata!.name!
+  const report = name === own?.name ? own.report : reportOf(node)
+  const inStatus = (node.status?.addresses ?? []).map(({ address }) => address)
+  const addresses = [...new Set([...inStatus, ...report.addresses, ...report.unlisted])].filter(isAddress)
+  return { name, node, report, proxy: proxyStateOf(node), addresses }
 }
 
 function cidrOrNone(text: string): Cidr[] {

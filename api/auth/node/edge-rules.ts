@@ -1,5 +1,7 @@
+import type { ApiObject } from '../../object/object.ts'
+import { boundSiteOf, siteOf } from '../../object/site.ts'
 import { ingressNamespacesAnnotation, listsNamespace } from '../../object/edge-node.ts'
-import { nodes, secrets } from '../../schema/generated/resources.ts'
+import { nodes, secrets, namespaces } from '../../schema/generated/resources.ts'
 import {
   always,
   type Condition,
@@ -22,11 +24,18 @@ const routeResources = [
   ]),
 ]
 
-const isRouted: Condition = ({ namespace }, { view, node }) =>
-  listsNamespace(view.get(nodes, '', node)?.object, ingressNamespacesAnnotation, namespace)
+const isBoundTo = (node: ApiObject | undefined, namespace: ApiObject | undefined): boolean =>
+  siteOf(node) !== undefined && boundSiteOf(namespace) === siteOf(node)
 
-const servesIngress: Condition = (_, { view, node }) =>
-  Boolean(view.get(nodes, '', node)?.object.metadata.annotations?.[ingressNamespacesAnnotation])
+const isRouted: Condition = ({ namespace }, { view, node }) => {
+  const own = view.get(nodes, '', node)?.object
+  return listsNamespace(own, ingressNamespacesAnnotation, namespace) || isBoundTo(own, view.get(namespaces, '', namespace)?.object)
+}
+
+const servesIngress: Condition = (_, { view, node }) => {
+  const own = view.get(nodes, '', node)?.object
+  return Boolean(own?.metadata.annotations?.[ingressNamespacesAnnotation]) || view.list(namespaces).some((one) => isBoundTo(own, one))
+}
 
 const needsSecret: Condition = (request, graph) => {
   const { namespace, name } = request
@@ -45,6 +54,7 @@ const needsConfigMap: Condition = (request, graph) => {
  */
 export const edgeReads: Record<string, Condition> = {
   nodes: always,
+  namespaces: always,
   'networkpolicies.networking.k8s.io': always,
   pods: isOnNode,
   persistentvolumes: ({ name }, graph) => graph.usesVolume(name) || graph.storesVolume(name),
@@ -52,7 +62,6 @@ export const edgeReads: Record<string, Condition> = {
     isReferenced(request, graph) || graph.storesClaim(request.namespace, request.name),
   secrets: needsSecret,
   configmaps: needsConfigMap,
-  namespaces: always,
   services: always,
   'endpointslices.discovery.k8s.io': always,
   'servicecidrs.networking.k8s.io': always,

@@ -1,3 +1,4 @@
+import { SitePlans } from './plan/site-plans.ts'
 import { availableParallelism, networkInterfaces } from 'node:os'
 import type { Client } from '../../../../api/client/client.ts'
 import {
@@ -27,7 +28,7 @@ import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
 import { digestOf } from './model/model.ts'
 import { middlewareKinds, tlsOptionKinds } from './model/traefik-kinds.ts'
-import { createPlan, type Plan } from './plan/plan.ts'
+import type { Plan } from './plan/plan.ts'
 import { planWarnings } from './plan-warnings.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
@@ -81,7 +82,7 @@ export class NodeProxy {
   /** Ports that other programs use, with the number of consecutive checks that found each one free. */
   readonly #busy = new Map<number, number>()
   #machine: Machine | undefined
-  #plan: Plan | undefined
+  #plans: SitePlans | undefined
   #used: Plan['used'] = new Set()
   #plannedMs = 0
   #state: ProxyState = { ports: [], taken: [] }
@@ -134,7 +135,7 @@ export class NodeProxy {
     options.network.followServices((key) => this.#endpoints.serviceChanged(key))
     objects.changed = (ref, object, before) => {
       if (changesPlan(this.#used, ref, object, before)) this.#replan()
-      else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plan)
+      else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plans)
     }
     this.#replan()
   }
@@ -147,13 +148,13 @@ export class NodeProxy {
     return [
       ...this.#state.taken.map(({ port, by }) => ingressPortTaken(port, by)),
       ...this.#unloadable.backendsOf(this.#endpoints.configuration).map(routeRefused),
-      ...planWarnings(this.#plan, this.#objects),
+      ...planWarnings(this.#plans?.own, this.#objects),
       ...(this.#failure ? [ingressFailed(this.#failure)] : []),
     ]
   }
 
   overview(): Overview[] {
-    return this.#plan ? overviewOf(this.#plan, this.#objects) : []
+    return [...(this.#plans ?? [])].flatMap((one) => overviewOf(one, this.#objects))
   }
 
   lead(client: Client | undefined): void {
@@ -161,7 +162,7 @@ export class NodeProxy {
     // Not awaited: its remaining writes are refused, because its term is over.
     void this.#reporter?.stop()
     this.#reporter = client && new Reporter({ ...this.#options, client }, this.#objects)
-    this.#reporter?.report(this.#plan)
+    this.#reporter?.report(this.#plans)
   }
 
   async stop(): Promise<void> {
@@ -185,25 +186,26 @@ export class NodeProxy {
       // A CRD may have been installed in the meantime. Its objects would seem to be missing until they are listed.
       await this.#objects.synced()
       if (this.#reconciler.isStopped) return
-      const plan = this.#makePlan()
+      const plans = this.#makePlans()
+      const plan = plans.own
       try {
         if (!(await this.#serve(plan))) continue
       } catch (error) {
         if (error instanceof NotLoaded && (await this.#learn(error, plan))) continue
         // The plan is still reported, because the other nodes may be able to serve it.
-        this.#plan = plan
+        this.#plans = plans
         throw error
       }
-      this.#plan = plan
+      this.#plans = plans
       this.#failure = undefined
       this.#publisher.wake()
       return
     }
   }
 
-  #makePlan(): Plan {
+  #makePlans(): SitePlans {
     const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
-    const plan = createPlan(this.#objects, {
+    const plans = new SitePlans(this.#objects, {
       ...this.#options,
       secondary: this.#options.ranges?.families[1],
       resolved: this.#names.addresses,
@@ -212,11 +214,11 @@ export class NodeProxy {
       unloadable: this.#unloadable.ids,
       nowMs: this.#options.clock.nowMs(),
     })
-    this.#used = plan.used
-    this.#names.want(plan.names)
-    this.#endpoints.planned(plan)
+    this.#used = plans.used
+    this.#names.want(plans.own.names)
+    this.#endpoints.planned(plans.own)
     this.#plannedMs = performance.now()
-    return plan
+    return plans
   }
 
   /** Returns false if HAProxy's error names nothing that the next attempt could leave out. */
@@ -242,7 +244,7 @@ export class NodeProxy {
       await this.#haproxy.prepare()
       if (await this.#unloadable.findBadPatterns(plan)) return false
       const whole = configure({ ...plan, ports }, this.#machine)
-      this.#sockets.prepare(plan, this.#plan, whole.hasAccessLog)
+      this.#sockets.prepare(plan, this.#plans?.own, whole.hasAccessLog)
       configuration = withClosed(whole, this.#unloadable.backendsOf(whole))
       await this.#haproxy.load(configuration)
     }
@@ -289,7 +291,7 @@ export class NodeProxy {
 
   async #tell(): Promise<void> {
     const { client, nodeName } = this.#options
-    this.#reporter?.report(this.#plan)
+    this.#reporter?.report(this.#plans)
     const node = this.#objects.get(nodes, nodeName)
     const text = this.#state.ports.length + this.#state.taken.length > 0 ? JSON.stringify(this.#state) : null
     if (!node || (node.metadata?.annotations?.[stateAnnotation] ?? null) === text) return

@@ -1,11 +1,12 @@
+import { siteOf } from '../../../../api/object/site.ts'
 import type { Client } from '../../../../api/client/client.ts'
 import { ApiError, isReason } from '../../../../api/object/api-error.ts'
-import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { DeclaredCrds } from '../../../framework/state/declaration.ts'
 import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
+import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef, allocationToSite } from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
 import type { NewPool, PoolList } from './rpc.ts'
 import { poolCrds } from './settings.ts'
@@ -27,10 +28,12 @@ export async function enablePools(client: Client, ...more: DeclaredCrds[]): Prom
 }
 
 /** A pool and its advertisement, of the same name. */
-export async function addPool(client: Client, { name, addresses }: NewPool): Promise<NewPool> {
+export async function addPool(client: Client, { name, addresses, site }: NewPool): Promise<NewPool> {
   if (addresses.length === 0)
     throw new AdminRefusal('a pool needs a name and addresses: skein pool add shop 192.168.1.240-192.168.1.250')
-  const spec = { addresses }
+  if (site !== undefined && !(await client.resource(nodes).list()).items.some((node) => siteOf(node) === site))
+    throw new AdminRefusal(`no node is in the site ${site}: see skein site list`)
+  const spec = { addresses, ...(site && { serviceAllocation: allocationToSite(site) }) }
   const pool = { metadata: { name, namespace }, spec }
   const others = await poolsOf(client)
   if (others.some(({ metadata }) => metadata?.name === name && metadata.namespace === namespace))
@@ -51,7 +54,7 @@ export async function addPool(client: Client, { name, addresses }: NewPool): Pro
   } catch (error) {
     throw error instanceof ApiError ? new AdminRefusal(error.message) : error
   }
-  return { name, ...spec }
+  return { name, addresses, site }
 }
 
 /** Refuses a pool whose addresses are in use, unless forced. An advertisement that also names other pools stays. */
@@ -76,17 +79,20 @@ export async function removePool(
 }
 
 export async function listPools(client: Client, { plan, api, announcer }: AnnouncedAddresses): Promise<PoolList> {
-  const pools = readPools(await poolsOf(client), []).map(({ name, object, fault }) => ({
+  const pools = readPools(await poolsOf(client), []).map(({ name, object, fault, site }) => ({
     name,
+    site,
     addresses: object.spec?.addresses ?? [],
     fault: fault ?? object.status?.conditions?.find(({ message }) => message)?.message,
   }))
-  const used = [
-    ...api.map(({ host }) => ({ address: host, services: ['default/kubernetes'] })),
-    ...plan.addresses.map(({ address, pool, services, isRouted }) => ({ address, pool, services, isRouted })),
-  ]
   const holders = announcer?.holders
-  return { pools, addresses: used.map((one) => ({ ...one, node: holders?.get(one.address) })) }
+  const ofApi = api.map(({ host }) => ({ address: host, services: ['default/kubernetes'], node: holders?.get(host) }))
+  const ofPools = plan.addresses.map(({ address, pool, services, isRouted, group }) => {
+    // This node's site may have the same address as another.
+    const node = plan.groups[group]!.find((candidate) => candidate.node === holders?.get(address))?.node
+    return { address, pool, services, isRouted, node }
+  })
+  return { pools, addresses: [...ofApi, ...ofPools] }
 }
 
 /** Empty while the CRD is not installed. */

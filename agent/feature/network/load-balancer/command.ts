@@ -1,9 +1,9 @@
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
-import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
+import { type CommandGroup, type Subcommand, CommandError } from '../../../framework/command.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, type PoolList, removePoolCall } from './rpc.ts'
 
-const add: Subcommand<RunningNodeFlags> = {
+const add: Subcommand<RunningNodeFlags & { site?: string }> = {
   name: 'add',
   summary: 'add a pool of addresses for LoadBalancer Services',
   description: 'This creates an IPAddressPool and an L2Advertisement of that name in the namespace metallb-system.',
@@ -15,10 +15,13 @@ const add: Subcommand<RunningNodeFlags> = {
     command
       .argument('<name>', 'name of the pool')
       .argument('<addresses...>', 'ranges such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28')
+      .option('--site <name>', 'use the pool only for the namespaces that are bound to this site')
   },
   async run(flags, [name = '', ...addresses], context) {
-    const pool = await askNode(flags, addPoolCall, { name, addresses })
-    const text = `Services of type LoadBalancer now get addresses from the pool ${name}`
+    const pool = await askNode(flags, addPoolCall, { name, addresses, site: flags.site })
+    if (pool.site !== flags.site)
+      throw new CommandError(`the node is too old for --site, so the pool serves all sites: run skein pool remove ${name} --force, and upgrade the node`)
+    const text = `Services of type LoadBalancer${pool.site ? ` in namespaces bound to ${pool.site}` : ''} now get addresses from the pool ${name}`
     context.print(context.output === 'json' ? JSON.stringify(pool, undefined, 2) : text)
     return 0
   },

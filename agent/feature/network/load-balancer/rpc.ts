@@ -3,7 +3,7 @@ import { field } from '../../../framework/request-schema.ts'
 
 /** What `skein pool list` shows. */
 export interface PoolList {
-  pools: { name: string; addresses: string[]; fault?: string }[]
+  pools: { name: string; addresses: string[]; fault?: string; site?: string }[]
   /** `node` announces the address. It is absent if this node hears no announcement. `isRouted`: a BGPAdvertisement covers it. */
   addresses: { address: string; pool?: string; services: string[]; node?: string; isRouted?: true }[]
 }
@@ -12,10 +12,11 @@ export interface PoolList {
 export const addPoolCall = adminCall('pool-add', {
   name: field.string,
   addresses: field.array(field.string),
+  site: field.optional(field.string),
 })
   .delegable()
-  .logs('name', 'addresses')
-  .returns<{ name: string; addresses: string[] }>()
+  .logs('name', 'addresses', 'site')
+  .returns<{ name: string; addresses: string[]; site?: string }>()
 
 export type NewPool = RequestOf<typeof addPoolCall>
 

@@ -1,3 +1,4 @@
+import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { services } from '../../../../api/schema/generated/resources.ts'
@@ -12,7 +13,7 @@ import type { Declaration, DeclaredCrds } from '../../../framework/state/declara
 import { configMap, managedConfigMap } from '../../../framework/state/objects.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
-import { advertisementsRef, poolNamespaces, poolsRef } from './controller/kinds.ts'
+import { advertisementsRef, poolNamespaces, poolsRef, allocationToSite, type IPAddressPool, siteOfPool } from './controller/kinds.ts'
 
 /** Each key is the name of a node, and holds that node's `--api-address` values. */
 const apiAddresses = systemConfigMapCheck(apiAddressName, (data) =>
@@ -44,9 +45,18 @@ function rangesOf({ spec }: ApiObject): string[] {
 }
 
 const requestedAddresses: MetadataRule = async (_, service) => {
-  const { askedAddresses } = await import('./controller/allocation.ts')
+  const { askedAddresses } = await import('./controller/address-requests.ts')
   const asked = askedAddresses(service as Service)
   return typeof asked === 'string' ? [asked] : []
+}
+
+const poolSites: SiteReference<IPAddressPool> = {
+  kind: 'sites',
+  what: 'address pool',
+  resource: poolsRef,
+  find: (view) => poolNamespaces.flatMap((namespace) => view.list(poolsRef, namespace)),
+  read: (pool) => [siteOfPool(pool) ?? []].flat().map((site) => ({ site, text: pool.spec?.addresses?.join(', ') })),
+  patch: (entries) => ({ spec: { serviceAllocation: allocationToSite(entries.at(-1)!.site) } }),
 }
 
 export const poolCrds: DeclaredCrds = {
@@ -65,6 +75,7 @@ export const state = (): Declaration[] => [
     check: apiAddresses,
   }),
   pools,
+  poolSites,
   managedConfigMap(planName, 'edit the IPAddressPools instead', { edge: 'all', about: 'The assigned pool addresses.' }),
   metadataSettings([services], 'annotations', {
     'metallb.io/loadBalancerIPs': requestedAddresses,

@@ -1,3 +1,5 @@
+import { proxyServiceName } from '../model/site-view.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { nodes, services } from '../../../../../api/schema/generated/resources.ts'
@@ -7,9 +9,6 @@ import { isIpv4, reportOf } from '../../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
 import { ValidationError } from '../model/checks.ts'
 import type { Objects } from '../model/plan-input.ts'
-
-/** The Service in kube-system that gets a pool address, if there is a pool, for all routes at the nodes' addresses. */
-export const sharedServiceName = 'skein-ingress'
 
 export const isReady = ({ status }: Node): boolean =>
   status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
@@ -28,12 +27,13 @@ export class Proxies {
   readonly #nodes: ({ node: Node } & ProxyState)[]
   readonly #ofPool: string[]
 
-  constructor(objects: Objects) {
+  /** @param site counts that site's nodes instead, including its edge nodes */
+  constructor(objects: Objects, site?: string) {
     this.#nodes = objects
       .list(nodes)
-      .filter((node) => isReady(node) && !isEdgeNode(node) && hasCapability(node, 'ingress'))
+      .filter((node) => isReady(node) && (site ? siteOf(node) === site : !isEdgeNode(node)) && hasCapability(node, 'ingress'))
       .map((node) => ({ node, ...proxyStateOf(node) }))
-    this.#ofPool = poolAddresses(objects.get(services, `kube-system/${sharedServiceName}`))
+    this.#ofPool = poolAddresses(objects.get(services, `kube-system/${proxyServiceName(site)}`))
   }
 
   serves(port: number): boolean {

@@ -1,3 +1,5 @@
+import type { SitePlan } from '../plan/site-plans.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import { keyOf } from '../../../../../api/client/reflector.ts'
 import { claimedHosts } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
@@ -7,23 +9,23 @@ import { poolAddresses } from '../gateway/sites.ts'
 import { ingressPorts } from '../ingresses/planner.ts'
 import { anyHost } from '../model/hosts.ts'
 import type { Objects } from '../model/plan-input.ts'
-import type { Plan } from '../plan/plan.ts'
 import type { Overview } from '../shared/overview.ts'
 import { isReady, Proxies } from './addresses.ts'
 import { gatewayAddresses, problemsOf } from './conditions.ts'
 import { unreadyBackends } from './unready.ts'
 import { whyUnserved } from './unserved.ts'
 
-export function overviewOf(plan: Plan, objects: Objects): Overview[] {
-  const proxies = new Proxies(objects)
+export function overviewOf({ site, plan, covers }: SitePlan, objects: Objects): Overview[] {
+  const proxies = new Proxies(objects, site)
   const problems = Map.groupBy(problemsOf(plan, proxies), ({ object }) => object)
-  const ready = objects.list(nodes).filter(isReady)
+  const ready = objects.list(nodes).filter((node) => isReady(node) && (!site || siteOf(node) === site))
   const ofPools = new Set(objects.list(services, 'kube-system').filter(isServedByNodes).flatMap(poolAddresses))
   const unserved = ({ metadata }: KubernetesObject, addresses: string[]): string[] =>
-    whyUnserved(
+    site && ready.length === 0 ? [`no node of the site ${site} is ready`] : whyUnserved(
       ready,
       metadata?.namespace ?? '',
       addresses.filter((address) => ofPools.has(address)),
+      site !== undefined,
     )
   const row = (object: KubernetesObject, addresses: string[], hosts = [anyHost]): Overview => ({
     kind: object.kind!,
@@ -38,21 +40,21 @@ export function overviewOf(plan: Plan, objects: Objects): Overview[] {
   })
   const shared = proxies.addresses(Object.values(ingressPorts))
   return [
-    ...plan.ingresses.map((ingress) =>
+    ...plan.ingresses.filter(covers).map((ingress) =>
       row(
         ingress,
         shared,
         ingress.spec?.rules?.map(({ host }) => host || anyHost),
       ),
     ),
-    ...plan.ingressRoutes.map((route) => row(route, shared, claimedHosts(route))),
-    ...plan.gateways.map((one) =>
+    ...plan.ingressRoutes.filter(covers).map((route) => row(route, shared, claimedHosts(route))),
+    ...plan.gateways.filter(({ gateway }) => covers(gateway)).map((one) =>
       row(
         one.gateway,
         gatewayAddresses(one, proxies),
         one.listeners.map(({ host }) => host),
       ),
     ),
-    ...plan.routes.map(({ route }) => row(route, [], route.spec.hostnames)),
+    ...plan.routes.filter(({ route }) => covers(route)).map(({ route }) => row(route, [], route.spec.hostnames)),
   ]
 }

@@ -1,17 +1,20 @@
 /** The objects that the leader creates for the proxy: classes, and the Services that hold addresses. */
 
+import { proxyServiceName } from '../model/site-view.ts'
+import type { SitePlan } from '../plan/site-plans.ts'
+import { boundSiteLabel, boundSiteOf } from '../../../../../api/object/site.ts'
 import type { Client } from '../../../../../api/client/client.ts'
 import { keyOf } from '../../../../../api/client/reflector.ts'
-import { ingressclasses, services } from '../../../../../api/schema/generated/resources.ts'
+import { ingressclasses, services, namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { serviceNameOf } from '../gateway/listeners.ts'
 import { controllerName, ownClassName } from '../model/classes.ts'
-import { gatewayclasses, gatewayGroup, gateways } from '../model/gateway-kinds.ts'
+import { gatewayclasses, gatewayGroup, gateways, type Gateway } from '../model/gateway-kinds.ts'
 import { sharedSite } from '../model/model.ts'
 import { clusterFamilies } from '../model/source-address.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { WatchedObjects } from '../watch/watched-objects.ts'
-import { type Proxies, sharedServiceName } from './addresses.ts'
+import type { Proxies } from './addresses.ts'
 import { servedPorts } from './conditions.ts'
 
 export type Write = (client: Client) => Promise<unknown>
@@ -37,10 +40,16 @@ export function* classWrites(plan: Plan, objects: WatchedObjects): Generator<Wri
   }
 }
 
-export function* serviceWrites(plan: Plan, objects: WatchedObjects, proxies: Proxies): Generator<Write> {
+export function* serviceWrites({ site, plan, covers }: SitePlan, objects: WatchedObjects, proxies: Proxies): Generator<Write> {
   function* keep(name: string, wanted: number[], more: Service = {}): Generator<Write> {
     const service = objects.get(services, `${namespace}/${name}`)
     if (service && !service.metadata?.labels?.[servedByNodes]) return
+    // A Gateway's namespace was bound or unbound.
+    if (service && service.metadata?.labels?.[boundSiteLabel] !== site) {
+      const patch = { metadata: { labels: { [boundSiteLabel]: site ?? null } } }
+      yield (client) => client.resource(services, namespace).patch(name, patch, { type: 'merge' })
+      return
+    }
     // Leaves out a port that another program uses on some node, because the Service would expose that program.
     const numbers = wanted
       .filter((port) => proxies.serves(port) && !proxies.obstacle(port))
@@ -54,27 +63,34 @@ export function* serviceWrites(plan: Plan, objects: WatchedObjects, proxies: Pro
     const kind = { type: 'LoadBalancer', loadBalancerClass: 'skein.local/pool', allocateLoadBalancerNodePorts: false }
     const dualStack = clusterFamilies(objects).length > 1 && { ipFamilyPolicy: 'PreferDualStack' }
     const spec = { ...(service?.spec ?? kind), ...dualStack, ...more.spec, ports }
-    const metadata = { name, labels: { [servedByNodes]: 'true' }, ...more.metadata }
+    const metadata = { name, labels: { [servedByNodes]: 'true', ...(site && { [boundSiteLabel]: site }) }, ...more.metadata }
     if (!service) yield (client) => client.resource(services, namespace).create({ metadata, spec })
     else if (!Bun.deepEquals(service.spec, spec))
       yield (client) => client.resource(services, namespace).update({ ...service, spec })
   }
   yield* keep(
-    sharedServiceName,
+    proxyServiceName(site),
     [...plan.ports].flatMap(([port, { sites }]) => (sites.has(sharedSite) ? port : [])),
   )
   for (const planned of plan.gateways) {
     const { gateway, isShared, service } = planned
-    if (isShared && !service) continue
+    if (!covers(gateway) || (isShared && !service)) continue
     yield* keep(serviceNameOf(gateway), servedPorts(planned), {
       metadata: { annotations: { [gatewayAnnotation]: keyOf(gateway) } },
       spec: { loadBalancerIP: gateway.spec.addresses?.[0]?.value || undefined },
     })
   }
-  const needed = new Set(plan.gateways.map(({ gateway }) => serviceNameOf(gateway)))
+}
+
+/** A site's Service keeps its address for as long as the site has a bound namespace. */
+export function* serviceRemovals(objects: WatchedObjects): Generator<Write> {
+  const isOurs = ({ spec }: Gateway): boolean => objects.get(gatewayclasses, spec.gatewayClassName)?.spec.controllerName === controllerName
+  const needed = new Set([
+...objects.list(gateways).filter(isOurs).map(serviceNameOf),
+...objects.list(namespaces).map((one) => proxyServiceName(boundSiteOf(one)))])
   for (const service of objects.list(services, namespace)) {
     const { name, annotations, labels } = service.metadata!
-    if (labels?.[servedByNodes] && annotations?.[gatewayAnnotation] && !needed.has(name!)) yield remove(service)
+    if (labels?.[servedByNodes] && (annotations?.[gatewayAnnotation] || labels[boundSiteLabel]) && !needed.has(name!)) yield remove(service)
   }
 }
 

@@ -1,3 +1,5 @@
+import { seenFrom } from '../model/site-view.ts'
+import type { SitePlan, SitePlans } from '../plan/site-plans.ts'
 import type { Client } from '../../../../../api/client/client.ts'
 import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
@@ -7,12 +9,11 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { fieldManager } from '../model/classes.ts'
 import type { Problem } from '../model/model.ts'
-import type { Plan } from '../plan/plan.ts'
 import { pacing } from '../watch/pacing.ts'
 import type { WatchedObjects } from '../watch/watched-objects.ts'
 import { Proxies } from './addresses.ts'
 import { problemsOf } from './conditions.ts'
-import { classWrites, serviceWrites, type Write } from './own-objects.ts'
+import { classWrites, serviceWrites, type Write, serviceRemovals } from './own-objects.ts'
 import { Statuses } from './statuses.ts'
 
 const writesAtOnce = 16
@@ -26,7 +27,7 @@ export class Reporter {
   readonly #objects: WatchedObjects
   readonly #events: EventRecorder
   readonly #reconciler: Reconciler
-  #plan: Plan | undefined
+  #plans: SitePlans | undefined
   /** When each current problem was last recorded as an event. */
   #toldMs = new Map<string, number>()
 
@@ -37,26 +38,25 @@ export class Reporter {
     this.#events = new EventRecorder(this.#client, clock, log)
     this.#reconciler = new Reconciler({
       ...pacing,
-      reconcile: () => this.#round(this.#plan!),
+      reconcile: () => this.#round(this.#plans!),
       failed: ({ message }) => log.warn('failed to write some route statuses', { error: message }),
     })
   }
 
-  report(plan: Plan | undefined): void {
-    this.#plan = plan
-    if (plan) this.#reconciler.wake()
+  report(plans: SitePlans | undefined): void {
+    this.#plans = plans
+    if (plans) this.#reconciler.wake()
   }
 
   async stop(): Promise<void> {
     await Promise.all([this.#reconciler.stop(), this.#events.stop()])
   }
 
-  async #round(plan: Plan): Promise<void> {
+  #writesOf(sitePlan: SitePlan, proxies: Proxies): Write[] {
+    const { site, plan, covers } = sitePlan
     const objects = this.#objects
-    const proxies = new Proxies(objects)
-    this.#tell(problemsOf(plan, proxies))
     const now = timestamp(this.#clock.nowMs())
-    const statuses = new Statuses(plan, objects, proxies, now).due().map(
+    const statuses = new Statuses(plan, seenFrom(site, objects), proxies, now).due().filter(({ object }) => covers(object)).map(
       ({ ref, object, status }): Write =>
         (client) => {
           const changed = JSON.parse(JSON.stringify({ ...object, status }))
@@ -65,7 +65,23 @@ export class Reporter {
             .updateStatus(changed, { fieldManager })
         },
     )
-    const writes = [...classWrites(plan, objects), ...serviceWrites(plan, objects, proxies), ...statuses]
+    return [...classWrites(plan, objects), ...serviceWrites(sitePlan, objects, proxies), ...statuses]
+  }
+
+  async #round(plans: SitePlans): Promise<void> {
+    const bySite: { writes: Write[]; problems: Problem[] }[] = []
+    for (const one of plans) {
+      const proxies = new Proxies(this.#objects, one.site)
+      const problems = problemsOf(one.plan, proxies).filter(({ object }) => one.covers(object))
+      bySite.push({ writes: this.#writesOf(one, proxies), problems })
+      // Planning hundreds of sites must not block the leader.
+      if (one.site) await new Promise(setImmediate)
+      if (this.#reconciler.isStopped) return
+    }
+    // Gateways seem to be missing while their kind is listed again.
+    await this.#objects.synced()
+    this.#tell(bySite.flatMap(({ problems }) => problems))
+    const writes = [...bySite.flatMap((one) => one.writes), ...serviceRemovals(this.#objects)]
     let failure: unknown
     const note = (error: unknown) => {
       // The concurrent change that caused such an error triggers the next round.

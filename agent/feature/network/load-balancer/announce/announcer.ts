@@ -117,16 +117,28 @@ export class Announcer {
     this.#reconciler.wake()
   }
 
+  get #site(): string | undefined {
+    const { access, nodeName } = this.#options
+    return siteOf(access.nodes().find(({ metadata }) => metadata?.name === nodeName))
+  }
+
+  get #planHere(): Plan {
+    const own = this.#site
+    return { ...this.#plan, addresses: this.#plan.addresses.filter(({ site }) => !site || site === own) }
+  }
+
   #look(): void {
     const { access, nodeName, apiEndpoint, keys, isFallback } = this.#options
     const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
     const taken = takenAddresses(host)
-    const site = siteOf(access.nodes().find(({ metadata }) => metadata?.name === nodeName))
+    const site = this.#site
+    const plan = this.#planHere
+    const ofSite = new Set(plan.addresses.flatMap((one) => (one.site ? one.address : [])))
     // An edge node must not stop an announcement in another site by reporting the address as its own.
-    for (const { status } of access.nodes().filter((node) => !isEdgeNode(node) || siteOf(node) === site))
-      for (const { address } of status?.addresses ?? []) taken.set(address, 'a node')
+    for (const node of access.nodes().filter((node) => !isEdgeNode(node) || siteOf(node) === site))
+      for (const { address } of node.status?.addresses ?? []) if (siteOf(node) === site || !ofSite.has(address)) taken.set(address, 'a node')
     const served = [
-      ...servedOfPlan(this.#plan, nodeName, access),
+      ...servedOfPlan(plan, nodeName, access),
       ...(apiEndpoint ? servedOfApi(this.#api, apiEndpoint) : []),
     ]
     const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
@@ -141,7 +153,7 @@ export class Announcer {
     const placed = new Set(wires.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
     const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
     relays.push(
-      ...routedRelays(this.#plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)),
+      ...routedRelays(plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)),
     )
     this.#relays.order(relays.length > 0 ? relays : undefined, true)
     this.#wires.order(
@@ -196,7 +208,7 @@ export class Announcer {
       this.#told.add(message)
       if (before.has(message)) return
       log[type === 'Normal' ? 'info' : 'warn'](message)
-      for (const key of this.#plan.addresses.find((planned) => planned.address === address)?.services ?? []) {
+      for (const key of this.#planHere.addresses.find((planned) => planned.address === address)?.services ?? []) {
         const object = access.service(key)
         if (object) events.record({ object, type, reason, message, component: 'skein-announcer', host: nodeName })
       }

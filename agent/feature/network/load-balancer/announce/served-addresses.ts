@@ -1,3 +1,5 @@
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { familyOfText, ofFamily, parseAddress } from '../../../../network/address/address.ts'
 import { serviceFamilies } from '../../../../network/address/service-families.ts'
@@ -19,7 +21,7 @@ export interface Served {
 /** Returns a test of whether a node can take a Service's outside traffic for an address. */
 export function servedOn(
   nodeName: string,
-  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'>,
+  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'> & Partial<Pick<NetworkAccess, 'namespace'>>,
 ): (key: string, address: string) => boolean {
   const node = access.nodes().find(({ metadata }) => metadata?.name === nodeName) ?? {}
   const proxy = proxyStateOf(node)
@@ -27,6 +29,8 @@ export function servedOn(
   return (key, address) => {
     const service = access.service(key)
     if (service === undefined) return true
+    const site = serviceSiteOf(service, (name) => access.namespace?.(name))
+    if (site !== undefined && site !== siteOf(node)) return false
     // The relay connects to an IPv4-only Service by IPv4.
     const family = serviceFamilies(service).includes('IPv6') ? familyOfText(address) : 'IPv4'
     if (podRanges.length > 0 && ofFamily(podRanges, family).length === 0) return false

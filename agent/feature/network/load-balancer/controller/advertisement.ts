@@ -1,5 +1,6 @@
 /** Derives from the allocations which nodes may announce each address. Pure. */
 
+import { siteOf } from '../../../../../api/object/site.ts'
 import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
 import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, nameOf } from '../../../../control/object/meta.ts'
@@ -13,8 +14,11 @@ import type { Pool } from './pool.ts'
 
 type Spec = NonNullable<L2Advertisement['spec']>
 
+/** The pools of different sites may have the same address. */
+export const addressKey = ({ site }: Pool, address: string): string => (site ? `${address} ${site}` : address)
+
 /**
- * `unheard` says for each unannounced address why. The plan ignores readiness and capabilities, because the election
+ * `unheard` says by `addressKey` why an address is unannounced. The plan ignores readiness and capabilities, because the election
  * notices a failure or a recovery sooner, and without quorum.
  */
 export function planOf(
@@ -24,18 +28,19 @@ export function planOf(
   bgpAdvertisements: readonly BGPAdvertisement[] = [],
 ): { plan: Plan; unheard: Map<string, string> } {
   const uses = [...allocations].flatMap(([service, one]) =>
-    'pool' in one ? one.addresses.map((address) => ({ address, service, pool: one.pool })) : [],
+    'pool' in one ? one.addresses.map((address) => ({ address, service, pool: one.pool, site: one.site })) : [],
   )
   const nodes = allNodes.filter((node) => !isExcluded(node)).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   const hosts = new Map(nodes.map((node) => [nameOf(node), { node, networks: networksOf(node) }]))
   const plan: Plan = { addresses: [], groups: [] }
   const unheard = new Map<string, string>()
-  for (const [address, users] of Map.groupBy(uses, (use) => use.address)) {
-    const { pool } = users[0]!
+  for (const [key, users] of Map.groupBy(uses, (use) => addressKey(use.pool, use.address))) {
+    const { pool, address } = users[0]!
+    const site = users.find((user) => user.site)?.site
     const specs = advertisements
       .map(({ spec = {} }) => spec)
       .filter((spec) => users.some(({ service }) => isFor(spec, pool, service)))
-    const candidates = nodes.flatMap((node) => candidateOf(node, specs) ?? [])
+    const candidates = nodes.filter((node) => !site || siteOf(node) === site).flatMap((node) => candidateOf(node, specs) ?? [])
     const known = plan.groups.findIndex((group) => Bun.deepEquals(group, candidates))
     const group = known >= 0 ? known : plan.groups.push(candidates) - 1
     const isRouted = bgpAdvertisements.some(({ spec = {} }) => users.some(({ service }) => isFor(spec, pool, service)))
@@ -45,6 +50,7 @@ export function planOf(
       services: users.map(({ service }) => keyOf(service)),
       group,
       ...(isRouted && { isRouted }),
+      ...(site && { site }),
     })
     // The BGPAdvertisement's own status says whether it works.
     if (isRouted) continue
@@ -55,10 +61,10 @@ export function planOf(
         ? node
         : []
     })
-    const say = (why: string) => unheard.set(address, `${address} is not announced: ${why}`)
+    const say = (why: string) => unheard.set(key, `${address} is not announced: ${why}`)
     if (specs.length === 0)
       say(`create an L2Advertisement for the pool ${pool.name} in its namespace, or a BGPAdvertisement`)
-    else if (candidates.length === 0) say('its L2Advertisement selects no node; change its nodeSelectors')
+    else if (candidates.length === 0) say(`its L2Advertisement selects no node${site ? ` of the site ${site}` : ''}; change its nodeSelectors`)
     else if (near.length === 0)
       say("no node is on its network; use addresses of the servers' network, or name interfaces in the L2Advertisement")
     else if (!near.some((node) => hasCapability(node, 'load-balancer')))

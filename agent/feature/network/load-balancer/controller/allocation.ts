@@ -1,16 +1,17 @@
 /** Allocates pool addresses to Services by the rules that MetalLB documents. Pure. */
 
-import { isEqualJson } from '../../../../../api/object/json-value.ts'
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { askedAddresses, whyNotShared } from './address-requests.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { LabelSelector } from '../../../../../api/schema/generated/types/meta-v1.ts'
 import { ClaimStamps } from '../../../../../api/schema/service/port-claims.ts'
 import { byCreation, keyOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { type Labels, labelPredicate } from '../../../../control/object/selector.ts'
-import { type Family, familyOfText, formatAddress, parseAddress } from '../../../../network/address/address.ts'
+import { type Family, familyOfText } from '../../../../network/address/address.ts'
 import type { PlannedAddress } from '../../../../network/ownership/announcement-plan.ts'
 import { familiesOf, familyMismatch, fitsByDefault, requiresAll } from './families.ts'
 import { annotationOf } from './kinds.ts'
-import { addressesOf, hasAddress, type Pool } from './pool.ts'
+import { addressesOf, hasAddress, type Pool, type Range } from './pool.ts'
 
 export interface AllocationInput {
   services: readonly Service[]
@@ -20,11 +21,17 @@ export interface AllocationInput {
   /** The previous allocations. They survive a leader of an earlier release, which overwrites the status of Services. */
   planned: readonly PlannedAddress[]
   namespaceLabels(name: string): Labels | undefined
+  /** `reserved` for the pools of one site. */
+  reservedIn?(site: string): ReadonlyMap<string, string>
+  /** The ranges of a pool without a site that this site can announce. */
+  rangesInSite?(pool: Pool, service: Service, site: string): Range[]
 }
 
 export interface Grant {
   pool: Pool
   addresses: string[]
+  /** The Service's site. */
+  site?: string
 }
 
 /** A Service that no pool applies to has no Allocation. */
@@ -68,8 +75,8 @@ export function allocate(input: AllocationInput): Map<Service, Allocation> {
 
 class Ledger {
   readonly #input: AllocationInput
-  /** By address. */
-  readonly #users = new Map<string, Set<Service>>()
+  /** By the site of the pool, then by address. */
+  readonly #users = new Map<string | undefined, Map<string, Set<Service>>>()
 
   constructor(input: AllocationInput) {
     this.#input = input
@@ -94,7 +101,8 @@ class Ledger {
     const mismatch = familyMismatch(service, offered, asked.length > 0)
     if (mismatch) return mismatch
     const isUsable = (pool: Pool) => named || asked.length || fitsByDefault(service, pool)
-    return { asked, pools: pools.filter((pool) => isUsable(pool) || pool.fault).sort((a, b) => rankOf(a) - rankOf(b)) }
+    const near = named || asked.length ? pools : pools.flatMap((pool) => this.#partInSite(pool, service))
+    return { asked, pools: near.filter((pool) => isUsable(pool) || pool.fault).sort((a, b) => rankOf(a) - rankOf(b)) }
   }
 
   /** Gives the Service its previous addresses, as far as it may still have them. */
@@ -102,9 +110,8 @@ class Ledger {
     const key = keyOf(service)
     const planned = this.#input.planned.filter(({ services }) => services.includes(key)).map(({ address }) => address)
     const had = [...planned, ...(service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])]
-    const free = had.filter((address) => this.#obstacle(service, address) === undefined)
     for (const pool of pools) {
-      const inside = free.filter((address) => this.#isIn(pool, address))
+      const inside = had.filter((address) => this.#isIn(pool, address) && !this.#obstacle(service, pool, address))
       const families = pool.fault ? allFamilies : familiesOf(service, pool)
       const addresses =
         asked.length > 0
@@ -116,19 +123,19 @@ class Ledger {
   }
 
   takeAsked(service: Service, pool: Pool, addresses: string[]): Allocation {
-    const refusal = addresses.map((address) => this.#obstacle(service, address)).find(Boolean)
+    const refusal = addresses.map((address) => this.#obstacle(service, pool, address)).find(Boolean)
     return refusal ? { refusal } : this.#take(service, { pool, addresses })
   }
 
   takeAny(service: Service, pools: Pool[], kept: string[]): Allocation {
-    const isFree = (address: string) => this.#obstacle(service, address) === undefined
     for (const pool of pools) {
-      if (pool.fault && kept.length > 0) return { pool, addresses: kept }
+      const isFree = (address: string) => this.#obstacle(service, pool, address) === undefined
+      if (pool.fault && kept.length > 0) return this.#take(service, { pool, addresses: kept })
       const found = familiesOf(service, pool).map((family) => {
         const fits = (address: string) =>
           familyOfText(address) === family && isFree(address) && hasAddress(pool, address)
         // A Service that may share an address does so before a new one is used.
-        return kept.find(fits) ?? this.#users.keys().find(fits) ?? addressesOf(pool, family).find(isFree)
+        return kept.find(fits) ?? this.#usersOf(pool).keys().find(fits) ?? addressesOf(pool, family).find(isFree)
       })
       if (found[0] && (!requiresAll(service) || found.every(Boolean)))
         return this.#take(service, { pool, addresses: found.filter((address) => address !== undefined) })
@@ -140,8 +147,24 @@ class Ledger {
 
   #take(service: Service, grant: Grant): Grant {
     for (const address of grant.addresses)
-      this.#users.set(address, (this.#users.get(address) ?? new Set()).add(service))
-    return grant
+      this.#usersOf(grant.pool).getOrInsert(address, new Set()).add(service)
+    return { ...grant, site: this.#siteOf(service) }
+  }
+
+  #usersOf({ site }: Pool): Map<string, Set<Service>> {
+    return this.#users.getOrInsertComputed(site, () => new Map())
+  }
+
+  #siteOf(service: Service): string | undefined {
+    return serviceSiteOf(service, (name) => ({ metadata: { labels: this.#input.namespaceLabels(name) } }))
+  }
+
+  #partInSite(pool: Pool, service: Service): Pool[] {
+    const site = this.#siteOf(service)
+    if (site === undefined || pool.site !== undefined) return [pool]
+    const ranges = this.#input.rangesInSite?.(pool, service, site) ?? pool.ranges
+    const isHeld = ({ pool: name, services }: PlannedAddress) => name === pool.name && services.includes(keyOf(service))
+    return ranges.length > 0 || (pool.fault && this.#input.planned.some(isHeld)) ? [{ ...pool, ranges }] : []
   }
 
   /** A typo in a pool's ranges does not take addresses away from the Services that have them. */
@@ -150,55 +173,27 @@ class Ledger {
     return !!pool.fault && this.#input.planned.some((one) => one.address === address && one.pool === pool.name)
   }
 
-  #isFor({ object }: Pool, service: Service): boolean {
+  #isFor({ object, site }: Pool, service: Service): boolean {
     const { namespaces = [], namespaceSelectors = [], serviceSelectors } = object.spec?.serviceAllocation ?? {}
     const namespace = namespaceOf(service)
-    const isOfNamespace =
+    const isOfNamespace = site !== undefined ? site === this.#siteOf(service) :
       namespaces.length + namespaceSelectors.length === 0 ||
       namespaces.includes(namespace) ||
       anyMatches(namespaceSelectors, this.#input.namespaceLabels(namespace))
     return isOfNamespace && isChosen(serviceSelectors, service.metadata?.labels)
   }
 
-  #obstacle(service: Service, address: string): string | undefined {
-    const owner = this.#input.reserved.get(address)
+  #obstacle(service: Service, pool: Pool, address: string): string | undefined {
+    const owner = ((pool.site && this.#input.reservedIn?.(pool.site)) || this.#input.reserved).get(address)
     if (owner !== undefined) return `${address} is the address of ${owner}: request another address`
-    for (const other of this.#users.get(address) ?? []) {
+    for (const other of this.#usersOf(pool).get(address) ?? []) {
+      const [own, theirs] = [this.#siteOf(service), this.#siteOf(other)]
+      if (own && theirs && own !== theirs) return `the site ${theirs} has ${address}: request another address`
       const why = other === service ? undefined : whyNotShared(service, other)
       if (why !== undefined) return `the service ${keyOf(other)} has ${address}${why}`
     }
     return undefined
   }
-}
-
-function whyNotShared(one: Service, other: Service): string | undefined {
-  const key = annotationOf(one, 'allow-shared-ip')
-  if (key === '' || key !== annotationOf(other, 'allow-shared-ip'))
-    return ': request another address, or give both the same annotation metallb.io/allow-shared-ip'
-  const portsOf = ({ spec }: Service) =>
-    new Set(spec?.ports?.map(({ protocol = 'TCP', port }) => `${protocol} port ${port}`))
-  const [common] = portsOf(one).intersection(portsOf(other))
-  if (common !== undefined) return ` with ${common}: choose another port or address`
-  const podsOf = (service: Service) =>
-    service.spec?.externalTrafficPolicy === 'Local' ? [namespaceOf(service), service.spec.selector ?? {}] : []
-  if (isEqualJson(podsOf(one), podsOf(other))) return undefined
-  return ': to share it, both need externalTrafficPolicy Cluster, or Local with the same selector'
-}
-
-/** The addresses that a Service requests, or what is wrong with the request. */
-export function askedAddresses(service: Service): string[] | string {
-  const annotated = annotationOf(service, 'loadBalancerIPs')
-  const inSpec = service.spec?.loadBalancerIP ?? ''
-  if (annotated && inSpec && annotated !== inSpec)
-    return 'spec.loadBalancerIP and metallb.io/loadBalancerIPs name different addresses: keep one of them'
-  const text = annotated || inSpec
-  const addresses = text === '' ? [] : text.split(',').map((part) => parseAddress(part.trim()))
-  if (
-    addresses.every((address) => address !== undefined) &&
-    new Set(addresses.map(({ length }) => length)).size === addresses.length
-  )
-    return addresses.map(formatAddress)
-  return `${JSON.stringify(text.slice(0, 100))} cannot be assigned: request one address, or an IPv4 and an IPv6 address separated by a comma`
 }
 
 const allFamilies: Family[] = ['IPv4', 'IPv6']

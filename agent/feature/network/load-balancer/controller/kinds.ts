@@ -1,4 +1,5 @@
 /** MetalLB's kinds and annotations for pools and their advertisements. */
+import { boundSiteLabel } from '../../../../../api/object/site.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -76,4 +77,17 @@ export function annotationOf(
     metadata?.annotations?.[`metallb.universe.tf/${name}`] ??
     ''
   ).trim()
+}
+
+type ServiceAllocation = NonNullable<IPAddressPool['spec']>['serviceAllocation']
+
+/** Reserves a pool for the namespaces that are bound to the site. MetalLB and earlier releases understand it too. */
+export const allocationToSite = (site: string): ServiceAllocation => ({
+  namespaceSelectors: [{ matchLabels: { [boundSiteLabel]: site } }],
+})
+
+export function siteOfPool({ spec }: IPAddressPool): string | undefined {
+  const { namespaces = [], namespaceSelectors = [] } = spec?.serviceAllocation ?? {}
+  const site = namespaceSelectors[0]?.matchLabels?.[boundSiteLabel]
+  return site && namespaces.length === 0 && Bun.deepEquals({ namespaceSelectors }, allocationToSite(site)) ? site : undefined
 }

@@ -40,7 +40,7 @@ export function outcomeAtNodes(service: Service, owners: PortOwners): Outcome {
   })
   const fault = owners.sizeFault(service)
   if (fault) return waiting(waitingReasons.size, fault)
-  const candidates = owners.nodeAddressesOf(service, ({ node }) => isReady(node))
+  const candidates = owners.places.nodeAddressesOf(service, ({ node }) => isReady(node))
   if (candidates.length === 0 && owners.reservations.hosts.length > 0)
     return waiting(
       waitingReasons.node,

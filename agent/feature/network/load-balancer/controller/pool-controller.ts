@@ -1,5 +1,6 @@
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { nodeAddressesBySite, rangesInSite } from './site-pools.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
-import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import {
   configmaps,
   namespaces,
@@ -13,7 +14,7 @@ import { type ControllerDefinition, watch } from '../../../../control/controller
 import type { Informers } from '../../../../control/controller-runtime/informers.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
-import { nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
+import { namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { type Family, familyOfText } from '../../../../network/address/address.ts'
 import {
   isAddressed,
@@ -24,8 +25,7 @@ import {
 } from '../../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf } from '../../../../network/ownership/api-address.ts'
 import { mayUseNodeAddresses } from '../../../../network/ownership/claims.ts'
-import { reportOf } from '../../../../network/ownership/node-report.ts'
-import { planOf } from './advertisement.ts'
+import { planOf, addressKey } from './advertisement.ts'
 import { type Allocation, allocate } from './allocation.ts'
 import { advertisementsRef, bgpAdvertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.ts'
 import { isConcerned, outcomeAtNodes } from './node-addresses.ts'
@@ -77,8 +77,7 @@ export function poolController({ informers, clock }: ControlContext, hasBgp: boo
       told = new Map()
       for (const pool of pools) {
         const counts = countsOf(pool, plan)
-        const silent = plannedOf(pool, plan).find(({ address }) => unheard.has(address))
-        const silence = silent && unheard.get(silent.address)
+        const silence = plannedOf(pool, plan).map(({ address }) => unheard.get(addressKey(pool, address))).find(Boolean)
         const text = JSON.stringify([counts, pool.fault, silence])
         try {
           if (before.get(uidOf(pool.object)) !== text) await tellPool(pool, counts, silence, writer, clock.nowMs())
@@ -103,32 +102,26 @@ function decide(informers: Informers, services: Service[], nodes: Node[], hasBgp
   ]
   const pools = readPools(informers.of(poolsRef).list(), inner)
   const usable = pools.filter(({ isIgnored }) => !isIgnored)
-  // An edge node could take any Service's address away by reporting it as its own.
-  const peers = nodes.filter((node) => !isEdgeNode(node))
-  const ofNodes = new Map(
-    peers.flatMap((node) =>
-      [...(node.status?.addresses ?? []).map(({ address }) => address), ...reportOf(node).addresses].map(
-        (address) => [address, `the node ${nameOf(node)}`] as const,
-      ),
-    ),
-  )
+  const ofNodes = nodeAddressesBySite(nodes)
   const ofApi = apiAddressesOf(informers.of(configmaps).get(apiAddressKey)?.data).map(
     ({ host }) => [host, 'the API'] as const,
   )
   const asksForNode = (service: Service) =>
-    mayUseNodeAddresses(service) && ofNodes.has(service.spec?.loadBalancerIP ?? '')
-  const allocations = allocate({
-    services: usable.length === 0 ? [] : services.filter((service) => mayHavePool(service) && !asksForNode(service)),
-    pools: usable,
-    reserved: new Map([...ofNodes, ...ofApi]),
-    planned: readPlan(informers.of(configmaps).get(planKey)).addresses,
-    namespaceLabels: (name) => informers.of(namespaces).get(name)?.metadata?.labels,
-  })
+    mayUseNodeAddresses(service) && ofNodes(serviceSiteOf(service, (name) => informers.of(namespaces).get(name))).has(service.spec?.loadBalancerIP ?? '')
   const advertisements = informers
     .of(advertisementsRef)
     .list()
     .filter((one) => poolNamespaces.includes(namespaceOf(one)))
   const routed = hasBgp ? poolNamespaces.flatMap((namespace) => informers.of(bgpAdvertisementsRef).list(namespace)) : []
+  const allocations = allocate({
+    services: usable.length === 0 ? [] : services.filter((service) => mayHavePool(service) && !asksForNode(service)),
+    pools: usable,
+    reserved: new Map([...ofNodes(undefined), ...ofApi]),
+    reservedIn: (site) => new Map([...ofNodes(site), ...ofApi]),
+    rangesInSite: rangesInSite(nodes, advertisements, routed),
+    planned: readPlan(informers.of(configmaps).get(planKey)).addresses,
+    namespaceLabels: (name) => informers.of(namespaces).get(name)?.metadata?.labels,
+  })
   return { pools, allocations, ...planOf(allocations, advertisements, nodes, routed) }
 }
 
@@ -139,7 +132,7 @@ function outcomeOf({ spec }: Service, allocation: Allocation, unheard: ReadonlyM
     addresses,
     pool: { name: pool },
   } = allocation
-  const silence = addresses.map((address) => unheard.get(address)).find(Boolean)
+  const silence = addresses.map((address) => unheard.get(addressKey(allocation.pool, address))).find(Boolean)
   if (silence) return { addresses, pool, verdict: { status: 'False', reason: 'NotAnnounced', message: silence } }
   const wantsMore =
     spec?.externalTrafficPolicy === 'Local' ||

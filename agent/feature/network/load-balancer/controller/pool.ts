@@ -9,7 +9,7 @@ import {
   parseCidr,
 } from '../../../../network/address/address.ts'
 import { isAssignable } from '../../../../network/address/private.ts'
-import { type IPAddressPool, poolNamespaces } from './kinds.ts'
+import { type IPAddressPool, poolNamespaces, siteOfPool } from './kinds.ts'
 
 /** An inclusive range of addresses. */
 export interface Range {
@@ -22,6 +22,8 @@ export interface Pool {
   name: string
   object: IPAddressPool
   ranges: Range[]
+  /** It serves only the namespaces that are bound to this site, and may overlap the pools of other sites. */
+  site?: string
   /** What is wrong with the pool, and what to do. */
   fault?: string
   /** The whole pool is ignored. */
@@ -85,12 +87,13 @@ export function readPools(objects: readonly IPAddressPool[], inner: readonly str
   const reserved = inner
     .flatMap((text) => parseRange(text) ?? [])
     .map((range) => ({ range, by: "the cluster's own addresses" }))
-  const taken: Record<Family, typeof reserved> = { IPv4: [], IPv6: [] }
+  const takenBySite = new Map<string | undefined, Record<Family, typeof reserved>>()
   const budget = new WorkBudget(limits)
   const names = new Set<string>()
   return objects.toSorted(byCreation).map((object) => {
     const name = nameOf(object)
-    const pool: Pool = { name, object, ranges: [] }
+    const site = siteOfPool(object)
+    const pool: Pool = { name, object, ranges: [], site }
     if (!poolNamespaces.includes(namespaceOf(object)))
       return {
         ...pool,
@@ -100,19 +103,20 @@ export function readPools(objects: readonly IPAddressPool[], inner: readonly str
     if (names.has(name))
       return { ...pool, isIgnored: true, fault: 'an older pool of another namespace has this name: choose another' }
     names.add(name)
+    const taken = takenBySite.getOrInsert(site, { IPv4: [], IPv6: [] })
+    const rivals = site === undefined ? [...takenBySite.values()] : [taken, takenBySite.get(undefined) ?? taken]
     for (const text of object.spec?.addresses ?? []) {
       const refusal = budget.charge(object, 1)
       // The earlier ranges stay in use, so that their Services keep their addresses.
       if (refusal) return { ...pool, fault: refusal.message }
       const range = parseRange(text)
-      const sorted = range ? taken[range.family] : []
-      const at = range ? positionOf(sorted, range) : 0
-      const other = range && [...reserved, ...sorted.slice(at, at + 1)].find((one) => overlap(one.range, range))
+      const next = range ? rivals.flatMap(({ [range.family]: sorted }) => sorted[positionOf(sorted, range)] ?? []) : []
+      const other = range && [...reserved, ...next].find((one) => overlap(one.range, range))
       if (range === undefined) pool.fault ??= noRange(text)
       else if (other) pool.fault ??= `${text.trim()} overlaps ${other.by} and is ignored: choose other addresses`
       else {
         pool.ranges.push(range)
-        sorted.splice(at, 0, { range, by: `the pool ${name}` })
+        taken[range.family].splice(positionOf(taken[range.family], range), 0, { range, by: `the pool ${name}` })
       }
     }
     if (pool.ranges.length === 0) pool.fault ??= 'it has no addresses: name some in spec.addresses'

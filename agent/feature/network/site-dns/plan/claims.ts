@@ -35,9 +35,9 @@ export interface Claim {
 }
 
 /** The oldest claim comes first. */
-export function claimsIn(objects: ClaimingObjects, site: SiteAddresses): Claim[] {
+export function claimsIn(objects: ClaimingObjects, addressesFor: (object: KubernetesObject) => SiteAddresses): Claim[] {
   const gatewayTargets = (gateway: Gateway) =>
-    annotatedTargets(gateway) ?? site.choose(gateway.status?.addresses?.map(({ value }) => value) ?? [])
+    annotatedTargets(gateway) ?? addressesFor(gateway).choose(gateway.status?.addresses?.map(({ value }) => value) ?? [])
   const routeClaims = (route: Route): Claim[] => {
     const attached = attachmentsOf(route, objects)
     const targetsOf = (name: string) => {
@@ -54,14 +54,14 @@ export function claimsIn(objects: ClaimingObjects, site: SiteAddresses): Claim[]
   return [
     ...objects
       .list(services)
-      .flatMap((one) => claimsOf(one, [], () => annotatedTargets(one) ?? serviceTargets(one, site))),
+      .flatMap((one) => claimsOf(one, [], () => annotatedTargets(one) ?? serviceTargets(one, addressesFor(one)))),
     ...objects
       .list(ingresses)
       .flatMap((one) =>
-        claimsOf(one, ingressHosts(one), () => annotatedTargets(one) ?? site.choose(statusTargets(one))),
+        claimsOf(one, ingressHosts(one), () => annotatedTargets(one) ?? addressesFor(one).choose(statusTargets(one))),
       ),
     ...ourIngressRoutes(objects).flatMap((one) =>
-      claimsOf(one, claimedHosts(one), () => annotatedTargets(one) ?? site.ofProxy()),
+      claimsOf(one, claimedHosts(one), () => annotatedTargets(one) ?? addressesFor(one).ofProxy()),
     ),
     ...objects.list(gateways).flatMap((one) => claimsOf(one, [], () => gatewayTargets(one))),
     ...routeKinds.flatMap((kind) => objects.list(kind)).flatMap(routeClaims),

@@ -1,3 +1,4 @@
+import { bindingLabels } from '../../../../../api/object/site.ts'
 import { expect, test } from 'bun:test'
 import { closeMemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
 import { claimRecordOf, hostClaimsAnnotation } from '../../../../../api/object/host-claims.ts'
@@ -192,4 +193,14 @@ test('the advice has the whole list, because a shorter list would delete records
 test('one namespace cannot fill the zone', () => {
   const many = Array.from({ length: 510 }, (_, index) => ingress(`a/h${index}`, `h${index}.z.test`))
   expect(plan([...many, ingress('b/web', 'web.z.test')]).records.slice(500)).toEqual(['web.z.test 10.0.0.2'])
+})
+
+test('sites with bound namespaces each get the same names with their own addresses', () => {
+  const objects = ['shop', 'depot'].flatMap((site, index) => [
+    { kind: 'Namespace', metadata: { name: site, labels: bindingLabels(site) } },
+    ingress(`${site}/till`, 'till.z.test', [`192.168.${index + 1}.2`]),
+    service(`${site}/db`, { hostname: 'db.z.test' }, [`192.168.${index + 1}.2`]),
+  ])
+  expect(plan(objects, { site: 'depot' })).toMatchObject({ records: ['till.z.test 192.168.2.2', 'db.z.test 192.168.2.2'], reasons: '' })
+  expect(plan(objects, { site: 'hub' }).records).toEqual([])
 })

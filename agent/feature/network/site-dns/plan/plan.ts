@@ -1,4 +1,5 @@
 /** Decides which object gets each name of a zone, and with which targets. Pure. */
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { externalDnsAnnotation } from '../../../../../api/object/host-claims.ts'
 import { shortened } from '../../../../../api/object/short-text.ts'
 import { parseDuration } from '../../../../../api/schema/form.ts'
@@ -6,7 +7,7 @@ import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { printableName } from '../../../../../mesh/logger/printable.ts'
 import { formatAddress, parseAddress } from '../../../../network/address/address.ts'
 import { isHostName, plainName } from '../../../../network/address/host-name.ts'
-import { type ClaimingObjects, HostOwners, widerHosts } from '../../ingress/index.ts'
+import { type ClaimingObjects, HostOwners, widerHosts, routeSiteOf, seenFrom } from '../../ingress/index.ts'
 import { localZone, type NameReport } from '../shared/report.ts'
 import { type Claim, claimsIn } from './claims.ts'
 import { isInZone, isNameOrWildcard, type ZoneSettings } from './settings.ts'
@@ -39,11 +40,17 @@ const resourceOf = (claim: Claim) =>
   `${claim.object.kind?.toLowerCase()}/${namespaceOf(claim)}/${claim.object.metadata!.name}`
 
 /** @param siteZones all zones of the site. A name belongs to the longest one that contains it. */
-export function planZone(objects: ClaimingObjects, settings: ZoneSettings, siteZones: readonly string[]): ZonePlan {
+export function planZone(all: ClaimingObjects, settings: ZoneSettings, siteZones: readonly string[]): ZonePlan {
   const { zone, site, addresses } = settings
   const longer = siteZones.filter((other) => other.length > zone.length)
-  const claims = claimsIn(objects, new SiteAddresses(objects, site, addresses)).filter(
-    ({ name }) => isInZone(name, zone) && !longer.some((other) => isInZone(name, other)),
+  // Other scopes are for clients outside the site, for whom a name has one owner in the whole cluster.
+  const isForSite = addresses === 'site'
+  const objects = isForSite ? seenFrom(site, all) : all
+  const bySite = new Map<string | undefined, SiteAddresses>()
+  const addressesFor = (object: KubernetesObject): SiteAddresses =>
+    bySite.getOrInsertComputed(routeSiteOf(all, object), (bound) => new SiteAddresses(all, site, addresses, bound))
+  const claims = claimsIn(objects, addressesFor).filter(
+    ({ name, object }) => (!isForSite || (routeSiteOf(all, object) ?? site) === site) && isInZone(name, zone) && !longer.some((other) => isInZone(name, other)),
   )
   const owners = new HostOwners(objects)
   const winners = new Map<string, Claim>()

@@ -8,7 +8,7 @@ import { type Candidate, isOnNetwork, planName, readPlan } from '../../../../net
 import { statusAddresses } from '../../../../network/ownership/claims.ts'
 import { proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
 import { reportOf } from '../../../../network/ownership/node-report.ts'
-import type { ClaimingObjects } from '../../ingress/index.ts'
+import { type ClaimingObjects, proxyServiceName } from '../../ingress/index.ts'
 
 const isReady = ({ status }: Node) =>
   status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
@@ -30,17 +30,24 @@ export class SiteAddresses {
   /** The pool addresses of the ingress proxy. */
   readonly #ofProxyPool: string[]
 
-  /** @param scope the zone's setting `addresses` */
-  constructor(objects: ClaimingObjects, site: string, scope: string) {
+  /**
+   * @param scope the zone's setting `addresses`
+   * @param boundSite for objects whose namespace is bound to that site
+   */
+  constructor(objects: ClaimingObjects, site: string, scope: string, boundSite?: string) {
     this.#scope = scope
     const place = (address: string, node: Node) => (siteOf(node) === site ? this.#here : this.#elsewhere).add(address)
     // An edge node must not be able to put an address into other namespaces' records.
-    const peers = objects.list(nodes).filter((node) => !isEdgeNode(node))
+    const peers = objects.list(nodes).filter((node) => (boundSite ? siteOf(node) === boundSite : !isEdgeNode(node)))
     for (const node of peers) for (const address of addressesOf(node)) place(address, node)
     for (const node of objects.list(nodes).filter(isEdgeNode))
       for (const address of addressesOf(node)) this.#elsewhere.add(address)
     const plan = readPlan(objects.get(configmaps, `kube-system/${planName}`))
-    for (const { address, group } of plan.addresses) {
+    for (const { address, group, site: only } of plan.addresses) {
+      if (only && only !== site) {
+        this.#elsewhere.add(address)
+        continue
+      }
       const announcers = plan.groups[group]!.flatMap(({ node: name, devices }: Candidate) => {
         const node = objects.get(nodes, name)
         // The networks that an edge node reports count only in its own site.
@@ -52,7 +59,7 @@ export class SiteAddresses {
     const ready = peers.filter(isReady)
     this.#ofNodes = ready.flatMap(addressesOf)
     this.#ofProxies = ready.filter((node) => proxyStateOf(node).ports.length > 0).flatMap(addressesOf)
-    this.#ofProxyPool = statusAddresses(objects.get(services, 'kube-system/skein-ingress') ?? {})
+    this.#ofProxyPool = statusAddresses(objects.get(services, `kube-system/${proxyServiceName(boundSite)}`) ?? {})
   }
 
   /** The site's own addresses. If there are none, all but the private addresses of other sites. */

@@ -1,0 +1,46 @@
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { Objects, PlanInput } from '../model/plan-input.ts'
+import { routeSiteOf, seenFrom, sitesWithRoutes } from '../model/site-view.ts'
+import { createPlan, type Plan } from './plan.ts'
+
+export interface SitePlan {
+  /** Undefined for the routes that all nodes serve. */
+  site: string | undefined
+  plan: Plan
+  /** Whether this plan decides the object's status. */
+  covers(object: KubernetesObject): boolean
+}
+
+/** The plan that this node serves. The plans of other sites are made only when statuses are needed. */
+export class SitePlans {
+  readonly own: Plan
+  readonly #plans = new Map<string | undefined, Plan>()
+  readonly #sites: Set<string | undefined>
+  readonly #objects: Objects
+  readonly #facts: PlanInput
+  /** `Plan.used` of all plans so far. */
+  readonly used = new Set<string>()
+
+  constructor(objects: Objects, facts: PlanInput) {
+    this.#objects = objects
+    this.#facts = facts
+    this.#sites = new Set([undefined, ...sitesWithRoutes(objects)])
+    const site = siteOf(objects.get(nodes, facts.nodeName))
+    this.own = this.#planOf(this.#sites.has(site) ? site : undefined)
+  }
+
+  *[Symbol.iterator](): Generator<SitePlan> {
+    for (const site of this.#sites)
+      yield { site, plan: this.#planOf(site), covers: (object) => routeSiteOf(this.#objects, object) === site }
+  }
+
+  #planOf(site: string | undefined): Plan {
+    return this.#plans.getOrInsertComputed(site, () => {
+      const plan = createPlan(seenFrom(site, this.#objects), this.#facts)
+      for (const key of plan.used) this.used.add(key)
+      return plan
+    })
+  }
+}
