@@ -10,7 +10,7 @@ const kinds = [volumeSnapshots, snapshotContents, snapshotClasses, replicatedVol
 export const controllers: ControllerFactory[] = [
   whenServed(kinds, async (context) => {
     const { bindingController } = await import('./binding-controller.ts')
-    return new Controller(siteVolumeContext(context), bindingController(context))
+    return new Controller(context, bindingController(context))
   }),
   whenServed(kinds, async (context) => {
     const { contentController } = await import('./content-controller.ts')
