@@ -26,7 +26,8 @@ export const quorumLost = defineWarning(
     severity: 'critical',
     scope: 'cluster',
     summary: 'Too few voters are reachable, so nothing can be written.',
-    remedy: 'Bring the voters back. If they are lost permanently, see skein recover.',
+    remedy:
+      'Bring the voters back. If they are lost permanently, see skein recover. Never recover a site that is only cut off; see skein site takeover.',
   },
   (voters: number, unreachable: readonly string[]) => ({
     subject: subjectOf(unreachable),

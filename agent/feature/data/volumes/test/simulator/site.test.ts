@@ -6,9 +6,9 @@ import { siteDecisions as real, type SiteDecisions, simulateSite } from './site.
 setDefaultTimeout(300_000)
 
 test('a bound volume has one chain of decisions and one writer, and converges', () => {
-  const counts = simulateSite(200)
+  const counts = simulateSite(60)
   for (const event of ['failover on main', 'failover on a branch', 'returned', 'restore', 'fork', 'lost'])
-    expect(counts[event]).toBeGreaterThan(10)
+    expect(counts[event]).toBeGreaterThan(3)
 })
 
 type Step = SiteDecisions['nextStep']

@@ -46,6 +46,7 @@ export class SiteSimulation {
     const parts = [...loops, () => this.#control('office')].map((loop) => ({ loop, task: loop(), speed: 1 }))
     for (let round = 0; round < faultyRounds + healedRounds; round++, this.#nowMs += roundMs) {
       this.#isHealed = round >= faultyRounds
+      if (random.chance(force === 'lost' ? 0.1 : 0.005)) for (const name of servers) this.#cuts.add(`${name}>main`)
       if (this.#isHealed || random.chance(0.03)) this.#cuts.clear()
       else if (random.chance(0.15))
         this.#cuts.add(random.sample([random.pick([...servers, 'office']), random.pick(['main', 'log'])], 2).join('>'))
