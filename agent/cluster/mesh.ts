@@ -35,6 +35,8 @@ export class Mesh extends NodeMesh {
   rejoins: GuestService | undefined
   /** Serves the clients of `skein connect`. */
   userGuests: GuestService | undefined
+  /** On the leader: the edge nodes that have just failed a probe. */
+  failedEdges: () => readonly PeerKey[] = () => []
   /** On the leader: when each edge node was last known to work (`clock.monotonicMs()`). */
   edgesAlive: () => ReadonlyMap<PeerKey, number> = () => new Map()
   /** Whether this neighbour's host is silent, and the router has responded ever since that contact (`performance.now()`). */

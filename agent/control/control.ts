@@ -25,6 +25,7 @@ export interface ControlOptions {
   authority?: ClusterAuthority
   /** When each node's worker was last heard of over the mesh, by its name (`clock.monotonicMs()`). Absent: Leases tell. */
   heard?: () => ReadonlyMap<string, number>
+  hasFailedProbe?: ControlContext['hasFailedProbe']
   /** Absent: each Node Lease is renewed by a write of its own. */
   liveness?: Liveness
   /** See ControlContext. Absent: there is no other build. */
@@ -84,6 +85,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
   const informers = new Informers(client.as('system:kube-controller-manager'), log, random)
   const events = new EventRecorder(client.as('system:kube-controller-manager'), clock, log)
   const context: ControlContext = { client, informers, events, clock, log, random, heard, readyForCustomObjects }
+  context.hasFailedProbe = options.hasFailedProbe
   context.allowsCustomObjects = options.allowsCustomObjects
   context.siteLogs = options.siteLogs
   context.checkCredential = options.checkCredential

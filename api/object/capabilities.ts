@@ -9,7 +9,7 @@ export const capabilitiesAnnotation = 'skein.local/capabilities'
 const onEdgeNodes = {
   autonomy: 'none',
   'backup-volumes': 'published',
-  failover: 'none',
+  failover: 'published',
   ingress: 'all',
   'load-balancer': 'published',
   'volume-holder': 'none',

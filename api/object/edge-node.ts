@@ -8,6 +8,15 @@ export const edgeTaint = { key: edgeLabel, value: 'true', effect: 'NoSchedule' }
 export const ingressNamespacesAnnotation = 'skein.local/ingress-namespaces'
 /** On a Node: the namespaces in which this edge node may create mirror pods. */
 export const mirrorNamespacesAnnotation = 'skein.local/mirror-namespaces'
+/**
+ * On a Node: the edge nodes among its neighbours that are silent. Edge nodes write it too, so it is kept apart from the
+ * reports about full peers, which fencing, branches and earlier releases trust.
+ */
+export const silentEdgesAnnotation = 'skein.local/silent-edge-nodes'
+
+export function silentEdgesOf(node: KubernetesObject | undefined): string[] {
+  return node?.metadata?.annotations?.[silentEdgesAnnotation]?.split(',').filter(Boolean) ?? []
+}
 
 const nodePrefix = 'system:node:'
 const nodesGroup = 'system:nodes'

@@ -22,6 +22,9 @@ const allowed = {
   purposes: [
     'api-tls',
     'bandwidth-use',
+    'edge-image-blob',
+    'edge-image-holders',
+    'edge-image-query',
     'evidence-keep',
     'kubelet-tls',
     'lock-recovery-key',
@@ -69,7 +72,8 @@ describe('an edge node behind NAT', () => {
   beforeAll(async () => {
     lab = await Lab.forTest('edge')
     peer = await lab.publicServer('hub', 1, { images: ['busybox'] })
-    ;({ server: edge, router } = await lab.siteServer('till', 2, 'plain', { images: ['busybox'] }))
+    // Its pods get their image from the peer.
+    ;({ server: edge, router } = await lab.siteServer('till', 2, 'plain', { images: [] }))
     await mkdir(destination())
     await peer.up(['--snapshots', destination()])
     await edge.start(['--join', await peer.token('--edge')])

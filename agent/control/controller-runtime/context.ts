@@ -18,6 +18,8 @@ export interface ControlContext {
   random: () => number
   /** When this leader last heard from each node over the mesh (`clock.monotonicMs()`), by node name. */
   heard: () => ReadonlyMap<string, number>
+  /** Whether this edge node has just failed a full peer's probe, and no other peer hears it. */
+  hasFailedProbe?: (node: string) => boolean
   /**
    * Ensures that no node runs a release that would damage custom resources. Otherwise returns a message with the nodes
    * and the remedy.

@@ -77,6 +77,7 @@ export async function start(node: Needs): Promise<Started> {
         clusterCaPem,
         authority,
         heard,
+        hasFailedProbe: (name) => mesh.failedEdges().some((key) => mesh.nameOf(key) === name),
         liveness: {
           writer: new LivenessWriter(localApi.registry, term),
           isSupported: () => mesh.membership?.isQuiet === true,

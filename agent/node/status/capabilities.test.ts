@@ -15,7 +15,7 @@ const { features } = nodeFeatures
 /** The annotations as release 0.4.0 stores them. */
 const stored = {
   peer: 'autonomy=ok,backup-volumes=ok,failover=ok,ingress=ok,load-balancer=ok,volume-holder=ok',
-  edge: 'backup-volumes=ok,ingress=ok,load-balancer=ok',
+  edge: 'backup-volumes=ok,failover=ok,ingress=ok,load-balancer=ok',
 }
 const nodeOf = (role: Role, text: string, more = {}): Node => ({
   metadata: {

@@ -26,7 +26,7 @@ export interface RuntimeOptions {
   cniConfiguration: string
   runtimeHandlers?: readonly RuntimeHandler[]
   /** Present if images are shared with other nodes. */
-  imagePeers?: object
+  imagePeers?: { onlyReceives?: boolean }
   clock: Clock
   /** Ends the wait for the runtime's first answer. */
   signal?: AbortSignal
@@ -95,7 +95,7 @@ export async function openRuntime(
     log,
     cniConfiguration: options.cniConfiguration,
     handlers: options.runtimeHandlers,
-    sharesImages: options.imagePeers !== undefined,
+    sharesImages: options.imagePeers !== undefined && !options.imagePeers.onlyReceives,
     pauseImage: pauseImageName,
   }).catch(async (error: unknown) => {
     await registry.stop()

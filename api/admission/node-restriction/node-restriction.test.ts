@@ -66,6 +66,7 @@ test.each<[string, object, Who]>([
   ['shop/status', label('skein.local/site'), 'kubelet'],
   ['shop/status', annotation('skein.local/ingress-namespaces'), 'neither'],
   ['shop', annotation('skein.local/silent-neighbours'), 'neither'],
+  ['shop', annotation('skein.local/silent-edge-nodes'), 'edge'],
   ['shop', annotation('skein.local/dns-port'), 'edge'],
   ['shop', annotation('skein.local/capabilities'), 'edge'],
   ['shop', annotation('skein.local/networks'), 'edge'],

@@ -1,6 +1,6 @@
 import { managedAttachAnnotation } from '../../object/attached-volume.ts'
 import { capabilitiesAnnotation } from '../../object/capabilities.ts'
-import { type EdgeIdentity, edgeLabel, edgeTaint } from '../../object/edge-node.ts'
+import { type EdgeIdentity, edgeLabel, edgeTaint, silentEdgesAnnotation } from '../../object/edge-node.ts'
 import { isEqualJson } from '../../object/json-value.ts'
 import type { Node } from '../../schema/generated/types/core-v1.ts'
 import { changedKeys, changedMetadata, mayNotModify, type NodeWrite, type Restriction } from './node-write.ts'
@@ -17,11 +17,11 @@ const kubeletLabels = new Set([
   'topology.kubernetes.io/zone',
 ])
 
-/** The leader reads these for every pool address. */
-const shortAnnotations = [capabilitiesAnnotation, 'skein.local/networks']
+/** The leader reads these for every pool address or verdict. */
+const shortAnnotations = [capabilitiesAnnotation, 'skein.local/networks', silentEdgesAnnotation]
 const maxShortLength = 2048
 
-/** These describe only the node itself. Others would attract traffic or volumes, or report neighbours as dead. */
+/** These describe the node itself, or are verified. Others would attract traffic or volumes, or report full peers as dead. */
 const edgeAnnotations = new Set([
   'skein.local/shared-flags',
   'skein.local/api-port',

@@ -1,3 +1,4 @@
+import { silentEdgesOf } from '../../../../api/object/edge-node.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { nodeLeaseNamespace } from '../../../../api/object/node-lease.ts'
 import { silentNeighboursOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
@@ -67,6 +68,7 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
         },
         updated: (previous, node) => {
           const reported = observations.updated(previous as Node, node as Node, clock.monotonicMs())
+          reported.push(...silentEdgesOf(node))
           return isOther(previous as Node, node as Node) ? [nameOf(node), ...reported] : reported
         },
         deleted: (node) => {

@@ -12,6 +12,8 @@ const healthy = {
   silentMs: 0,
   backMs: Infinity,
   reports: new Map(),
+  edgeReports: [],
+  hasFailedProbe: false,
 }
 const reporting = (ageMs: number, ...names: string[]): Facts => ({
   reports: new Map(names.map((name) => [name, ageMs])),
@@ -71,4 +73,42 @@ test.each<[string, Facts[], Verdict | undefined]>([
 test('without fast failover, a node keeps its grace period', () => {
   expect(verdictFor([silent, fresh], false)).toBeUndefined()
   expect(verdictFor([{ silentMs: 50_000 }, old], false)).toBe('dead')
+})
+
+const accuser: Facts = { isEdge: true, edgeReports: ['a'] }
+const probed: Facts = { isEdge: true, hasFailedProbe: true, silentMs: 25_000 }
+
+test.each<[string, Facts[], Verdict | undefined]>([
+  ['confirmed by a probe', [probed, accuser], 'dead'],
+  ['withdrawn', [probed, { isEdge: true }], undefined],
+  ['the node has written since the probe', [{ ...probed, silentMs: 0 }, accuser], undefined],
+  ['the node changes its uplink', [{ isEdge: true, silentMs: 49_000 }, accuser], undefined],
+  ['about a full peer', [{ ...probed, isEdge: false }, accuser], undefined],
+  ['about a full peer that is long silent', [{ silentMs: 600_000 }, accuser], undefined],
+  [
+    'from before a cut',
+    [
+      { isEdge: true, silentMs: 50_000 },
+      { ...accuser, silentMs: 40_000 },
+    ],
+    'cut-off',
+  ],
+  [
+    'just after a cut',
+    [
+      { ...judged('cut-off'), isEdge: true },
+      { ...accuser, backMs: 30_000 },
+    ],
+    'cut-off',
+  ],
+  [
+    'upheld after a cut',
+    [
+      { ...judged('cut-off'), isEdge: true },
+      { ...accuser, backMs: 50_000 },
+    ],
+    'dead',
+  ],
+])("an edge node's report: %s", (_, facts, verdict) => {
+  expect<unknown>(verdictFor(facts)).toBe(verdict)
 })

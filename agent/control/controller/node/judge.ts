@@ -16,6 +16,10 @@ export interface NodeEvidence {
   backMs: number
   /** The neighbours that it reports as silent, each with the age of that report. */
   reports: ReadonlyMap<string, number>
+  /** The edge nodes that it reports as silent. An edge node may lie here. */
+  edgeReports: readonly string[]
+  /** It is an edge node that has just failed the probe of every full peer that heard it. */
+  hasFailedProbe: boolean
 }
 
 export interface JudgeRules {
@@ -41,14 +45,22 @@ export function judge(node: NodeEvidence, others: readonly NodeEvidence[], rules
   const isOverdue = node.silentMs >= gracePeriodMs
   const heard = others.filter(({ isUnknown, silentMs }) => !isUnknown && silentMs < unheardMs)
   if ((rules.isFast || isOverdue) && isFreshlyReported(node, others, heard)) return 'dead'
+  if (node.isEdge && isDeadEdge(node, heard, rules)) return 'dead'
   if (!isOverdue && standing === undefined) return undefined
   if (isOverdue && heard.some((other) => other.reports.has(node.name) && isSteady(other))) return 'dead'
-  // The site is back without this node, and nobody can tell why: edge nodes do not report their neighbours.
+  // The site is back without this node, and a report may never come: edge nodes do not report full peers.
   const isUnwatched = node.isEdge || heard.every(({ isEdge }) => isEdge)
   if (isOverdue && isUnwatched && standing !== 'dead' && heard.some(isSettled)) return undefined
   if (standing === 'lost') return 'lost'
   if (standing === 'cut-off' || heard.length === 0) return rules.isLost ? 'lost' : 'cut-off'
   return standing
+}
+
+/** A report only explains a silence that full peers have observed themselves. */
+function isDeadEdge(node: NodeEvidence, heard: readonly NodeEvidence[], { isFast }: JudgeRules): boolean {
+  const reporters = heard.filter(({ edgeReports }) => edgeReports.includes(node.name))
+  if (node.silentMs >= gracePeriodMs) return reporters.some(isSettled)
+  return isFast && node.hasFailedProbe && node.silentMs >= refutingMs && reporters.length > 0
 }
 
 function isFreshlyReported(

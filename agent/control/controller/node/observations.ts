@@ -1,4 +1,4 @@
-import { edgeLabel } from '../../../../api/object/edge-node.ts'
+import { edgeLabel, silentEdgesOf } from '../../../../api/object/edge-node.ts'
 import { silentNeighboursOf, verdictOf } from '../../../../api/object/site.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
@@ -62,6 +62,8 @@ export class NodeObservations {
       wasHeard: signMs !== never,
       silentMs: nowMs - Math.max(signMs, observed.addedMs),
       backMs: nowMs - observed.returnedMs,
+      edgeReports: silentEdgesOf(node),
+      hasFailedProbe: false,
       reports: new Map([...observed.reportedMs].map(([other, atMs]) => [other, nowMs - atMs])),
     }
   }

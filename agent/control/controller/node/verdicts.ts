@@ -36,7 +36,11 @@ export async function judgeNode(
   const evidence = observations.evidence(node, heard, nowMs)
   if (!evidence) return undefined
   const others = othersInSite(context, node).flatMap((other) => observations.evidence(other, heard, nowMs) ?? [])
-  const isReported = others.some(({ reports }) => (reports.get(evidence.name) ?? freshReportMs) < freshReportMs)
+  const isSuspectEdge =
+    evidence.isEdge && !evidence.verdict && others.some(({ edgeReports }) => edgeReports.includes(evidence.name))
+  evidence.hasFailedProbe = isSuspectEdge && context.hasFailedProbe?.(evidence.name) === true
+  const isReported =
+    isSuspectEdge || others.some(({ reports }) => (reports.get(evidence.name) ?? freshReportMs) < freshReportMs)
   const isFast =
     isReported &&
     (failoverSettings(informers.of(configmaps).get(failoverConfigMapKey)).isEnabled ||

@@ -5,7 +5,7 @@ import { findImage } from '../../../worker/image/listing.ts'
 import { listImagesCall, removeImagesCall } from '../../../worker/rpc.ts'
 import type { ImageTask, TaskResult } from './rpc.ts'
 
-/** An edge node does not run this feature, but its worker lists and removes images. Never rejects. */
+/** An edge node runs no image tasks, but its worker lists and removes images. Never rejects. */
 export async function runOnEdge(
   peers: Peers,
   node: string,

@@ -10,5 +10,8 @@ export const images = defineFeature({
   ],
   warnings: () => [import('../../../worker/image/sharing/warnings.ts')],
   load: () => import('./start.ts'),
-  edge: { note: 'Neither shares images nor gets them from other nodes.' },
+  edge: {
+    note: 'Gets the images of its own pods from full peers, and sends none.',
+    load: () => import('./edge-start.ts'),
+  },
 })

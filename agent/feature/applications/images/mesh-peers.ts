@@ -1,16 +1,25 @@
 import { siteOf } from '../../../../api/object/site.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { MetricSample } from '../../../../api/server/metrics.ts'
 import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
+import { counter } from '../../../framework/metrics.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import type { BlobRequest, ImageOffer, ImagePeers, ImageQuery } from '../../../worker/image/sharing/peers.ts'
 import { maxListedImages } from '../../../worker/node/listed-images.ts'
-import { blobCall, queryCall } from './peer-rpc.ts'
+import { blobCall, type Holders, queryCall } from './peer-rpc.ts'
 
 const maxRemoteHolders = 8
+
+interface OtherNode {
+  name: string
+  node?: Node
+  isNeighbour: boolean
+}
 
 /** Finds images through the Nodes' status, which every node already has, and fetches them over the mesh. */
 export class MeshPeers implements ImagePeers {
   readonly receivedBytes = { neighbour: 0, remote: 0 }
+  protected readonly calls = { query: queryCall, blob: blobCall }
   readonly #peers: Peers
   readonly #bulkTunnels: Tunnels
   readonly #nodes: () => Promise<Node[]>
@@ -22,34 +31,32 @@ export class MeshPeers implements ImagePeers {
     this.#nodes = nodes
   }
 
+  get metrics(): MetricSample[] {
+    return Object.entries(this.receivedBytes).map(([source, bytes]) =>
+      counter(
+        'skein_images_peer_received_bytes_total',
+        'Image bytes received from neighbours and from remote sites.',
+        bytes,
+        { source },
+      ),
+    )
+  }
+
   async neighbours(): Promise<string[]> {
     return (await this.#others()).filter(({ isNeighbour }) => isNeighbour).map(({ name }) => name)
   }
 
-  async remoteHolders(image: string): Promise<{ nodes: string[]; version: string }> {
-    const candidates = (await this.#others()).flatMap(({ name, node, isNeighbour }) => {
-      const images = node?.status?.images ?? []
-      const listed = images.find(({ names }) => names?.includes(image))
-      if (isNeighbour || (!listed && images.length < maxListedImages)) return []
-      // A full list hides changes, so the node is asked again after an hour.
-      const version = listed?.names?.join() ?? `${name} ${Math.floor(Date.now() / 3600_000)}`
-      return { name, isListed: listed !== undefined, version: `${node?.status?.nodeInfo?.architecture} ${version}` }
-    })
-    // Each version and architecture of the image gets a place before any gets a second one.
-    const chosen = [...Map.groupBy(candidates, ({ version }) => version).values()]
-      .flatMap((group) => group.map((one, place) => ({ ...one, place: one.isListed ? place : maxRemoteHolders })))
-      .sort((a, b) => a.place - b.place)
-      .slice(0, maxRemoteHolders)
-    return { nodes: chosen.map(({ name }) => name), version: Bun.hash(JSON.stringify(chosen)).toString(36) }
+  async remoteHolders(image: string): Promise<Holders> {
+    return holdersAmong(await this.#others(), image)
   }
 
   async query(node: string, query: ImageQuery): Promise<ImageOffer> {
-    return queryCall.ask(this.#peers.tunnels, this.#keyOf(node), query)
+    return this.calls.query.ask(this.#peers.tunnels, this.#keyOf(node), query)
   }
 
   async *read(node: string, request: BlobRequest): AsyncGenerator<Uint8Array> {
     const source = (await this.neighbours()).includes(node) ? 'neighbour' : 'remote'
-    for await (const chunk of blobCall.askBytes(this.#bulkTunnels, this.#keyOf(node), request)) {
+    for await (const chunk of this.calls.blob.askBytes(this.#bulkTunnels, this.#keyOf(node), request)) {
       this.receivedBytes[source] += chunk.length
       yield chunk
     }
@@ -61,7 +68,7 @@ export class MeshPeers implements ImagePeers {
     return member.key
   }
 
-  async #others(): Promise<{ name: string; node?: Node; isNeighbour: boolean }[]> {
+  async #others(): Promise<OtherNode[]> {
     const { links } = this.#peers
     const members = linkedMembers(this.#peers)
     if (members.length < 2) return []
@@ -76,4 +83,22 @@ export class MeshPeers implements ImagePeers {
         return { name, node, isNeighbour: ownSite && siteOf(node) ? siteOf(node) === ownSite : local.has(key) }
       })
   }
+}
+
+/** Chooses the nodes of other sites to ask for an image. */
+export function holdersAmong(others: readonly OtherNode[], image: string): Holders {
+  const candidates = others.flatMap(({ name, node, isNeighbour }) => {
+    const images = node?.status?.images ?? []
+    const listed = images.find(({ names }) => names?.includes(image))
+    if (isNeighbour || (!listed && images.length < maxListedImages)) return []
+    // A full list hides changes, so the node is asked again after an hour.
+    const version = listed?.names?.join() ?? `${name} ${Math.floor(Date.now() / 3600_000)}`
+    return { name, isListed: listed !== undefined, version: `${node?.status?.nodeInfo?.architecture} ${version}` }
+  })
+  // Each version and architecture of the image gets a place before any gets a second one.
+  const chosen = [...Map.groupBy(candidates, ({ version }) => version).values()]
+    .flatMap((group) => group.map((one, place) => ({ ...one, place: one.isListed ? place : maxRemoteHolders })))
+    .sort((a, b) => a.place - b.place)
+    .slice(0, maxRemoteHolders)
+  return { nodes: chosen.map(({ name }) => name), version: Bun.hash(JSON.stringify(chosen)).toString(36) }
 }

@@ -1,4 +1,5 @@
 import type { ClientFactory } from '../../../../api/client/site-switch.ts'
+import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
@@ -14,8 +15,9 @@ import { counter, gauge } from '../../../framework/metrics.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
 import type { ImageSharing } from '../../../worker/image/sharing/image-sharing.ts'
-import type { ImagePeers } from '../../../worker/image/sharing/peers.ts'
+import type { BlobRequest, ImagePeers } from '../../../worker/image/sharing/peers.ts'
 import type { Worker } from '../../../worker/worker-options.ts'
+import { serveEdgeNodes } from './edge-serve.ts'
 import { runOnEdge } from './edge-task.ts'
 import type { imageFlags } from './flags.ts'
 import { MeshPeers } from './mesh-peers.ts'
@@ -28,6 +30,7 @@ interface Needs {
   assignment: NodeAssignment
   mesh: Mesh
   cluster: OpenCluster
+  localApi: LocalApi
   siteClient: ClientFactory
   attribution: TrafficAttribution
   signal: AbortSignal
@@ -59,13 +62,22 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   let sentBytes = 0
 
   queryCall.serve(tunnels, async (query) => shared().offer(query))
-  blobCall.serveBytes(bulkTunnels, async function* ({ digest, offset, isBackground }, peer) {
+  async function* send({ digest, offset, isBackground }: BlobRequest, peer: string): AsyncGenerator<Uint8Array> {
     for await (const chunk of shared().store.read(digest, offset)) {
       if (isBackground && !bulk.isInHours && bulk.policy?.isRemotePeer(peer))
         fail('its site is outside its hours for bulk transfers: try later, or use "skein images pull --now"')
       sentBytes += chunk.length
       yield chunk
     }
+  }
+  blobCall.serveBytes(bulkTunnels, send)
+  serveEdgeNodes({
+    peers,
+    bulkTunnels,
+    shared,
+    send,
+    view: () => node.localApi.registry.view(),
+    edgeName: (key) => node.cluster.membership.edge(key)?.name ?? fail('this edge node was removed from the cluster'),
   })
   peerTaskCall.serveBytes(tunnels, (task) => withHeartbeats(tasks.run(taskField(task, ''))))
 
@@ -81,14 +93,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     },
     warnings: () => sharing?.warnings ?? [],
     metrics: () => [
-      ...Object.entries(meshPeers.receivedBytes).map(([source, bytes]) =>
-        counter(
-          'skein_images_peer_received_bytes_total',
-          'Image bytes received from neighbours and from remote sites.',
-          bytes,
-          { source },
-        ),
-      ),
+      ...meshPeers.metrics,
       counter('skein_images_peer_sent_bytes_total', 'Image bytes sent to other nodes.', sentBytes),
       counter(
         'skein_images_outage_pulls_total',

@@ -1,5 +1,6 @@
 import type { Client } from '../../../../api/client/client.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
+import { isEdgeNode, silentEdgesOf } from '../../../../api/object/edge-node.ts'
 import { silentNeighboursOf, verdictOf } from '../../../../api/object/site.ts'
 import { configmaps, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -22,7 +23,8 @@ export async function failoverStatus(client: Client, neighbours: NeighbourStatus
   const judged = items.flatMap((node) => {
     const [name, verdict] = [nameOf(node), verdictOf(node)]
     if (!verdict) return []
-    const reportedBy = items.filter((other) => silentNeighboursOf(other).includes(name)).map(nameOf)
+    const reportOf = isEdgeNode(node) ? silentEdgesOf : silentNeighboursOf
+    const reportedBy = items.filter((other) => reportOf(other).includes(name)).map(nameOf)
     return { name, verdict, since: node.metadata?.annotations?.[verdictTimeAnnotation], reportedBy }
   })
   return { ...configurationOf(stored.items[0]), neighbours, nodes: judged }

@@ -14,5 +14,8 @@ export const failover = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
-  edge: { note: 'Its neighbours do not report it as dead, so its pods get no fast failover.' },
+  edge: {
+    note: 'Reports only other edge nodes, and a full peer verifies each report.',
+    load: () => import('./edge.ts'),
+  },
 })

@@ -1,4 +1,5 @@
 import { uptime } from 'node:os'
+import type { Role } from '../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -14,6 +15,8 @@ export interface Neighbour {
 }
 
 interface MonitorOptions {
+  /** Of the watched neighbours; by default full peers. */
+  role?: Role
   /** The witnesses that the Site names. */
   witnesses(): Promise<string[]>
   report(silent: string[]): void
@@ -25,7 +28,7 @@ const neighboursAsWitnesses = 3
 /** Probes the neighbours whose links are down. While all links are up, it has no timer and no socket. */
 export class NeighbourMonitor {
   readonly #options: MonitorOptions
-  readonly #watch = new NeighbourWatch()
+  readonly #watch: NeighbourWatch
   readonly #rounds = new Reconciler({
     reconcile: () => this.#round(),
     failed: ({ message }) => {
@@ -39,6 +42,7 @@ export class NeighbourMonitor {
 
   constructor(options: MonitorOptions) {
     this.#options = options
+    this.#watch = new NeighbourWatch(options.role)
   }
 
   set(neighbours: readonly Neighbour[]): void {

@@ -1,3 +1,5 @@
+import type { Role } from '../../../../mesh/link/links.ts'
+
 /** The outcome of one round of ARP or neighbour discovery for a neighbour whose link is down. */
 export interface ProbeResult {
   name: string
@@ -10,8 +12,8 @@ export interface ProbeResult {
 export const roundMs = 1000
 /** Used once every probed neighbour is reported. */
 const slowRoundMs = 5000
-/** A link takes 2 to 6 s to fail, so a neighbour is reported after about 10 s of silence. */
-const silentRounds = 7
+/** A link takes 2 to 6 s to fail, so a full peer is reported after about 10 s. An edge node then still gets a probe of 5 s. */
+const silentRounds: Record<Role, number> = { peer: 7, edge: 3 }
 /** After a power cut, the other servers may need this much longer to boot. */
 const bootMs = 120_000
 /** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
@@ -34,6 +36,9 @@ export class NeighbourWatch {
   /** For each probed neighbour, the latest period in which a witness responded without a gap. */
   readonly #witnessed = new Map<string, { fromMs: number; toMs: number }>()
 
+  /** @param role of the watched neighbours */
+  constructor(readonly role: Role = 'peer') {}
+
   /**
    * Returns the time until the next round, or undefined if no link is down.
    * @param results one for each neighbour whose link is down
@@ -50,7 +55,7 @@ export class NeighbourWatch {
       const suspicion = before.get(name) ?? { rounds: 0, countedMs: nowMs, roundsWithoutWitness: 0 }
       this.#suspicions.set(name, suspicion)
       // Only a response withdraws a report.
-      if (suspicion.rounds >= silentRounds) continue
+      if (suspicion.rounds >= silentRounds[this.role]) continue
       // The witness was gone, or this process stood still.
       if (nowMs - suspicion.countedMs > maxGapMs) suspicion.rounds = 0
       if (hasWitness)
@@ -76,7 +81,7 @@ export class NeighbourWatch {
 
   /** Sorted. */
   get silent(): string[] {
-    return this.#names(({ rounds }) => rounds >= silentRounds)
+    return this.#names(({ rounds }) => rounds >= silentRounds[this.role])
   }
 
   /** The neighbours that have long been unresponsive, but cannot be reported for lack of a witness. */

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../api/client/client.ts'
 import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
-import { silentNeighboursAnnotation, silentNeighboursOf } from '../../../../api/object/site.ts'
+import { silentNeighboursAnnotation } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
@@ -18,13 +18,19 @@ export class ReportWriter {
   readonly #reconciler: Reconciler
   #report = ''
 
-  constructor(client: Client, nodeName: string, log: Logger) {
+  constructor(
+    client: Client,
+    nodeName: string,
+    log: Logger,
+    readonly annotation: string = silentNeighboursAnnotation,
+  ) {
     this.#nodeName = nodeName
     this.#informer = createInformer(client, nodes, { fieldSelector: `metadata.name=${nodeName}`, log })
     this.#reconciler = new Reconciler({
       reconcile: () => this.#write(client),
       failed: ({ message }) => log.debug('silent neighbours were not reported; trying again', { error: message }),
-      retry: 500,
+      // An uplink of release 0.3.0 refuses an edge node's report every time.
+      retry: annotation === silentNeighboursAnnotation ? 500 : { firstMs: 500, maxMs: 60_000 },
     })
     // A switch of stores shows as an update too.
     this.#informer.addHandler({ added: () => this.#check(), updated: () => this.#check() })
@@ -45,7 +51,7 @@ export class ReportWriter {
   }
 
   get #isOutdated(): boolean {
-    return this.node !== undefined && silentNeighboursOf(this.node).join() !== this.#report
+    return this.node !== undefined && (this.node.metadata?.annotations?.[this.annotation] ?? '') !== this.#report
   }
 
   #check(): void {
@@ -54,7 +60,7 @@ export class ReportWriter {
 
   async #write(client: Client): Promise<void> {
     if (!this.#isOutdated) return
-    const patch = { metadata: { annotations: { [silentNeighboursAnnotation]: this.#report || null } } }
+    const patch = { metadata: { annotations: { [this.annotation]: this.#report || null } } }
     const written = client.resource(nodes).patch(this.#nodeName, patch, { type: 'merge' })
     await within(writeTimeoutMs, written, () => new Error('the write timed out'))
   }

@@ -32,6 +32,10 @@ export class SharedPull {
     const { checksTag, signal } = this.#request
     const imported = !checksTag && (await this.#fromPeers({ isOutage: false, includesOtherSites: false }))
     if (imported) return imported
+    // No registry has this name, and looking for one can take most of a minute.
+    const isImportName = !checksTag && this.#request.name.startsWith('skein.local/')
+    const remote = isImportName && (await this.#fromPeers({ isOutage: false, includesOtherSites: true }))
+    if (remote) return remote
     try {
       return { id: await this.#sharing.local.withLease((lease) => this.#fromRegistry(lease)) }
     } catch (error) {

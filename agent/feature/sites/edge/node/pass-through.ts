@@ -70,6 +70,7 @@ export class PassThrough {
   readonly sockets = new Map<Socket, PeerKey>()
   readonly #slots = new FairSlots<Socket>(maxConnections, maxPerAddress, () => false)
   readonly #servers: Server[] = []
+  #hasExplained = false
 
   constructor(
     readonly tunnels: Tunnels,
@@ -95,6 +96,7 @@ export class PassThrough {
   /** Clients keep a connection for hours, and a peer without quorum neither takes their writes nor learns of revocations. */
   uplinkChanged(): void {
     const { uplink } = this
+    this.#hasExplained = false
     // Without another uplink, it is better to wait for the link to resume.
     if (uplink.peer === undefined) return
     for (const [socket, via] of this.sockets) if (via !== uplink.peer && !uplink.hasQuorumAt(via)) socket.destroy()
@@ -105,9 +107,16 @@ export class PassThrough {
     for (const socket of this.sockets.keys()) socket.destroy()
   }
 
+  /** The client cannot be told why, because this node has no certificate of the API. The log says it once in each cut. */
+  #refuse(socket: Socket): void {
+    if (!this.#hasExplained) this.log.warn('API connections are closed, because this edge node reaches no full peer')
+    this.#hasExplained = true
+    socket.destroy()
+  }
+
   async #pass(socket: Socket, purpose: string): Promise<void> {
     const { peer } = this.uplink
-    if (peer === undefined) throw new Error('no full peer is reachable')
+    if (peer === undefined) return this.#refuse(socket)
     const address = socket.remoteAddress ?? ''
     if (!this.#slots.makeRoom(address, (evicted) => evicted.destroy())) throw new Error('too many connections')
     this.#slots.add(address, socket)

@@ -1,5 +1,11 @@
 import type { ClusterClock } from '../../../../../mesh/clock/cluster-clock.ts'
-import type { Channel, ChannelHandlers, Links, PeerKey } from '../../../../../mesh/link/links.ts'
+import {
+  anyRole,
+  type Channel,
+  type ChannelHandlers,
+  type Links,
+  type PeerKey,
+} from '../../../../../mesh/link/links.ts'
 import {
   type Announcement,
   decodePeerMessage,
@@ -104,8 +110,11 @@ export class Uplink {
     this.peer = uplink
     this.#standing = standing
     const relays = candidates.filter(({ listens }) => listens).map(({ key }) => key)
-    const plan = JSON.stringify([[...standing].sort(), relays])
-    if (plan !== this.#plan) links.setPlan({ standing, relays, absent: new Set() })
+    // Neighbours notice this node's death by their link. A link that leaves the local network would cost idle traffic.
+    const metered = links.status(anyRole).flatMap(({ peer, way, isLocal }) => (way && !isLocal ? peer : []))
+    const open = new Set([...standing, ...announcement.neighbours.filter((key) => !metered.includes(key))])
+    const plan = JSON.stringify([[...open].sort(), relays])
+    if (plan !== this.#plan) links.setPlan({ standing: open, relays, absent: new Set() })
     this.#plan = plan
     for (const [key, { hasLeader, sentMs, announced }] of this.#sessions) {
       const isUnasked = standing.has(key) && linked.has(key) && hasLeader === undefined && sentMs.length === 0

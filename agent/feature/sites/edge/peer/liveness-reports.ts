@@ -9,6 +9,7 @@ import { EdgeLiveness } from './liveness.ts'
 export class LivenessReports {
   readonly #mesh: Mesh
   readonly #heardMs = new Map<PeerKey, number>()
+  readonly #failed = new Set<PeerKey>()
   readonly #reconciler: Reconciler
   #collected = { term: 0, liveness: new EdgeLiveness() }
   #reported = ''
@@ -21,6 +22,7 @@ export class LivenessReports {
       retry: { firstMs: 500, maxMs: 10_000 },
     })
     mesh.edgesAlive = () => this.#liveness.alive(mesh.consensus.alive)
+    mesh.failedEdges = () => this.#liveness.failed(mesh.consensus.alive, mesh.clock.monotonicMs())
     // Also at the start, because the leader may still have a report from before a restart.
     void mesh.leadership.follow(async () => this.#reconciler.wake())
   }
@@ -30,8 +32,14 @@ export class LivenessReports {
     this.#heardMs.set(edge, this.#mesh.clock.monotonicMs())
   }
 
-  collect(peer: PeerKey, edges: readonly PeerKey[]): void {
-    this.#liveness.report(peer, edges, this.#mesh.clock.monotonicMs())
+  failedProbe(edge: PeerKey): void {
+    this.#heardMs.delete(edge)
+    this.#failed.add(edge)
+    this.#reconciler.wake()
+  }
+
+  collect(peer: PeerKey, edges: readonly PeerKey[], failed?: readonly PeerKey[]): void {
+    this.#liveness.report(peer, edges, this.#mesh.clock.monotonicMs(), failed)
   }
 
   stop(): void {
@@ -49,12 +57,15 @@ export class LivenessReports {
     const { leader, term } = consensus.leadership
     for (const [edge, atMs] of this.#heardMs) if (clock.monotonicMs() - atMs >= silenceMs) this.#heardMs.delete(edge)
     const edges = [...this.#heardMs.keys()]
+    // Sent only once, because the result of a probe is soon outdated.
+    const failed = this.#failed.size > 0 ? [...this.#failed] : undefined
+    this.#failed.clear()
     // A new leader starts without reports, so an empty one is not repeated.
     const report = edges.length === 0 ? 'none' : `${term} ${edges.join()}`
-    if (leader !== null && report !== this.#reported) {
+    if (leader !== null && (failed || report !== this.#reported)) {
       this.#reported = ''
-      if (leader === links.self) this.collect(leader, edges)
-      else await aliveEdgesCall.ask(tunnels, leader, { edges })
+      if (leader === links.self) this.collect(leader, edges, failed)
+      else await aliveEdgesCall.ask(tunnels, leader, { edges, failed })
       this.#reported = report
     }
     return edges.length === 0 ? undefined : Math.min(...this.#heardMs.values()) + silenceMs - clock.monotonicMs()

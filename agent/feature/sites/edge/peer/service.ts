@@ -1,7 +1,13 @@
+import type { Informer } from '../../../../../api/client/informer.ts'
+import { createInformer } from '../../../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { edgeSilent, edgeWarnings } from '../protocol/warnings.ts'
 import { ApiTunnels, type PeerSources } from './api-tunnels.ts'
 import { LivenessReports } from './liveness-reports.ts'
+import { EdgeProbes, respondsToProbe } from './probes.ts'
 import { EdgeSessions } from './sessions.ts'
 
 /** An idle learner hears the leader every 15 s. */
@@ -13,8 +19,9 @@ export class EdgeService {
   readonly liveness: LivenessReports
   readonly #tunnels: ApiTunnels
   readonly #node: PeerSources
+  readonly #nodes: Informer<Node>
 
-  constructor(node: PeerSources) {
+  constructor(node: PeerSources & { localApi: LocalApi }) {
     const { mesh, log } = node
     const { consensus } = mesh
     const { membership, store } = node.cluster
@@ -36,6 +43,16 @@ export class EdgeService {
       heard: (edge) => this.liveness.heard(edge),
       setEdges: (edges) => mesh.setEdges(edges),
     })
+    this.#nodes = createInformer(node.localApi.client('system:skein:edge'), nodes, { log })
+    const probes = new EdgeProbes({
+      node: (name) => this.#nodes.get(name),
+      session: (name) => this.sessions.channels.get(membership.edges.find((edge) => edge.name === name)?.key ?? ''),
+      responds: (edge) => respondsToProbe(mesh, edge),
+      failed: (edge) => this.liveness.failedProbe(edge),
+      monotonicMs: () => mesh.clock.monotonicMs(),
+      log,
+    })
+    this.#nodes.addHandler({ updated: (previous, reporter) => void probes.nodeUpdated(previous, reporter) })
   }
 
   membersChanged(): void {
@@ -53,6 +70,7 @@ export class EdgeService {
   }
 
   async stop(): Promise<void> {
+    this.#nodes.stop()
     this.liveness.stop()
     this.sessions.stop()
     await this.#tunnels.stop()

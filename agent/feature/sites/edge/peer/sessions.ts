@@ -28,6 +28,8 @@ const maxQueuedBytes = 1024 * 1024
 export class EdgeSessions {
   /** The edge nodes that use this peer as their uplink. */
   readonly followers = new Map<PeerKey, { channel: Channel; warnings: string[]; recoveryPublicKey?: string }>()
+  /** All open sessions. A session ends at once if the agent stops, but only after a minute if the host dies. */
+  readonly channels = new Map<PeerKey, Channel>()
   readonly #sources: SessionSources
   readonly #pending = new Map<PeerKey, Announcement>()
   readonly #leaving = new Set<PeerKey>()
@@ -47,9 +49,11 @@ export class EdgeSessions {
   }
 
   opened(channel: Channel): ChannelHandlers {
+    this.channels.set(channel.peer, channel)
     return {
       received: (bytes) => this.#received(channel, bytes),
       closed: () => {
+        if (this.channels.get(channel.peer) === channel) this.channels.delete(channel.peer)
         if (this.followers.get(channel.peer)?.channel === channel) this.followers.delete(channel.peer)
       },
     }

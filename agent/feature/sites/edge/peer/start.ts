@@ -37,7 +37,9 @@ export async function start(node: PeerSources & { edges: Slot; localApi: LocalAp
   const changed = async () => {
     if (edges.service || membership.edges.length > 0) (edges.service ?? (await open())).membersChanged()
   }
-  aliveEdgesCall.serve(mesh.tunnels, async (report, peer) => (await open()).liveness.collect(peer, report.edges))
+  aliveEdgesCall.serve(mesh.tunnels, async (report, peer) =>
+    (await open()).liveness.collect(peer, report.edges, report.failed),
+  )
   const unwatch = membership.onChange(() => void changed())
   await changed()
   return {

@@ -12,6 +12,8 @@ export const purposes = {
   apiTls: 'api-tls',
   /** A client's TLS connection to the edge node's kubelet port. */
   kubeletTls: 'kubelet-tls',
+  /** No node serves this. Its refusal is a sign of life that every release gives. */
+  probe: 'edge-probe',
 }
 
 /** It also keeps the NAT mapping open, so the link sends no pings of its own. */
@@ -19,8 +21,8 @@ export const heartbeatMs = 15_000
 /** A peer stops reporting an edge node as alive this long after its last heartbeat. */
 export const silenceMs = 25_000
 
-/** A full peer tells the leader which edge nodes it hears, whenever they or the leader change. */
-export const aliveEdgesCall = new PeerCall<{ edges: PeerKey[] }, void>('edges-alive', 10_000)
+/** A full peer tells the leader which edge nodes it hears, whenever they or the leader change, and which have just failed a probe. */
+export const aliveEdgesCall = new PeerCall<{ edges: PeerKey[]; failed?: PeerKey[] }, void>('edges-alive', 10_000)
 
 const maxHeartbeatBytes = 32 * 1024
 export const maxListLength = 32

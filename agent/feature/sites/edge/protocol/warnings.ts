@@ -39,7 +39,7 @@ export const edgeCutOff = defineWarning(
     remedy: 'Check the network. Run skein node list on a full peer to see whether this node is still a member.',
   },
   () => ({
-    text: 'this edge node reaches no full peer that has quorum, so its pods run on unchanged',
+    text: 'this edge node reaches no full peer that has quorum, so its pods run on unchanged and their API requests fail',
     remedy: 'check the network, and that skein node list on a full peer still shows this node',
   }),
 )

@@ -59,7 +59,7 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['quorum single-voter', { namespaces: ordinary, voters: ['a'] }],
   ['single-node', { nodes: [node('a', 'shop'), node('c', 'office')] }],
   ['no-autonomy no-failover', { nodes: [node('a', 'shop', edge), node('b', 'shop'), node('c', 'office')] }],
-  ['no-failover', { nodes: [node('a', 'shop'), node('b', 'shop', edge), node('c', 'office')] }],
+  ['no-failover', { nodes: [node('a', 'shop'), node('b', 'shop', edge, failed), node('c', 'office')] }],
   ['no-autonomy', { nodes: [node('a', 'shop', {}, failed), node('b', 'shop'), node('c', 'office')] }],
   ['service-elsewhere', { slices: [slice('app', 'c')] }],
   ['', { slices: [slice('app', 'b'), slice('app', 'c')] }],

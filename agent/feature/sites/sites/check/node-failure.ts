@@ -1,6 +1,7 @@
 /** Which pods would not be replaced next door if one node of a site died. Pure. */
 
 import { lackText } from '../../../../../api/object/capabilities.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { isAutonomous } from '../../../../../api/object/site.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
@@ -62,7 +63,11 @@ export function checkNodeFailure(site: CheckedSite, facts: ClusterFacts): Findin
 
 /** Why no neighbour would report this node as dead. */
 function failoverLack(dead: string, neighbours: readonly string[], { nodes }: ClusterFacts): string | undefined {
-  const lackAt = (name: string) => lackText(nodes.find((node) => nameOf(node) === name) ?? {}, 'failover')
+  const nodeOf = (name: string) => nodes.find((node) => nameOf(node) === name) ?? {}
+  const lackAt = (name: string) =>
+    isEdgeNode(nodeOf(name)) && !isEdgeNode(nodeOf(dead))
+      ? `${name} is an edge node`
+      : lackText(nodeOf(name), 'failover')
   const ofNeighbours = neighbours.map(lackAt)
   return lackAt(dead) ?? (ofNeighbours.every(Boolean) ? ofNeighbours[0] : undefined)
 }
