@@ -1,16 +1,21 @@
 import type { Client } from '../../api/client/client.ts'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
-import { configmaps, deployments, pods, replicasets, secrets } from '../../api/schema/generated/resources.ts'
+import type { ClusterView } from '../../api/resource/definition.ts'
+import { configmaps, deployments, jobs, pods, replicasets, secrets } from '../../api/schema/generated/resources.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Control } from './control.ts'
+import { cronJobController } from './controller/cronjob/controller.ts'
 import { deploymentController } from './controller/deployment/controller.ts'
 import { endpointsController } from './controller/endpoints/controller.ts'
 import { endpointSliceController } from './controller/endpointslice/controller.ts'
+import { jobController } from './controller/job/controller.ts'
+import { ttlAfterFinishedController } from './controller/job/ttl.ts'
 import { type BranchScope, branchNodeControllers, branchVerdictsWritten } from './controller/node/branch-controllers.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import { replicaSetController } from './controller/replicaset/controller.ts'
 import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
+import { statefulSetController } from './controller/statefulset/controller.ts'
 import { Controller } from './controller-runtime/controller.ts'
 import { Informers } from './controller-runtime/informers.ts'
 import { Scheduler } from './scheduler/scheduler.ts'
@@ -20,6 +25,8 @@ import { branchVolumeCopier } from './volume-state/copies.ts'
 export interface BranchControlOptions extends BranchScope {
   /** A client of the branch's API. */
   client: Client
+  /** The last known state of main. */
+  main?: ClusterView
   clock: Clock
   log: Logger
   siteLogs?: ControlContext['siteLogs']
@@ -29,9 +36,17 @@ export interface BranchControlOptions extends BranchScope {
   random?: () => number
 }
 
-const workloadControllers = [deploymentController, replicaSetController, endpointSliceController, endpointsController]
+const workloadControllers = [
+  deploymentController,
+  replicaSetController,
+  endpointSliceController,
+  endpointsController,
+  cronJobController,
+  jobController,
+  ttlAfterFinishedController,
+]
 /** The kinds whose quota usage can change on a branch. */
-const counted = [pods, replicasets, deployments, configmaps, secrets]
+const counted = [pods, replicasets, deployments, configmaps, secrets, jobs]
 
 /** Starts the scheduler and controllers of one opening of a branch, on its primary, and returns at once. */
 export function startBranchControl(options: BranchControlOptions): Control {
@@ -67,6 +82,7 @@ export function startBranchControl(options: BranchControlOptions): Control {
     await branchVerdictsWritten(context, options, stopping.signal)
     stopping.signal.throwIfAborted()
     const controllers = workloadControllers.map((define) => new Controller(context, define(context)))
+    controllers.push(new Controller(context, statefulSetController(context, options.main)))
     await run([new Scheduler(context), new QuotaUsage(context, counted), ...controllers])
     stopping.signal.throwIfAborted()
     if (options.volumeControllers) await run([options.volumeControllers(context)])

@@ -206,7 +206,9 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 
   #requireAlive(resource: ResourceRef, namespace: string, named: { name: string; uid?: string }): void {
     const findIn = (view?: ClusterView) => view?.get(resource, namespace, named.name)?.object
-    const found = findIn(this.#view) ?? (resource === pods ? findIn(this.branchView()) : undefined)
+    const onMain = findIn(this.#view)
+    // Main may have another pod of the same name, which the branch has replaced.
+    const found = resource === pods && onMain?.metadata.uid !== named.uid ? findIn(this.branchView()) : onMain
     const gone = 'service account token has been invalidated'
     if (!found || (named.uid !== undefined && found.metadata.uid !== named.uid)) throw unauthorized(gone)
     const { deletionTimestamp } = found.metadata

@@ -1,4 +1,4 @@
-/** What the scheduler must not do on a branch, whose merge carries only the pods of Deployments. */
+/** What the scheduler must not do on a branch, whose merge carries no PVC and no ResourceClaim. */
 import type { Decision } from './decision.ts'
 import { waitingClaims } from './filter/volume.ts'
 import type { Snapshot } from './framework/snapshot.ts'

@@ -108,11 +108,8 @@ export class ResourceCache {
     const item = new Item(key, namespace, name, event.value, revision)
     this.#items.set(key, item)
     for (const index of this.#indexes.values()) index.set(item)
-    if (previous) this.ring.push({ type: 'MODIFIED', revision, item, previous })
-    else {
-      this.#keys.add(key)
-      this.ring.push({ type: 'ADDED', revision, item })
-    }
+    if (!previous) this.#keys.add(key)
+    this.ring.pushWrite(item, previous)
   }
 
   /** Takes in an event that led to what is listed already, so that watches may begin before it. */
@@ -121,8 +118,7 @@ export class ResourceCache {
     const itemOf = (bytes: Uint8Array, at: Revision) => new Item(key, namespace, name, bytes, at)
     const previous = event.previous === null ? undefined : itemOf(event.previous, event.previousRevision)
     if (value !== null) {
-      const item = itemOf(value, revision)
-      this.ring.push(previous ? { type: 'MODIFIED', revision, item, previous } : { type: 'ADDED', revision, item })
+      this.ring.pushWrite(itemOf(value, revision), previous)
     } else if (previous) {
       this.ring.push({ type: 'DELETED', revision, item: previous.at(revision), previous })
     }

@@ -1,5 +1,11 @@
 import type { Revision } from '../../../mesh/store/store.ts'
 import type { Item } from './item.ts'
+import { resourcePrefix } from './key.ts'
+
+const replaceable = [
+  { group: '', resource: 'pods' },
+  { group: 'batch', resource: 'jobs' },
+].map(resourcePrefix)
 
 /** One change of one object, shared by every watch. */
 export interface ResourceEvent {
@@ -82,6 +88,17 @@ export class EventRing {
   /** The number the next event will have. */
   get end(): number {
     return this.#first + this.#events.length
+  }
+
+  /** A site replaces a pod or Job by another of the same name in one write. Watches see a deletion and an addition. */
+  pushWrite(item: Item, previous: Item | undefined): void {
+    const { revision, key } = item
+    const mayBeReplaced = previous && replaceable.some((prefix) => key.startsWith(prefix))
+    const isReplaced = mayBeReplaced && previous.briefMetadata().uid !== item.briefMetadata().uid
+    if (isReplaced) this.push({ type: 'DELETED', revision, item: previous.at(revision), previous })
+    this.push(
+      previous && !isReplaced ? { type: 'MODIFIED', revision, item, previous } : { type: 'ADDED', revision, item },
+    )
   }
 
   push(event: ResourceEvent): void {

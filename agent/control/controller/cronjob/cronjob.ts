@@ -5,9 +5,9 @@ import { cronjobs } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob, CronJobStatus, Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { ObjectReference } from '../../../../api/schema/generated/types/core-v1.ts'
 import { controllerReference, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
+import { scheduledTimeAnnotation } from '../../object/tick.ts'
 import { endOf, expiredJobs, isInFuture, lastSuccess } from './history.ts'
 
-const scheduledTimeAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 /** More missed times than this are told, and skipped. */
 const manyMissed = 100
 /**

@@ -4,6 +4,7 @@ import { jobs as jobsRef, pods as podsRef } from '../../../../api/schema/generat
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import { BoundWorkloads } from '../../controller-runtime/bound-workloads.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
@@ -52,6 +53,7 @@ interface Scope {
   context: ControlContext
   jobs: Informer<Job>
   pods: OwnedPods
+  bound: BoundWorkloads
   /** By key, so that the row of a Job that is deleted before its end is found. */
   rows: Map<string, { uid: string; row: BackoffRecord }>
 }
@@ -60,7 +62,8 @@ interface Scope {
 export function jobController(context: ControlContext): ControllerDefinition {
   const { informers } = context
   informers.indexed(podsRef, trackedIndex, trackedBy)
-  const scope: Scope = { context, jobs: informers.of(jobsRef), pods: new OwnedPods(informers), rows: new Map() }
+  const bound = new BoundWorkloads(context)
+  const scope: Scope = { context, bound, jobs: informers.of(jobsRef), pods: new OwnedPods(informers), rows: new Map() }
   const keysOfPod = (pod: Pod) => {
     const controller = controllerOf(pod)
     const orphan = isOrphan(pod) ? [orphanPrefix + keyOf(pod)] : []
@@ -71,7 +74,7 @@ export function jobController(context: ControlContext): ControllerDefinition {
   }
   return {
     name: 'job-controller',
-    watches: [watch(jobsRef, (job: Job) => [keyOf(job)]), watch(podsRef, keysOfPod)],
+    watches: [watch(jobsRef, (job: Job) => [keyOf(job)]), watch(podsRef, keysOfPod), ...bound.watches(jobsRef)],
     reconcile: (key, writer) => reconcile(scope, key, writer),
   }
 }
@@ -86,7 +89,7 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const job = scope.jobs.get(key)
   if (!job || rows.get(key)?.uid !== uidOf(job)) rows.delete(key)
   await releaseOrphans(scope, key, job, writer)
-  if (!job) return undefined
+  if (!job || !scope.bound.managesJob(job)) return undefined
   if (job.spec?.managedBy !== undefined && job.spec.managedBy !== 'kubernetes.io/job-controller') return undefined
   const found = claimObjects(job, labelPredicate(job.spec?.selector), scope.pods.claimable(job))
   if (await adoptAndRelease(context, writer, jobsRef, job, podsRef, found, trackingFinalizer)) return 1

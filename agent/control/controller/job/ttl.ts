@@ -1,6 +1,7 @@
 import { millisOf } from '../../../../api/object/time.ts'
 import { jobs as jobsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
+import { BoundWorkloads } from '../../controller-runtime/bound-workloads.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { isDeleting, keyOf } from '../../object/meta.ts'
@@ -18,7 +19,9 @@ export function expiryMs(job: Job): number | undefined {
   return millisOf(end.lastTransitionTime) + ttlSeconds * 1000
 }
 
-export function ttlAfterFinishedController({ informers, clock }: ControlContext): ControllerDefinition {
+export function ttlAfterFinishedController(context: ControlContext): ControllerDefinition {
+  const { informers, clock } = context
+  const bound = new BoundWorkloads(context)
   const jobs = informers.of(jobsRef)
   return {
     name: 'ttl-after-finished-controller',
@@ -27,6 +30,7 @@ export function ttlAfterFinishedController({ informers, clock }: ControlContext)
       const job = jobs.get(key)
       const expiresMs = job && expiryMs(job)
       if (!job || expiresMs === undefined || isDeleting(job)) return undefined
+      if (context.branch && !bound.managesJob(job)) return undefined
       const leftMs = expiresMs - clock.nowMs()
       if (leftMs > 0) return leftMs
       // The informer may not show yet that somebody has extended the time.

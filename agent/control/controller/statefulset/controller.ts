@@ -1,6 +1,7 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
+import type { ClusterView } from '../../../../api/resource/definition.ts'
 import {
   controllerrevisions,
   persistentvolumeclaims,
@@ -10,6 +11,7 @@ import {
 import type { ControllerRevision, StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import { BoundWorkloads } from '../../controller-runtime/bound-workloads.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
@@ -24,6 +26,8 @@ import { planStatefulSet, type Step } from './statefulset.ts'
 
 interface Scope {
   context: ControlContext
+  /** On a branch: the last known state of main. */
+  main: ClusterView | undefined
   sets: Informer<StatefulSet>
   pods: OwnedPods
   claims: Informer<PersistentVolumeClaim>
@@ -31,10 +35,11 @@ interface Scope {
 }
 
 /** Source: k8s.io/kubernetes/pkg/controller/statefulset/stateful_set.go. */
-export function statefulSetController(context: ControlContext): ControllerDefinition {
+export function statefulSetController(context: ControlContext, main?: ClusterView): ControllerDefinition {
   const { informers } = context
   const scope: Scope = {
     context,
+    main,
     sets: informers.of(statefulsets),
     pods: new OwnedPods(informers),
     claims: informers.of(persistentvolumeclaims),
@@ -73,7 +78,8 @@ function isMember(set: StatefulSet, pod: Pod): boolean {
 async function reconcile(scope: Scope, key: string, writer: Writer): Promise<number | undefined> {
   const { context } = scope
   const set = scope.sets.get(key)
-  if (!set) return undefined
+  const { branch } = context
+  if (!set || (branch && !new BoundWorkloads(context).isLogged(set))) return undefined
   const namespace = namespaceOf(set)
   const matches = labelPredicate(set.spec?.selector)
   const named = scope.pods.claimable(set).filter((pod) => ordinalOf(set, pod) >= 0 || controllerOf(pod))
@@ -83,7 +89,12 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const revisions = await syncRevisions(scope, set, history, writer)
   if (!revisions) return 1
   const { currentRevision, updateRevision } = revisions
+  const revisionOnMain = (name: string) => {
+    const pod = scope.main?.get(podsRef, namespace, name)?.object as Pod | undefined
+    return pod && history.find((revision) => nameOf(revision) === revisionNameOf(pod))
+  }
   const plan = planStatefulSet({
+    revisionOnMain: branch && revisionOnMain,
     set,
     pods: found.owned,
     claimOf: (name) => scope.claims.get(keyFor(namespace, name)),
@@ -96,6 +107,7 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   } finally {
     if (!isEquivalent(plan.status, set.status)) await writer.updateStatus(statefulsets, { ...set, status: plan.status })
   }
+  if (branch) return plan.checkAfterMs
   const inUse = new Set([nameOf(currentRevision), nameOf(updateRevision), ...found.owned.map(revisionNameOf)])
   const limit = set.spec?.revisionHistoryLimit ?? 10
   for (const old of surplusRevisions(history, (revision) => inUse.has(nameOf(revision)), limit)) {

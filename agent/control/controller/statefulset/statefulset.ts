@@ -13,6 +13,7 @@ import {
   hasIdentity,
   ordinalOf,
   podFor,
+  podName,
   replicasOf,
   revisionNameOf,
   withIdentity,
@@ -36,6 +37,8 @@ export interface StatefulSetInput {
   /** What new pods are made of until the update has come to their ordinal, and after. */
   currentRevision: ControllerRevision
   updateRevision: ControllerRevision
+  /** Present on a branch, which only replaces pods, each at the revision that it has on main. */
+  revisionOnMain?(podName: string): ControllerRevision | undefined
   nowMs: number
 }
 
@@ -80,7 +83,7 @@ class Sync {
   plan(): StatefulSetPlan {
     const { set, pods, nowMs } = this.#in
     if (!isDeleting(set)) {
-      const isDone = this.#fill() && this.#shrink()
+      const isDone = this.#fill() && !this.#in.revisionOnMain && this.#shrink()
       if (isDone) this.#update()
     }
     const checkAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds ?? 0, nowMs)
@@ -121,7 +124,7 @@ class Sync {
   /** Claims, labels and retention of a pod that is there. */
   #keep(ordinal: number, pod: Pod): void {
     const { set, claimOf } = this.#in
-    if (isDeleting(pod)) return
+    if (isDeleting(pod) || this.#in.revisionOnMain) return
     for (const claim of claimsFor(set, ordinal)) {
       const existing = claimOf(nameOf(claim))
       if (!existing) {
@@ -144,11 +147,12 @@ class Sync {
   }
 
   #create(ordinal: number): void {
-    const { set, currentRevision, updateRevision, claimOf } = this.#in
+    const { set, currentRevision, updateRevision, claimOf, revisionOnMain } = this.#in
     const revision = this.#isBeforeUpdate(ordinal) ? currentRevision : updateRevision
-    const pod = podFor(set, revision, ordinal)
+    const pod = podFor(set, revisionOnMain?.(podName(set, ordinal)) ?? revision, ordinal)
     for (const claim of claimsFor(set, ordinal)) {
       const existing = claimOf(nameOf(claim))
+      if (!existing && revisionOnMain) return
       if (!existing) this.#createClaim(claim, pod)
       // A claim that goes would take the new pod's data along: wait until it is gone.
       else if (isDeleting(existing) || hasStaleOwner(existing, pod)) return

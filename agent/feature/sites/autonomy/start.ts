@@ -10,6 +10,7 @@ import type { Needs } from './node/needs.ts'
 import type { SiteBranch } from './node/site-branch.ts'
 import type { AutonomyStatus } from './node/status.ts'
 import { autonomyLabelInvalid, branchFailing } from './node/warnings.ts'
+import { SiteWorkloads } from './workloads/site-workloads.ts'
 
 const maxLabelWarnings = 10
 
@@ -51,6 +52,13 @@ export async function start(node: Needs): Promise<Started> {
   await informer.synced()
   await loader.runNow()
   await branch?.settled()
+  const { nodeName } = node.assignment
+  const workloads = new SiteWorkloads({
+    ...node,
+    nodeName,
+    branchApi: () => branch?.api,
+    log: node.log.child('site-workloads'),
+  })
   const state = (): AutonomyStatus['state'] => {
     if (branch?.report) return 'branch'
     if (!isWanted()) return 'off'
@@ -60,7 +68,7 @@ export async function start(node: Needs): Promise<Started> {
     runnables: [level.reconciler, loader].map((reconciler) => ({ runsOn: 'every-node', reconciler })),
     async stop() {
       informer.stop()
-      await branch?.stop()
+      await Promise.all([workloads.stop(), branch?.stop()])
     },
     status: () => ({ autonomy: { state: state(), port: node.options.sitePort, branch: branch?.report } }),
     warnings: () => [

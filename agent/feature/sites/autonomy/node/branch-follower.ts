@@ -54,6 +54,11 @@ export class BranchFollower implements BranchHooks {
     this.#options = options
   }
 
+  /** The API that the worker follows, unless that is main's. */
+  get api(): LocalApi | undefined {
+    return this.#followed?.api
+  }
+
   /** The verdict of the last opening, until the node is back on main. */
   isDead(nodeName: string): boolean {
     return verdictOf(this.#followed?.api.registry.view().get(nodes, '', nodeName)?.object) === 'dead'
@@ -129,7 +134,9 @@ export class BranchFollower implements BranchHooks {
       reportPatienceMs,
     )
     if (opening.signal.aborted) return undefined
+    const main = this.#options.localApi.registry.view()
     return startBranchControl({
+      main,
       client: api.client('system:control'),
       clock,
       log,

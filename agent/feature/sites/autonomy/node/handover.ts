@@ -17,7 +17,10 @@ export function hasEndpointsOf(main: ClusterView, branch: ClusterView, members: 
   const routed = readyEndpoints(main, members)
   return [...readyEndpoints(branch, members)].every(([key, { targetRef }]) => {
     const pod = main.get(pods, targetRef?.namespace ?? '', targetRef?.name ?? '')?.object
-    return routed.has(key) || pod === undefined || pod.metadata.deletionTimestamp !== undefined
+    // A StatefulSet's pod of another uid is about to be replaced by the site's pod.
+    return (
+      routed.has(key) || !pod || (pod.metadata.uid === targetRef?.uid && pod.metadata.deletionTimestamp !== undefined)
+    )
   })
 }
 

@@ -9,6 +9,7 @@ import type { MemberOptions } from '../../../../cluster/flags.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { PodGates } from '../../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { ApiServers } from '../api/api-servers.ts'
 
@@ -27,6 +28,7 @@ export interface Needs {
   routingSwitch: SiteSwitch
   siteLogs: SiteLogs
   branchVolumeControllers: ControllerFactory
+  podGates: PodGates
   signal: AbortSignal
   log: Logger
 }

@@ -133,6 +133,10 @@ export class SiteBranch {
     return { phase, since: new Date(sinceMs).toISOString(), ...names, unmergedRecords, unmergedBytes }
   }
 
+  get api(): LocalApi | undefined {
+    return this.#follower.api
+  }
+
   get warnings(): Warning[] {
     const { phase, isFull, lastError, failedMerges, damage } = this.#branch.status
     const port = this.#node.options.sitePort

@@ -7,9 +7,11 @@ import type { BranchRules } from '../../../../../../mesh/branch/branch-rules.ts'
 import type { BranchHooks, Opening } from '../../../../../../mesh/branch/options.ts'
 import { memoryMain } from '../../../../../../mesh/branch/test/memory-main.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
+import { PodGates } from '../../../../../framework/state/pod-gates.ts'
 import { branchRules } from '../../merge/branch-rules.ts'
 import { BranchFollower } from '../../node/branch-follower.ts'
 import { pollUntil } from '../../node/poll.ts'
+import { SiteWorkloads } from '../../workloads/site-workloads.ts'
 import type { Host } from './host.ts'
 import { MainCopy } from './main-store.ts'
 import { SimulatedNeighbours } from './neighbours.ts'
@@ -27,6 +29,7 @@ export class Agent {
   #follower: BranchFollower | undefined
   #worker: SimulatedWorker | undefined
   #neighbours: SimulatedNeighbours | undefined
+  #workloads: SiteWorkloads | undefined
   #isAlive = true
 
   constructor(host: Host) {
@@ -41,6 +44,10 @@ export class Agent {
     return this.#branch?.status.phase === 'main' && this.#worker !== undefined
   }
 
+  noticeExit(): void {
+    this.#worker?.wakeHeld()
+  }
+
   noticeLinks(): void {
     this.copy.fetch()
     this.#neighbours?.noticeLinks()
@@ -50,6 +57,7 @@ export class Agent {
   kill(): void {
     this.#isAlive = false
     this.#worker?.stop()
+    void this.#workloads?.stop()
     this.#neighbours?.stop()
     this.#follower?.stop(async () => this.#branch?.stop()).catch(this.#failed)
     void this.copy.close()
@@ -85,7 +93,11 @@ export class Agent {
     await pollUntil(() => branch.status.phase !== 'main' || host.reachesMain, 5000)
     await branch.ready()
     if (!this.#isAlive) return
-    this.#worker = new SimulatedWorker(host, siteSwitch)
+    const [{ siteLogs }, podGates, branchApi] = [world, new PodGates(), () => this.#follower!.api]
+    this.#workloads =
+      siteLogs &&
+      new SiteWorkloads({ nodeName: name, localApi, branchApi, siteSwitch, siteLogs, podGates, log: this.#log })
+    this.#worker = new SimulatedWorker(host, siteSwitch, podGates)
     this.#neighbours = new SimulatedNeighbours(host, siteSwitch.client(`system:node:${name}`), () =>
       branch.suspect(true),
     )
@@ -132,6 +144,7 @@ export class Agent {
       siteSwitch,
       routingSwitch: new SiteSwitch(localApi.client),
       siteName: () => site.name,
+      siteLogs: world.siteLogs,
       nameOf: (key) => key,
       clock: world.clock,
       log: this.#log,

@@ -12,6 +12,8 @@ export class Host {
   readonly log: Logger
   /** The running pods, by uid. */
   readonly containers = new Map<string, Pod>()
+  /** The pods that have succeeded, until their containers are removed. */
+  readonly exited = new Map<string, Pod>()
   agent: Agent | undefined
   hasPower = true
   hasCable = true
@@ -91,6 +93,12 @@ export class Host {
     if (this.containers.has(uidOf(pod))) return
     this.containers.set(uidOf(pod), pod)
     this.world.containers.started(this, pod)
+    if (pod.spec?.restartPolicy !== 'Never') return
+    const exit = () => {
+      if (this.containers.delete(uidOf(pod))) this.exited.set(uidOf(pod), pod)
+      this.agent?.noticeExit()
+    }
+    setTimeout(exit, this.world.random.integer(100, 25_000))
   }
 
   stopContainer(uid: string): void {

@@ -1,8 +1,12 @@
+import { cronJobController } from '../../../../../control/controller/cronjob/controller.ts'
 import { deploymentController } from '../../../../../control/controller/deployment/controller.ts'
+import { GarbageCollector } from '../../../../../control/controller/garbage-collector/collector.ts'
+import { jobController } from '../../../../../control/controller/job/controller.ts'
 import { nodeLifecycleController } from '../../../../../control/controller/node/controller.ts'
 import { taintEvictionController } from '../../../../../control/controller/node/taint-eviction.ts'
 import { replicaSetController } from '../../../../../control/controller/replicaset/controller.ts'
-import type { ControlContext } from '../../../../../control/controller-runtime/context.ts'
+import { statefulSetController } from '../../../../../control/controller/statefulset/controller.ts'
+import type { ControlContext, Runnable } from '../../../../../control/controller-runtime/context.ts'
 import { Controller } from '../../../../../control/controller-runtime/controller.ts'
 import { Informers } from '../../../../../control/controller-runtime/informers.ts'
 import { Scheduler } from '../../../../../control/scheduler/scheduler.ts'
@@ -20,6 +24,7 @@ export async function startLeader(world: World): Promise<() => Promise<unknown>>
     events: { record() {} },
     clock: world.clock,
     random: Math.random,
+    siteLogs: world.siteLogs,
     heard: () => world.heard,
     readyForCustomObjects: async () => undefined,
   }
@@ -28,8 +33,13 @@ export async function startLeader(world: World): Promise<() => Promise<unknown>>
     replicaSetController(context),
     nodeLifecycleController(context, {}),
     taintEvictionController(context),
+    ...(world.siteLogs ? [statefulSetController(context), cronJobController(context), jobController(context)] : []),
   ]
-  const running = [new Scheduler(context), ...definitions.map((definition) => new Controller(context, definition))]
+  const running: Runnable[] = [
+    new Scheduler(context),
+    ...definitions.map((definition) => new Controller(context, definition)),
+  ]
+  if (world.siteLogs) running.push(new GarbageCollector(context))
   await Promise.all(running.map((one) => one.start()))
   return () => {
     informers.stop()

@@ -46,11 +46,14 @@ export interface Outcome {
 }
 
 /** Runs one history. The same seed gives the same history. */
-export async function simulate(seed: number, print?: (line: string) => void): Promise<Outcome> {
+export async function simulate(
+  seed: number,
+  print?: (line: string) => void,
+  scenario = scenarios[seed % scenarios.length]!,
+): Promise<Outcome> {
   const time = new VirtualTime(seed)
   const world = new World(seed, time, print && ((line) => print(`${(time.monotonicMs() / 1000).toFixed(3)} ${line}`)))
   const { random } = world
-  const scenario = scenarios[seed % scenarios.length]!
   const office = world.addSite('office', 1, 0).hosts[0]!
   const shop = world.addSite('shop', random.pick([1, 2, 2, 2, 2, 3]), random.pick([5, 40, 300]))
   if ([chaos, rolloutsOnBothSides].includes(scenario) && random.chance(0.3)) world.addSite('depot', 1, 40)

@@ -120,13 +120,13 @@ export class StoreChecks {
     const { key, value, previous } = event
     const resource = resourceOf(key)
     world.trace?.(`  branch of ${host.name} ${describe(event)}`)
-    if (!value && resource !== 'pods' && resource !== 'replicasets') world.fail('a branch deletes no data', key)
+    if (!value && !['pods', 'replicasets', 'jobs'].includes(resource ?? '')) world.fail('a branch deletes no data', key)
     if (resource !== 'pods') return
     const [before, after] = [parsed<Pod>(previous), parsed<Pod>(value)]
     this.#checkBinding(after)
     const pod = (after ?? before)!
     const isDeleted = before && isActive(before) && !(after && isActive(after))
-    if ((!before || isDeleted) && controllerOf(pod)?.kind !== 'ReplicaSet')
+    if ((!before || isDeleted) && controllerOf(pod)?.kind !== 'ReplicaSet' && !world.siteLogs)
       world.fail("a branch leaves a StatefulSet's pods", key)
     const site = world.hosts.get(pod.spec?.nodeName ?? '')?.site ?? host.site
     if (site !== host.site) world.fail("a branch leaves other sites' pods", key)

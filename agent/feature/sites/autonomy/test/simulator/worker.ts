@@ -9,6 +9,7 @@ import { readiness } from '../../../../../control/controller/node/lifecycle.ts'
 import { isDeleting, nameOf, namespaceOf, uidOf } from '../../../../../control/object/meta.ts'
 import { isFinished, isReady, withPodCondition } from '../../../../../control/object/pod.ts'
 import { Reconciler } from '../../../../../framework/reconciler.ts'
+import { type LocalPod, PodGates } from '../../../../../framework/state/pod-gates.ts'
 import type { Host } from './host.ts'
 
 const heartbeatMs = 10_000
@@ -21,19 +22,22 @@ export class SimulatedWorker {
   readonly #nodeWriter = new Reconciler({ reconcile: () => this.#writeNode(), failed() {}, retry: heartbeatMs })
   readonly #orphans = new Reconciler({ reconcile: () => this.#removeOrphans(), failed() {}, retry: 5000 })
   #beforeSwitch = new WeakSet<Pod>()
+  readonly #known = new Map<string, Pod>()
   #isStatusDue = true
   #isStopped = false
 
   constructor(
     private readonly host: Host,
     private readonly siteSwitch: SiteSwitch,
+    private readonly gates = new PodGates(),
   ) {
+    gates.worker = this
     this.#client = siteSwitch.client(`system:node:${host.name}`)
     this.#pods = createInformer(this.#client, pods, { fieldSelector: `spec.nodeName=${host.name}`, log: host.log })
     this.#pods.addHandler({
       added: (pod) => this.#observe(pod),
       updated: (_, pod) => this.#observe(pod),
-      deleted: (pod) => (this.#beforeSwitch.has(pod) ? this.#orphans.wake() : host.stopContainer(uidOf(pod))),
+      deleted: (pod) => (this.#beforeSwitch.has(pod) ? this.#orphans.wake() : this.kill(uidOf(pod))),
     })
     const begin = () => {
       this.#beforeSwitch = new WeakSet(this.#pods.list())
@@ -51,10 +55,39 @@ export class SimulatedWorker {
     for (const reconciler of [this.#podWriter, this.#nodeWriter, this.#orphans]) void reconciler.stop()
   }
 
+  localPods(): LocalPod[] | undefined {
+    if (this.#isStopped) return undefined
+    const { containers, exited } = this.host
+    return [...new Map([...containers, ...exited, ...this.#known])].map(([uid, pod]) => {
+      return {
+        uid,
+        namespace: namespaceOf(pod),
+        name: nameOf(pod),
+        isRunning: containers.has(uid),
+        pod: this.#known.get(uid),
+      }
+    })
+  }
+
+  wakeHeld(): void {
+    if (!this.#isStopped) for (const pod of this.#pods.list()) this.#observe(pod)
+  }
+
+  kill(uid: string): void {
+    this.host.stopContainer(uid)
+    this.host.exited.delete(uid)
+    this.#known.delete(uid)
+    this.gates.podsChanged()
+  }
+
   #observe(pod: Pod): void {
+    const { containers, exited } = this.host
+    this.#known.set(uidOf(pod), pod)
+    this.gates.podsChanged()
     if (isDeleting(pod) || isFinished(pod)) this.host.stopContainer(uidOf(pod))
-    else this.host.startContainer(pod)
-    if (isDeleting(pod) || !isReady(pod)) this.#podWriter.wakeAfter(this.host.world.random.integer(50, 800))
+    else if (!exited.has(uidOf(pod)) && !this.gates.hold(pod, containers.has(uidOf(pod)))) this.host.startContainer(pod)
+    if (isDeleting(pod) || exited.has(uidOf(pod)) || !isReady(pod))
+      this.#podWriter.wakeAfter(this.host.world.random.integer(50, 800))
   }
 
   async #writePods(): Promise<void> {
@@ -63,7 +96,9 @@ export class SimulatedWorker {
       const resource = this.#client.resource(pods, namespaceOf(pod))
       if (isDeleting(pod))
         await resource.delete(nameOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } })
-      else if (!isReady(pod) && !isFinished(pod)) {
+      else if (this.host.exited.has(uidOf(pod)) && !isFinished(pod))
+        await resource.updateStatus({ ...pod, status: { phase: 'Succeeded' } })
+      else if (!isReady(pod) && this.host.containers.has(uidOf(pod))) {
         const running = { ...pod, status: { startTime: lastTransitionTime, ...pod.status, phase: 'Running' } }
         await resource.updateStatus(withPodCondition(running, { type: 'Ready', status: 'True', lastTransitionTime }))
       }
@@ -86,11 +121,13 @@ export class SimulatedWorker {
   }
 
   /** Only a linearizable read proves that a pod is gone. */
-  async #removeOrphans(): Promise<void> {
-    const running = new Set(this.host.containers.keys())
-    if (running.size === 0 || this.siteSwitch.isOnBranch) return
+  async #removeOrphans(): Promise<number | undefined> {
+    const local = this.localPods() ?? []
+    const removable = new Set(local.filter((pod) => !this.gates.keeps(pod)).map(({ uid }) => uid))
+    if (local.length === 0 || this.siteSwitch.isOnBranch) return
     const { items } = await this.#client.resource(pods).list({ fieldSelector: `spec.nodeName=${this.host.name}` })
     if (this.#isStopped) return
-    for (const uid of running.difference(new Set(items.map(uidOf)))) this.host.stopContainer(uid)
+    for (const uid of removable.difference(new Set(items.map(uidOf)))) this.kill(uid)
+    return removable.size < local.length ? 2000 : undefined
   }
 }

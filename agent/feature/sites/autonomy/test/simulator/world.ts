@@ -6,6 +6,7 @@ import type { Clock } from '../../../../../../mesh/clock/clock.ts'
 import type { LogFields, Logger } from '../../../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../../../mesh/store/store.ts'
 import { Random } from '../../../../../../test/random/random.ts'
+import type { MemorySiteLogs } from '../../../../../framework/test/memory-site-logs.ts'
 import { ContainerChecks } from './container-checks.ts'
 import { Host } from './host.ts'
 import { startLeader } from './leader.ts'
@@ -37,6 +38,8 @@ export class World {
   /** How often the interesting things happened. */
   readonly counts: Record<string, number> = {}
   api!: LocalApi
+  /** The shop's log, in the scenarios that bind the namespace. */
+  siteLogs: MemorySiteLogs | undefined
   stopLeader: (() => Promise<unknown>) | undefined
   /** The first violation. */
   failure: string | undefined
