@@ -1,10 +1,11 @@
 /** Decides what an edge node sees of each object. */
-import { boundSiteOf, siteOf } from '../object/site.ts'
+
 import { edgeReads } from '../auth/node/edge-rules.ts'
 import { type NodeGraph, podEdges } from '../auth/node/node-graph.ts'
 import { localPathNodes, volumeSecrets } from '../auth/node/references.ts'
 import { ingressNamespacesAnnotation } from '../object/edge-node.ts'
 import type { ApiObject } from '../object/object.ts'
+import { boundSiteOf, siteOf } from '../object/site.ts'
 import type { Item } from '../resource/cache/item.ts'
 import type { Container, Node, PersistentVolume, Pod } from '../schema/generated/types/core-v1.ts'
 import type { Entry } from './protocol.ts'

@@ -1,4 +1,3 @@
-import { siteLabel } from '../object/site.ts'
 import { afterEach, beforeEach, expect, spyOn, test } from 'bun:test'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
@@ -6,8 +5,20 @@ import { failureOf } from '../../test/lab/failure.ts'
 import { until } from '../../test/lab/until.ts'
 import { createInformer } from '../client/reflector.ts'
 import { ingressNamespacesAnnotation } from '../object/edge-node.ts'
+import { siteLabel } from '../object/site.ts'
 import { unavailable } from '../object/status.ts'
-import { configmaps, deployments, leases, networkpolicies, nodes, persistentvolumeclaims, persistentvolumes, pods, secrets, namespaces } from '../schema/generated/resources.ts'
+import {
+  configmaps,
+  deployments,
+  leases,
+  namespaces,
+  networkpolicies,
+  nodes,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+  secrets,
+} from '../schema/generated/resources.ts'
 import { podOn } from './test/node-fixtures.ts'
 import { TestEdge } from './test/test-edge.ts'
 

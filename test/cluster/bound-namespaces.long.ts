@@ -10,20 +10,35 @@ afterAll(() => shop?.close(), 120_000)
 /** Names no site, node or address. Its pod responds with its namespace. */
 function application(): string {
   const till = webDeployment('till', 1)
-  till.spec!.template.spec!.containers[0]!.env = [{ name: 'VERSION', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }]
+  till.spec!.template.spec!.containers[0]!.env = [
+    { name: 'VERSION', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
+  ]
   const metadata = { name: 'till' }
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'till', port: { number: 8080 } } } }]
   return manifest(
     ...['ConfigMap', 'Secret'].map((kind) => ({ apiVersion: 'v1', kind, metadata: { name: 'settings' } })),
     till,
-    { apiVersion: 'v1', kind: 'Service', metadata, spec: { type: 'LoadBalancer', selector: { app: 'till' }, ports: [{ port: 8080, targetPort: 80 }] } },
-    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { rules: [{ host: 'till.test', http: { paths } }] } },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { type: 'LoadBalancer', selector: { app: 'till' }, ports: [{ port: 8080, targetPort: 80 }] },
+    },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata,
+      spec: { rules: [{ host: 'till.test', http: { paths } }] },
+    },
   )
 }
 
 async function eachSiteServesItself(addressIn: (siteNumber: number) => RegExp): Promise<void> {
   for (const { number, uplink } of shop.cluster.sites)
-    for (const [kind, port] of [['service', 8080], ['ingress', 80]] as const) {
+    for (const [kind, port] of [
+      ['service', 8080],
+      ['ingress', 80],
+    ] as const) {
       const name = names[number - 1]!
       await shop.until(`the ${kind} responds in ${name}`, async () => {
         const address = await shop.office.kubectl(['-n', name, 'get', kind, 'till', '-o', 'jsonpath={.status..ip}'])
@@ -40,11 +55,15 @@ test('two sites run the same manifests, with the same host, ports and pool addre
   await cluster.start()
   for (const name of names) {
     await office.kubectl(['create', 'namespace', name])
-    await shop.until(`${name} is bound`, () => office.kubectl(['label', 'namespace', name, `skein.local/site=${name}`]).then(Boolean))
+    await shop.until(`${name} is bound`, () =>
+      office.kubectl(['label', 'namespace', name, `skein.local/site=${name}`]).then(Boolean),
+    )
     await office.kubectl(['-n', name, 'create', '--validate=false', '-f', '-'], { stdin: application() })
   }
   await eachSiteServesItself((number) => new RegExp(`^192.168.${number}.2$`))
-  await expect(office.kubectl(['label', '--overwrite', 'namespace', 'shop', 'skein.local/site=office'])).rejects.toThrow('is on n2')
+  await expect(
+    office.kubectl(['label', '--overwrite', 'namespace', 'shop', 'skein.local/site=office']),
+  ).rejects.toThrow('is on n2')
 
   for (const { number, uplink, servers } of cluster.sites) {
     const [{ dev }] = JSON.parse(await uplink.output(['ip', '-j', 'route', 'get', `192.168.${number}.2`]))

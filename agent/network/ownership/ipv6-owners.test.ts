@@ -46,7 +46,9 @@ test('LoadBalancers of different families can have the same port of a node', () 
     service(`s${index}`, { type: 'LoadBalancer', clusterIPs: [ip], ports: [{ port: 81 }] }, addresses[index]),
   )
   const owners = ownersOf(...services)
-  expect(services.map((one) => owners.firstRefusal(one) ?? owners.places.nodeAddressesOf(one).join())).toEqual(addresses)
+  expect(services.map((one) => owners.firstRefusal(one) ?? owners.places.nodeAddressesOf(one).join())).toEqual(
+    addresses,
+  )
 })
 
 test("a relayed Service's address is not the node's own, but a privacy address is", () => {

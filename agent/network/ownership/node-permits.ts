@@ -74,7 +74,9 @@ function unlistedOwnAddresses(owners: PortOwners, service: Service, nodeName: st
   const listed = statusAddresses(service)
   const lacksReadyNode = service.status?.conditions?.some(({ reason }) => reason === waitingReasons.node)
   if (!owners.isAtNodes(service) || (listed.length === 0 && !lacksReadyNode)) return []
-  return owners.places.nodeAddressesOf(service, ({ name }) => name === nodeName).filter((address) => !listed.includes(address))
+  return owners.places
+    .nodeAddressesOf(service, ({ name }) => name === nodeName)
+    .filter((address) => !listed.includes(address))
 }
 
 /** A pod in the host's network has none: it binds its ports itself. */

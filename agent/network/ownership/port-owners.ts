@@ -1,6 +1,5 @@
 /** Who owns an (address, protocol, port). Pure: the leader's controller and every node's rules get the same answer. */
 import { siteOf } from '../../../api/object/site.ts'
-import { ServicePlaces } from './service-places.ts'
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { ClaimStamps, claimNames } from '../../../api/schema/service/port-claims.ts'
 import { maxPortsTimesAddresses, serviceSizeError } from '../../../api/schema/service/service-size.ts'
@@ -22,6 +21,7 @@ import {
 } from './claims.ts'
 import { isAddress } from './node-report.ts'
 import { type Host, type ReservationSources, Reservations } from './reservations.ts'
+import { ServicePlaces } from './service-places.ts'
 
 export interface OwnershipSources extends ReservationSources {
   services: readonly Service[]
@@ -157,7 +157,10 @@ export class PortOwners {
     const isHere = !this.places.isElsewhere(service)
     const addPorts = (address: string, kind: Claim['kind'], name: string) => {
       for (const { protocol = 'TCP', port } of isHere ? ports : [])
-        this.#add({ address, protocol, port }, { ...of, site, kind, ...stamps.of(name, claimNames.port(protocol, port)) })
+        this.#add(
+          { address, protocol, port },
+          { ...of, site, kind, ...stamps.of(name, claimNames.port(protocol, port)) },
+        )
     }
     const inStatus = statusAddresses(service).filter(isAddress)
     const isAtNodes =
@@ -205,7 +208,14 @@ export class PortOwners {
       const hosts = this.reservations.hostsAt(place.address)
       // Another node's hostPort counts only at an address that is that node's and not also this one's.
       if (host.name !== ownName && (!hosts.includes(host) || hosts.some(({ name }) => name === ownName))) continue
-      this.#add(place, { owner: hostPortOwner(namespace), namespace, site: siteOf(host.node), kind: 'hostPort', sinceMs, author: 'unknown' })
+      this.#add(place, {
+        owner: hostPortOwner(namespace),
+        namespace,
+        site: siteOf(host.node),
+        kind: 'hostPort',
+        sinceMs,
+        author: 'unknown',
+      })
     }
   }
 

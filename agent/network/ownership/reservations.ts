@@ -1,6 +1,7 @@
 /** What belongs to the hosts, the nodes, the proxy and the cluster, and so needs an administrator's grant. Pure. */
-import { siteOf } from '../../../api/object/site.ts'
+
 import { isEdgeNode } from '../../../api/object/edge-node.ts'
+import { siteOf } from '../../../api/object/site.ts'
 import type { Namespace, Node } from '../../../api/schema/generated/types/core-v1.ts'
 import {
   allowedAddressesAnnotation,
@@ -73,7 +74,9 @@ export class Reservations {
   hostsIn(site: string | undefined): Host[] {
     if (site === undefined) return this.hosts
     const { nodes, own } = this.#sources
-    return this.#hostsIn.getOrInsertComputed(site, () => nodes.flatMap((node) => (siteOf(node) === site ? hostOf(node, own) : [])))
+    return this.#hostsIn.getOrInsertComputed(site, () =>
+      nodes.flatMap((node) => (siteOf(node) === site ? hostOf(node, own) : [])),
+    )
   }
 
   hostsAt(address: string, site?: string): Host[] {

@@ -56,6 +56,9 @@ export class ServicePlaces {
     const hosts = this.#reservations.hostsIn(this.siteOf(service)).filter(isOffering).filter(isUsable)
     const asked = this.askedAddress(service)
     if (asked) return hosts.some(({ addresses }) => addresses.includes(asked)) ? [asked] : []
-    return servable(service, hosts.flatMap(({ report }) => report.addresses)).sort()
+    return servable(
+      service,
+      hosts.flatMap(({ report }) => report.addresses),
+    ).sort()
   }
 }

@@ -1,7 +1,7 @@
+import { ingressNamespacesAnnotation, listsNamespace } from '../../object/edge-node.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { boundSiteOf, siteOf } from '../../object/site.ts'
-import { ingressNamespacesAnnotation, listsNamespace } from '../../object/edge-node.ts'
-import { nodes, secrets, namespaces } from '../../schema/generated/resources.ts'
+import { namespaces, nodes, secrets } from '../../schema/generated/resources.ts'
 import {
   always,
   type Condition,
@@ -29,12 +29,18 @@ const isBoundTo = (node: ApiObject | undefined, namespace: ApiObject | undefined
 
 const isRouted: Condition = ({ namespace }, { view, node }) => {
   const own = view.get(nodes, '', node)?.object
-  return listsNamespace(own, ingressNamespacesAnnotation, namespace) || isBoundTo(own, view.get(namespaces, '', namespace)?.object)
+  return (
+    listsNamespace(own, ingressNamespacesAnnotation, namespace) ||
+    isBoundTo(own, view.get(namespaces, '', namespace)?.object)
+  )
 }
 
 const servesIngress: Condition = (_, { view, node }) => {
   const own = view.get(nodes, '', node)?.object
-  return Boolean(own?.metadata.annotations?.[ingressNamespacesAnnotation]) || view.list(namespaces).some((one) => isBoundTo(own, one))
+  return (
+    Boolean(own?.metadata.annotations?.[ingressNamespacesAnnotation]) ||
+    view.list(namespaces).some((one) => isBoundTo(own, one))
+  )
 }
 
 const needsSecret: Condition = (request, graph) => {

@@ -1,4 +1,3 @@
-import { SitePlans } from './plan/site-plans.ts'
 import { availableParallelism, networkInterfaces } from 'node:os'
 import type { Client } from '../../../../api/client/client.ts'
 import {
@@ -29,6 +28,7 @@ import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from '.
 import { digestOf } from './model/model.ts'
 import { middlewareKinds, tlsOptionKinds } from './model/traefik-kinds.ts'
 import type { Plan } from './plan/plan.ts'
+import { SitePlans } from './plan/site-plans.ts'
 import { planWarnings } from './plan-warnings.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'

@@ -1,12 +1,18 @@
-import { siteOf } from '../../../../api/object/site.ts'
 import type { Client } from '../../../../api/client/client.ts'
 import { ApiError, isReason } from '../../../../api/object/api-error.ts'
+import { siteOf } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { DeclaredCrds } from '../../../framework/state/declaration.ts'
 import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef, allocationToSite } from './controller/kinds.ts'
+import {
+  advertisementsRef,
+  allocationToSite,
+  type IPAddressPool,
+  poolNamespaces,
+  poolsRef,
+} from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
 import type { NewPool, PoolList } from './rpc.ts'
 import { poolCrds } from './settings.ts'

@@ -1,4 +1,3 @@
-import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { services } from '../../../../api/schema/generated/resources.ts'
@@ -11,9 +10,17 @@ import {
 } from '../../../framework/settings-checks.ts'
 import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import { configMap, managedConfigMap } from '../../../framework/state/objects.ts'
+import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
-import { advertisementsRef, poolNamespaces, poolsRef, allocationToSite, type IPAddressPool, siteOfPool } from './controller/kinds.ts'
+import {
+  advertisementsRef,
+  allocationToSite,
+  type IPAddressPool,
+  poolNamespaces,
+  poolsRef,
+  siteOfPool,
+} from './controller/kinds.ts'
 
 /** Each key is the name of a node, and holds that node's `--api-address` values. */
 const apiAddresses = systemConfigMapCheck(apiAddressName, (data) =>

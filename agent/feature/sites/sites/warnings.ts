@@ -27,7 +27,7 @@ export const siteUnknownWarning = defineWarning(
     code: 'site-unknown',
     severity: 'warning',
     scope: 'cluster',
-    summary: 'A maintenance window or a SiteDeployment names a site that has no node.',
+    summary: 'A maintenance window, an address pool or a SiteDeployment names a site that has no node.',
     remedy: 'Correct or remove the entry. If the site has a new name, run skein site rename OLD NEW.',
   },
   (what: string, site: string, object: string, others: number) => ({

@@ -1,7 +1,6 @@
-import { proxyServiceName } from '../model/site-view.ts'
-import { siteOf } from '../../../../../api/object/site.ts'
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { type ProxyState, proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
@@ -9,6 +8,7 @@ import { isIpv4, reportOf } from '../../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
 import { ValidationError } from '../model/checks.ts'
 import type { Objects } from '../model/plan-input.ts'
+import { proxyServiceName } from '../model/site-view.ts'
 
 export const isReady = ({ status }: Node): boolean =>
   status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
@@ -31,7 +31,9 @@ export class Proxies {
   constructor(objects: Objects, site?: string) {
     this.#nodes = objects
       .list(nodes)
-      .filter((node) => isReady(node) && (site ? siteOf(node) === site : !isEdgeNode(node)) && hasCapability(node, 'ingress'))
+      .filter(
+        (node) => isReady(node) && (site ? siteOf(node) === site : !isEdgeNode(node)) && hasCapability(node, 'ingress'),
+      )
       .map((node) => ({ node, ...proxyStateOf(node) }))
     this.#ofPool = poolAddresses(objects.get(services, `kube-system/${proxyServiceName(site)}`))
   }

@@ -1,18 +1,18 @@
 /** The objects that the leader creates for the proxy: classes, and the Services that hold addresses. */
 
-import { proxyServiceName } from '../model/site-view.ts'
-import type { SitePlan } from '../plan/site-plans.ts'
-import { boundSiteLabel, boundSiteOf } from '../../../../../api/object/site.ts'
 import type { Client } from '../../../../../api/client/client.ts'
 import { keyOf } from '../../../../../api/client/reflector.ts'
-import { ingressclasses, services, namespaces } from '../../../../../api/schema/generated/resources.ts'
+import { boundSiteLabel, boundSiteOf } from '../../../../../api/object/site.ts'
+import { ingressclasses, namespaces, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { serviceNameOf } from '../gateway/listeners.ts'
 import { controllerName, ownClassName } from '../model/classes.ts'
-import { gatewayclasses, gatewayGroup, gateways, type Gateway } from '../model/gateway-kinds.ts'
+import { type Gateway, gatewayclasses, gatewayGroup, gateways } from '../model/gateway-kinds.ts'
 import { sharedSite } from '../model/model.ts'
+import { proxyServiceName } from '../model/site-view.ts'
 import { clusterFamilies } from '../model/source-address.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { SitePlan } from '../plan/site-plans.ts'
 import type { WatchedObjects } from '../watch/watched-objects.ts'
 import type { Proxies } from './addresses.ts'
 import { servedPorts } from './conditions.ts'
@@ -40,7 +40,11 @@ export function* classWrites(plan: Plan, objects: WatchedObjects): Generator<Wri
   }
 }
 
-export function* serviceWrites({ site, plan, covers }: SitePlan, objects: WatchedObjects, proxies: Proxies): Generator<Write> {
+export function* serviceWrites(
+  { site, plan, covers }: SitePlan,
+  objects: WatchedObjects,
+  proxies: Proxies,
+): Generator<Write> {
   function* keep(name: string, wanted: number[], more: Service = {}): Generator<Write> {
     const service = objects.get(services, `${namespace}/${name}`)
     if (service && !service.metadata?.labels?.[servedByNodes]) return
@@ -63,7 +67,11 @@ export function* serviceWrites({ site, plan, covers }: SitePlan, objects: Watche
     const kind = { type: 'LoadBalancer', loadBalancerClass: 'skein.local/pool', allocateLoadBalancerNodePorts: false }
     const dualStack = clusterFamilies(objects).length > 1 && { ipFamilyPolicy: 'PreferDualStack' }
     const spec = { ...(service?.spec ?? kind), ...dualStack, ...more.spec, ports }
-    const metadata = { name, labels: { [servedByNodes]: 'true', ...(site && { [boundSiteLabel]: site }) }, ...more.metadata }
+    const metadata = {
+      name,
+      labels: { [servedByNodes]: 'true', ...(site && { [boundSiteLabel]: site }) },
+      ...more.metadata,
+    }
     if (!service) yield (client) => client.resource(services, namespace).create({ metadata, spec })
     else if (!Bun.deepEquals(service.spec, spec))
       yield (client) => client.resource(services, namespace).update({ ...service, spec })
@@ -84,13 +92,16 @@ export function* serviceWrites({ site, plan, covers }: SitePlan, objects: Watche
 
 /** A site's Service keeps its address for as long as the site has a bound namespace. */
 export function* serviceRemovals(objects: WatchedObjects): Generator<Write> {
-  const isOurs = ({ spec }: Gateway): boolean => objects.get(gatewayclasses, spec.gatewayClassName)?.spec.controllerName === controllerName
+  const isOurs = ({ spec }: Gateway): boolean =>
+    objects.get(gatewayclasses, spec.gatewayClassName)?.spec.controllerName === controllerName
   const needed = new Set([
-...objects.list(gateways).filter(isOurs).map(serviceNameOf),
-...objects.list(namespaces).map((one) => proxyServiceName(boundSiteOf(one)))])
+    ...objects.list(gateways).filter(isOurs).map(serviceNameOf),
+    ...objects.list(namespaces).map((one) => proxyServiceName(boundSiteOf(one))),
+  ])
   for (const service of objects.list(services, namespace)) {
     const { name, annotations, labels } = service.metadata!
-    if (labels?.[servedByNodes] && (annotations?.[gatewayAnnotation] || labels[boundSiteLabel]) && !needed.has(name!)) yield remove(service)
+    if (labels?.[servedByNodes] && (annotations?.[gatewayAnnotation] || labels[boundSiteLabel]) && !needed.has(name!))
+      yield remove(service)
   }
 }
 

@@ -1,5 +1,3 @@
-import { seenFrom } from '../model/site-view.ts'
-import type { SitePlan, SitePlans } from '../plan/site-plans.ts'
 import type { Client } from '../../../../../api/client/client.ts'
 import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
@@ -9,11 +7,13 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { fieldManager } from '../model/classes.ts'
 import type { Problem } from '../model/model.ts'
+import { seenFrom } from '../model/site-view.ts'
+import type { SitePlan, SitePlans } from '../plan/site-plans.ts'
 import { pacing } from '../watch/pacing.ts'
 import type { WatchedObjects } from '../watch/watched-objects.ts'
 import { Proxies } from './addresses.ts'
 import { problemsOf } from './conditions.ts'
-import { classWrites, serviceWrites, type Write, serviceRemovals } from './own-objects.ts'
+import { classWrites, serviceRemovals, serviceWrites, type Write } from './own-objects.ts'
 import { Statuses } from './statuses.ts'
 
 const writesAtOnce = 16
@@ -56,15 +56,18 @@ export class Reporter {
     const { site, plan, covers } = sitePlan
     const objects = this.#objects
     const now = timestamp(this.#clock.nowMs())
-    const statuses = new Statuses(plan, seenFrom(site, objects), proxies, now).due().filter(({ object }) => covers(object)).map(
-      ({ ref, object, status }): Write =>
-        (client) => {
-          const changed = JSON.parse(JSON.stringify({ ...object, status }))
-          return client
-            .resource(objects.served(ref), object.metadata?.namespace)
-            .updateStatus(changed, { fieldManager })
-        },
-    )
+    const statuses = new Statuses(plan, seenFrom(site, objects), proxies, now)
+      .due()
+      .filter(({ object }) => covers(object))
+      .map(
+        ({ ref, object, status }): Write =>
+          (client) => {
+            const changed = JSON.parse(JSON.stringify({ ...object, status }))
+            return client
+              .resource(objects.served(ref), object.metadata?.namespace)
+              .updateStatus(changed, { fieldManager })
+          },
+      )
     return [...classWrites(plan, objects), ...serviceWrites(sitePlan, objects, proxies), ...statuses]
   }
 

@@ -8,9 +8,15 @@ import { runsProxy } from '../../../../network/ownership/ingress-state.ts'
  * Why no node serves a namespace's routes, at all or at their pool addresses. Pure. It believes edge nodes, so the result
  * is only shown, and decides nothing.
  */
-export function whyUnserved(nodes: readonly Node[], namespace: string, poolAddresses: readonly string[], isBound = false): string[] {
+export function whyUnserved(
+  nodes: readonly Node[],
+  namespace: string,
+  poolAddresses: readonly string[],
+  isBound = false,
+): string[] {
   const serves = (node: Node) => proxyObstacle(node, namespace, isBound) === undefined
-  if (nodes.length > 0 && !nodes.some(serves)) return [`no node serves it: ${proxyObstacle(nodes[0]!, namespace, isBound)}`]
+  if (nodes.length > 0 && !nodes.some(serves))
+    return [`no node serves it: ${proxyObstacle(nodes[0]!, namespace, isBound)}`]
   return poolAddresses.flatMap((address) => {
     const near = nodes.filter((node) => isOnNetwork(node, address))
     // The address may be routed, or announced on a named interface.

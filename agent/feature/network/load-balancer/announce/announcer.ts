@@ -136,7 +136,8 @@ export class Announcer {
     const ofSite = new Set(plan.addresses.flatMap((one) => (one.site ? one.address : [])))
     // An edge node must not stop an announcement in another site by reporting the address as its own.
     for (const node of access.nodes().filter((node) => !isEdgeNode(node) || siteOf(node) === site))
-      for (const { address } of node.status?.addresses ?? []) if (siteOf(node) === site || !ofSite.has(address)) taken.set(address, 'a node')
+      for (const { address } of node.status?.addresses ?? [])
+        if (siteOf(node) === site || !ofSite.has(address)) taken.set(address, 'a node')
     const served = [
       ...servedOfPlan(plan, nodeName, access),
       ...(apiEndpoint ? servedOfApi(this.#api, apiEndpoint) : []),
@@ -152,9 +153,7 @@ export class Announcer {
     )
     const placed = new Set(wires.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
     const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
-    relays.push(
-      ...routedRelays(plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)),
-    )
+    relays.push(...routedRelays(plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)))
     this.#relays.order(relays.length > 0 ? relays : undefined, true)
     this.#wires.order(
       served.length > 0 ? { node: nodeName, keys: keys(), isFallback, wires } : undefined,

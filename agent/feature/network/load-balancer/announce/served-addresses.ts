@@ -1,4 +1,3 @@
-import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { familyOfText, ofFamily, parseAddress } from '../../../../network/address/address.ts'
@@ -7,6 +6,7 @@ import { type NetworkAccess, readyNodes } from '../../../../network/network-acce
 import type { Plan } from '../../../../network/ownership/announcement-plan.ts'
 import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
 import { proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
 import { isServedByNodes } from '../../../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../../../network/services/source-ranges.ts'
 import type { DeviceCandidacy } from './devices.ts'

@@ -34,4 +34,3 @@ export function askedAddresses(service: Service): string[] | string {
     return addresses.map(formatAddress)
   return `${JSON.stringify(text.slice(0, 100))} cannot be assigned: request one address, or an IPv4 and an IPv6 address separated by a comma`
 }
-

@@ -1,7 +1,7 @@
 /** Derives from the allocations which nodes may announce each address. Pure. */
 
-import { siteOf } from '../../../../../api/object/site.ts'
 import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, nameOf } from '../../../../control/object/meta.ts'
 import { addressOf, contains } from '../../../../network/address/address.ts'
@@ -40,7 +40,9 @@ export function planOf(
     const specs = advertisements
       .map(({ spec = {} }) => spec)
       .filter((spec) => users.some(({ service }) => isFor(spec, pool, service)))
-    const candidates = nodes.filter((node) => !site || siteOf(node) === site).flatMap((node) => candidateOf(node, specs) ?? [])
+    const candidates = nodes
+      .filter((node) => !site || siteOf(node) === site)
+      .flatMap((node) => candidateOf(node, specs) ?? [])
     const known = plan.groups.findIndex((group) => Bun.deepEquals(group, candidates))
     const group = known >= 0 ? known : plan.groups.push(candidates) - 1
     const isRouted = bgpAdvertisements.some(({ spec = {} }) => users.some(({ service }) => isFor(spec, pool, service)))
@@ -64,7 +66,8 @@ export function planOf(
     const say = (why: string) => unheard.set(key, `${address} is not announced: ${why}`)
     if (specs.length === 0)
       say(`create an L2Advertisement for the pool ${pool.name} in its namespace, or a BGPAdvertisement`)
-    else if (candidates.length === 0) say(`its L2Advertisement selects no node${site ? ` of the site ${site}` : ''}; change its nodeSelectors`)
+    else if (candidates.length === 0)
+      say(`its L2Advertisement selects no node${site ? ` of the site ${site}` : ''}; change its nodeSelectors`)
     else if (near.length === 0)
       say("no node is on its network; use addresses of the servers' network, or name interfaces in the L2Advertisement")
     else if (!near.some((node) => hasCapability(node, 'load-balancer')))

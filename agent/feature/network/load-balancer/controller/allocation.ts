@@ -1,7 +1,5 @@
 /** Allocates pool addresses to Services by the rules that MetalLB documents. Pure. */
 
-import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
-import { askedAddresses, whyNotShared } from './address-requests.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { LabelSelector } from '../../../../../api/schema/generated/types/meta-v1.ts'
 import { ClaimStamps } from '../../../../../api/schema/service/port-claims.ts'
@@ -9,6 +7,8 @@ import { byCreation, keyOf, namespaceOf } from '../../../../control/object/meta.
 import { type Labels, labelPredicate } from '../../../../control/object/selector.ts'
 import { type Family, familyOfText } from '../../../../network/address/address.ts'
 import type { PlannedAddress } from '../../../../network/ownership/announcement-plan.ts'
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { askedAddresses, whyNotShared } from './address-requests.ts'
 import { familiesOf, familyMismatch, fitsByDefault, requiresAll } from './families.ts'
 import { annotationOf } from './kinds.ts'
 import { addressesOf, hasAddress, type Pool, type Range } from './pool.ts'
@@ -146,8 +146,7 @@ class Ledger {
   }
 
   #take(service: Service, grant: Grant): Grant {
-    for (const address of grant.addresses)
-      this.#usersOf(grant.pool).getOrInsert(address, new Set()).add(service)
+    for (const address of grant.addresses) this.#usersOf(grant.pool).getOrInsert(address, new Set()).add(service)
     return { ...grant, site: this.#siteOf(service) }
   }
 
@@ -176,10 +175,12 @@ class Ledger {
   #isFor({ object, site }: Pool, service: Service): boolean {
     const { namespaces = [], namespaceSelectors = [], serviceSelectors } = object.spec?.serviceAllocation ?? {}
     const namespace = namespaceOf(service)
-    const isOfNamespace = site !== undefined ? site === this.#siteOf(service) :
-      namespaces.length + namespaceSelectors.length === 0 ||
-      namespaces.includes(namespace) ||
-      anyMatches(namespaceSelectors, this.#input.namespaceLabels(namespace))
+    const isOfNamespace =
+      site !== undefined
+        ? site === this.#siteOf(service)
+        : namespaces.length + namespaceSelectors.length === 0 ||
+          namespaces.includes(namespace) ||
+          anyMatches(namespaceSelectors, this.#input.namespaceLabels(namespace))
     return isOfNamespace && isChosen(serviceSelectors, service.metadata?.labels)
   }
 

@@ -1,7 +1,8 @@
 /** MetalLB's kinds and annotations for pools and their advertisements. */
-import { boundSiteLabel } from '../../../../../api/object/site.ts'
+
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { boundSiteLabel } from '../../../../../api/object/site.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Condition, LabelSelector } from '../../../../../api/schema/generated/types/meta-v1.ts'
 
@@ -89,5 +90,7 @@ export const allocationToSite = (site: string): ServiceAllocation => ({
 export function siteOfPool({ spec }: IPAddressPool): string | undefined {
   const { namespaces = [], namespaceSelectors = [] } = spec?.serviceAllocation ?? {}
   const site = namespaceSelectors[0]?.matchLabels?.[boundSiteLabel]
-  return site && namespaces.length === 0 && Bun.deepEquals({ namespaceSelectors }, allocationToSite(site)) ? site : undefined
+  return site && namespaces.length === 0 && Bun.deepEquals({ namespaceSelectors }, allocationToSite(site))
+    ? site
+    : undefined
 }

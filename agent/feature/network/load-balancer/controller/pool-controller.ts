@@ -1,5 +1,3 @@
-import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
-import { nodeAddressesBySite, rangesInSite } from './site-pools.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
 import {
   configmaps,
@@ -25,13 +23,15 @@ import {
 } from '../../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf } from '../../../../network/ownership/api-address.ts'
 import { mayUseNodeAddresses } from '../../../../network/ownership/claims.ts'
-import { planOf, addressKey } from './advertisement.ts'
+import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { addressKey, planOf } from './advertisement.ts'
 import { type Allocation, allocate } from './allocation.ts'
 import { advertisementsRef, bgpAdvertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.ts'
 import { isConcerned, outcomeAtNodes } from './node-addresses.ts'
 import { apiAddressKey, planKey, portOwners, watchOwnership } from './ownership.ts'
 import { type Pool, readPools, sizeOf } from './pool.ts'
 import { type Outcome, withCondition, writeServiceStatuses } from './service-status.ts'
+import { nodeAddressesBySite, rangesInSite } from './site-pools.ts'
 
 /** What one service may have depends on all others: there is one key. */
 const all = () => ['pools']
@@ -77,7 +77,9 @@ export function poolController({ informers, clock }: ControlContext, hasBgp: boo
       told = new Map()
       for (const pool of pools) {
         const counts = countsOf(pool, plan)
-        const silence = plannedOf(pool, plan).map(({ address }) => unheard.get(addressKey(pool, address))).find(Boolean)
+        const silence = plannedOf(pool, plan)
+          .map(({ address }) => unheard.get(addressKey(pool, address)))
+          .find(Boolean)
         const text = JSON.stringify([counts, pool.fault, silence])
         try {
           if (before.get(uidOf(pool.object)) !== text) await tellPool(pool, counts, silence, writer, clock.nowMs())
@@ -107,7 +109,10 @@ function decide(informers: Informers, services: Service[], nodes: Node[], hasBgp
     ({ host }) => [host, 'the API'] as const,
   )
   const asksForNode = (service: Service) =>
-    mayUseNodeAddresses(service) && ofNodes(serviceSiteOf(service, (name) => informers.of(namespaces).get(name))).has(service.spec?.loadBalancerIP ?? '')
+    mayUseNodeAddresses(service) &&
+    ofNodes(serviceSiteOf(service, (name) => informers.of(namespaces).get(name))).has(
+      service.spec?.loadBalancerIP ?? '',
+    )
   const advertisements = informers
     .of(advertisementsRef)
     .list()

@@ -13,14 +13,23 @@ import { PortOwners } from '../../../../network/ownership/port-owners.ts'
 import { addPool } from '../admin.ts'
 
 /** Each name is a node, its site, and a namespace that is bound to the site. */
-const hosts = { north: '192.168.1.2', south: '192.168.1.2', kiosk: '192.168.1.2', west: '192.168.1.240', office: '10.0.0.2' }
+const hosts = {
+  north: '192.168.1.2',
+  south: '192.168.1.2',
+  kiosk: '192.168.1.2',
+  west: '192.168.1.240',
+  office: '10.0.0.2',
+}
 let cluster: SimulatedCluster
 
 beforeAll(async () => {
   cluster = await SimulatedCluster.start({ nodes: 0 })
   for (const [name, address] of Object.entries(hosts)) {
     const labels = { [siteLabel]: name, ...(name === 'kiosk' && { [edgeLabel]: 'true' }) }
-    const annotations = { [reportAnnotation]: JSON.stringify({ addresses: [address] }), [networksAnnotation]: address.replace(/\d+$/, '0/24') }
+    const annotations = {
+      [reportAnnotation]: JSON.stringify({ addresses: [address] }),
+      [networksAnnotation]: address.replace(/\d+$/, '0/24'),
+    }
     await addNodes(cluster.client, [{ ...fakeNode(name), metadata: { name, labels, annotations } }])
     await cluster.client.resource(namespaces).create({ metadata: { name, labels } })
     await create(name)
@@ -29,7 +38,9 @@ beforeAll(async () => {
 afterAll(() => cluster.stop())
 
 const create = (namespace: string, name = 'till') =>
-  cluster.client.resource(services, namespace).create({ metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 8080 }] } })
+  cluster.client
+    .resource(services, namespace)
+    .create({ metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 8080 }] } })
 
 async function have(expected: Record<string, string>, name = 'till'): Promise<void> {
   for (const [namespace, state] of Object.entries(expected))
@@ -43,7 +54,10 @@ async function have(expected: Record<string, string>, name = 'till'): Promise<vo
 /** The namespaces to whose Services the node's rules forward the address. */
 async function forwardedOn(name: string, address: string): Promise<string[]> {
   const { client } = cluster
-  const [all, spaces] = [(await client.resource(services).list()).items, (await client.resource(namespaces).list()).items]
+  const [all, spaces] = [
+    (await client.resource(services).list()).items,
+    (await client.resource(namespaces).list()).items,
+  ]
   const owners = new PortOwners({
     services: all,
     nodes: (await client.resource(nodes).list()).items,

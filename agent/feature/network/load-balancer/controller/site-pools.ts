@@ -1,11 +1,12 @@
 /** Which pools serve the Services of bound namespaces. Pure. */
-import { reportOf } from '../../../../network/ownership/node-report.ts'
-import { nameOf } from '../../../../control/object/meta.ts'
+
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { formatCidr } from '../../../../network/address/address.ts'
 import { networksOf } from '../../../../network/ownership/announcement-plan.ts'
+import { reportOf } from '../../../../network/ownership/node-report.ts'
 import { isFor } from './advertisement.ts'
 import { isChosen } from './allocation.ts'
 import type { BGPAdvertisement, L2Advertisement } from './kinds.ts'
@@ -42,7 +43,13 @@ export function rangesInSite(
 export function nodeAddressesBySite(nodes: readonly Node[]): (site: string | undefined) => ReadonlyMap<string, string> {
   const known = new Map<string | undefined, Map<string, string>>()
   const entriesOf = (node: Node): [string, string][] =>
-    [...(node.status?.addresses ?? []).map(({ address }) => address), ...reportOf(node).addresses].map((address) => [address, `the node ${nameOf(node)}`])
+    [...(node.status?.addresses ?? []).map(({ address }) => address), ...reportOf(node).addresses].map((address) => [
+      address,
+      `the node ${nameOf(node)}`,
+    ])
   return (site) =>
-    known.getOrInsertComputed(site, () => new Map(nodes.filter((node) => (site ? siteOf(node) === site : !isEdgeNode(node))).flatMap(entriesOf)))
+    known.getOrInsertComputed(
+      site,
+      () => new Map(nodes.filter((node) => (site ? siteOf(node) === site : !isEdgeNode(node))).flatMap(entriesOf)),
+    )
 }

@@ -37,7 +37,8 @@ export interface Claim {
 /** The oldest claim comes first. */
 export function claimsIn(objects: ClaimingObjects, addressesFor: (object: KubernetesObject) => SiteAddresses): Claim[] {
   const gatewayTargets = (gateway: Gateway) =>
-    annotatedTargets(gateway) ?? addressesFor(gateway).choose(gateway.status?.addresses?.map(({ value }) => value) ?? [])
+    annotatedTargets(gateway) ??
+    addressesFor(gateway).choose(gateway.status?.addresses?.map(({ value }) => value) ?? [])
   const routeClaims = (route: Route): Claim[] => {
     const attached = attachmentsOf(route, objects)
     const targetsOf = (name: string) => {

@@ -1,8 +1,8 @@
-import { bindingLabels } from '../../../../../api/object/site.ts'
 import { expect, test } from 'bun:test'
 import { closeMemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
 import { claimRecordOf, hostClaimsAnnotation } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { bindingLabels } from '../../../../../api/object/site.ts'
 import { services } from '../../../../../api/schema/generated/resources.ts'
 import { planData, planName } from '../../../../network/ownership/announcement-plan.ts'
 import { storedObjects } from '../../ingress/test/stored-objects.ts'
@@ -201,6 +201,9 @@ test('sites with bound namespaces each get the same names with their own address
     ingress(`${site}/till`, 'till.z.test', [`192.168.${index + 1}.2`]),
     service(`${site}/db`, { hostname: 'db.z.test' }, [`192.168.${index + 1}.2`]),
   ])
-  expect(plan(objects, { site: 'depot' })).toMatchObject({ records: ['till.z.test 192.168.2.2', 'db.z.test 192.168.2.2'], reasons: '' })
+  expect(plan(objects, { site: 'depot' })).toMatchObject({
+    records: ['till.z.test 192.168.2.2', 'db.z.test 192.168.2.2'],
+    reasons: '',
+  })
   expect(plan(objects, { site: 'hub' }).records).toEqual([])
 })

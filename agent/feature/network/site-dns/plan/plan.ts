@@ -1,13 +1,14 @@
 /** Decides which object gets each name of a zone, and with which targets. Pure. */
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
+
 import { externalDnsAnnotation } from '../../../../../api/object/host-claims.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { shortened } from '../../../../../api/object/short-text.ts'
 import { parseDuration } from '../../../../../api/schema/form.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { printableName } from '../../../../../mesh/logger/printable.ts'
 import { formatAddress, parseAddress } from '../../../../network/address/address.ts'
 import { isHostName, plainName } from '../../../../network/address/host-name.ts'
-import { type ClaimingObjects, HostOwners, widerHosts, routeSiteOf, seenFrom } from '../../ingress/index.ts'
+import { type ClaimingObjects, HostOwners, routeSiteOf, seenFrom, widerHosts } from '../../ingress/index.ts'
 import { localZone, type NameReport } from '../shared/report.ts'
 import { type Claim, claimsIn } from './claims.ts'
 import { isInZone, isNameOrWildcard, type ZoneSettings } from './settings.ts'
@@ -50,7 +51,10 @@ export function planZone(all: ClaimingObjects, settings: ZoneSettings, siteZones
   const addressesFor = (object: KubernetesObject): SiteAddresses =>
     bySite.getOrInsertComputed(routeSiteOf(all, object), (bound) => new SiteAddresses(all, site, addresses, bound))
   const claims = claimsIn(objects, addressesFor).filter(
-    ({ name, object }) => (!isForSite || (routeSiteOf(all, object) ?? site) === site) && isInZone(name, zone) && !longer.some((other) => isInZone(name, other)),
+    ({ name, object }) =>
+      (!isForSite || (routeSiteOf(all, object) ?? site) === site) &&
+      isInZone(name, zone) &&
+      !longer.some((other) => isInZone(name, other)),
   )
   const owners = new HostOwners(objects)
   const winners = new Map<string, Claim>()

@@ -1,5 +1,11 @@
 import { expect, test } from 'bun:test'
-import { boundSiteLabel, boundSiteOf, siteLabel, verdictAnnotation } from '../../../../../api/object/site.ts'
+import {
+  bindingLabels,
+  boundSiteLabel,
+  boundSiteOf,
+  siteLabel,
+  verdictAnnotation,
+} from '../../../../../api/object/site.ts'
 import { objectKey } from '../../../../../api/resource/cache/key.ts'
 import { createObject } from '../../../../../api/resource/write/write.ts'
 import {
@@ -10,6 +16,11 @@ import {
   nodes,
   pods,
 } from '../../../../../api/schema/generated/resources.ts'
+import {
+  unboundReplicasAnnotation,
+  unboundReplicasOf,
+} from '../../../../control/controller/deployment/unbound-replicas.ts'
+import { verdictFor } from '../../../../control/controller-runtime/away-pods.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { renameSite, showSite } from '../admin.ts'
 import { admissionPlugins } from '../admission.ts'
@@ -125,4 +136,13 @@ test('system namespaces are not bound, and silence alone does not allow unbindin
   for (const verdict of ['cut-off', 'lost'])
     expect(unbindingRefusal(viewOf({}, verdict), 'shop')).toContain('skein site lost')
   expect(unbindingRefusal(viewOf({ sites: [{ spec: { lost: true } }] }, 'lost'), 'shop')).toBeUndefined()
+})
+
+test('the cluster neither places nor replaces the pods of a bound namespace while its site is away', () => {
+  const annotations = { [unboundReplicasAnnotation]: '{"till":2}' }
+  const namespace = { metadata: { labels: bindingLabels('shop'), annotations } }
+  const leftToOthers = (site: string): number => unboundReplicasOf({ metadata: { uid: 'till' } }, namespace, site)
+  expect([leftToOthers('shop'), leftToOthers('depot')]).toEqual([0, 2])
+  const lost = { metadata: { annotations: { [verdictAnnotation]: 'lost' } } }
+  expect([verdictFor({}, lost, true), verdictFor({}, lost, false)]).toEqual(['cut-off', 'lost'])
 })

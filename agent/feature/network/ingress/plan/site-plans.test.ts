@@ -1,0 +1,54 @@
+import { expect, test } from 'bun:test'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { bindingLabels, siteLabel } from '../../../../../api/object/site.ts'
+import { controllerName } from '../model/classes.ts'
+import { overviewOf } from '../status/overview.ts'
+import { storedObjects } from '../test/stored-objects.ts'
+import { SitePlans } from './site-plans.ts'
+
+const gateway = (namespace: string, hostname: string) => ({
+  kind: 'Gateway',
+  metadata: { namespace, name: 'web', uid: namespace },
+  spec: { gatewayClassName: 'skein', listeners: [{ name: 'http', protocol: 'HTTP', port: 80, hostname }] },
+})
+
+const site = (name: string, address: string) => [
+  { kind: 'Namespace', metadata: { name, labels: bindingLabels(name) } },
+  {
+    kind: 'Node',
+    metadata: {
+      name,
+      labels: { [siteLabel]: name },
+      annotations: {
+        'skein.local/host': JSON.stringify({ addresses: [address] }),
+        'skein.local/proxy': '{"ports":[80]}',
+      },
+    },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  },
+  gateway(name, 'till.test'),
+]
+
+test('a node serves its own site and unbound namespaces, and reports each Gateway once, with the addresses of its site', () => {
+  const objects = storedObjects([
+    { kind: 'GatewayClass', metadata: { name: 'skein' }, spec: { controllerName } },
+    gateway('all', 'wiki.test'),
+    ...site('north', '192.168.1.2'),
+    ...site('south', '192.168.2.2'),
+  ] as KubernetesObject[])
+  const facts = {
+    nodeName: 'south',
+    serviceCidr: '10.43.0.0/16',
+    hostAddresses: [],
+    reservedPorts: [],
+    unloadable: new Set<string>(),
+    nowMs: 0,
+  }
+  const plans = new SitePlans(objects, facts)
+  expect(plans.own.gateways.map((one) => one.gateway.metadata!.namespace)).toEqual(['all', 'south'])
+  expect([...plans].flatMap((one) => overviewOf(one, objects))).toMatchObject([
+    { name: 'all/web', addresses: ['192.168.1.2', '192.168.2.2'], problems: [] },
+    { name: 'north/web', addresses: ['192.168.1.2'], problems: [] },
+    { name: 'south/web', addresses: ['192.168.2.2'], problems: [] },
+  ])
+})
