@@ -3,8 +3,9 @@ import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
 import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { AdminRefusal } from '../framework/admin-rpc.ts'
+import type { LevelCheck } from '../framework/feature.ts'
 import { PeerCall } from '../framework/peer-rpc.ts'
-import type { LevelCheck, LevelUse } from '../framework/state/declaration.ts'
+import type { LevelUse } from '../framework/state/declaration.ts'
 
 interface LevelRequest {
   level: number

@@ -13,7 +13,6 @@ import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
-import type { LevelCheck } from './state/declaration.ts'
 import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
@@ -40,6 +39,11 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   /** Loads the code that runs in a full peer. */
   load(): Promise<FeatureModule<Needs, Gives>>
   edge: OnEdgeNode
+}
+
+export interface LevelCheck {
+  /** Throws an `AdminRefusal` that names the nodes that are too old for the level. Changes nothing. */
+  assertPossible(use: { level: number; what: string }): Promise<void>
 }
 
 /** What a feature does on an edge node: the same as on a full peer, or what `note` says. The manual prints the note. */

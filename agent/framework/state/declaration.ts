@@ -51,11 +51,6 @@ export interface LevelUse {
   what: string
 }
 
-export interface LevelCheck {
-  /** Throws an `AdminRefusal` that names the nodes that are too old for the level. Changes nothing. */
-  assertPossible(use: LevelUse): Promise<void>
-}
-
 export const levelUse = (level: number, what: string): LevelUse => ({ kind: 'level', level, what })
 
 /** An `ObjectCheck` validates objects that belong to users, such as the annotations of a Service. */

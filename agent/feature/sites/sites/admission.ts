@@ -2,8 +2,8 @@ import { RbacAuthorizer } from '../../../../api/auth/rbac.ts'
 import { rbacSource } from '../../../../api/auth/rbac-source.ts'
 import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
-import type { LevelCheck } from '../../../framework/state/declaration.ts'
-import { bindingGuard } from './binding/guard.ts'
+import type { LevelCheck } from '../../../framework/feature.ts'
+import { bindingGuard } from './binding-guard.ts'
 import { siteDeletionGuard } from './deletion-guard.ts'
 
 export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [

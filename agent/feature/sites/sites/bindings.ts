@@ -1,10 +1,10 @@
 /** The bindings that exist. Pure. */
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
-import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../../api/object/site.ts'
-import { nameOf } from '../../../../control/object/meta.ts'
-import type { Warning } from '../../../../framework/warning.ts'
-import type { SiteSummary } from '../summary.ts'
-import { bindingWarning } from '../warnings.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../api/object/site.ts'
+import { nameOf } from '../../../control/object/meta.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import type { SiteSummary } from './summary.ts'
+import { bindingWarning } from './warnings.ts'
 
 export const namespacesBoundTo = (site: string, namespaces: readonly KubernetesObject[]): string[] =>
   namespaces.flatMap((namespace) => (boundSiteOf(namespace) === site ? nameOf(namespace) : [])).sort()

@@ -1,13 +1,13 @@
-import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
-import { boundSiteOf } from '../../../../../api/object/site.ts'
-import { sites } from '../../../../../api/object/site-kind.ts'
-import { forbidden } from '../../../../../api/object/status.ts'
-import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { pods } from '../../../../../api/schema/generated/resources.ts'
-import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import type { LevelCheck } from '../../../../framework/state/declaration.ts'
-import { bindingUse } from '../state.ts'
-import { bindingRefusal, unbindingRefusal } from './rules.ts'
+import type { Authorizer } from '../../../../api/auth/authorizer.ts'
+import { boundSiteOf } from '../../../../api/object/site.ts'
+import { sites } from '../../../../api/object/site-kind.ts'
+import { forbidden } from '../../../../api/object/status.ts'
+import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
+import { pods } from '../../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { LevelCheck } from '../../../framework/feature.ts'
+import { bindingRefusal, unbindingRefusal } from './binding-rules.ts'
+import { bindingUse } from './state.ts'
 
 /** Checks each change of a namespace's site, also by an undo, an import or a controller. */
 export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): AdmissionPlugin {

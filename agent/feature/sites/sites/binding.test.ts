@@ -5,9 +5,9 @@ import {
   boundSiteOf,
   siteLabel,
   verdictAnnotation,
-} from '../../../../../api/object/site.ts'
-import { objectKey } from '../../../../../api/resource/cache/key.ts'
-import { createObject } from '../../../../../api/resource/write/write.ts'
+} from '../../../../api/object/site.ts'
+import { objectKey } from '../../../../api/resource/cache/key.ts'
+import { createObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
   clusterroles,
@@ -15,18 +15,18 @@ import {
   namespaces,
   nodes,
   pods,
-} from '../../../../../api/schema/generated/resources.ts'
+} from '../../../../api/schema/generated/resources.ts'
 import {
   unboundReplicasAnnotation,
   unboundReplicasOf,
-} from '../../../../control/controller/deployment/unbound-replicas.ts'
-import { verdictFor } from '../../../../control/controller-runtime/away-pods.ts'
-import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { renameSite, showSite } from '../admin.ts'
-import { admissionPlugins } from '../admission.ts'
-import { SiteSettings } from '../site-settings.ts'
-import { siteLab } from '../test/site-lab.ts'
-import { bindingRefusal, unbindingRefusal } from './rules.ts'
+} from '../../../control/controller/deployment/unbound-replicas.ts'
+import { verdictFor } from '../../../control/controller-runtime/away-pods.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { renameSite, showSite } from './admin.ts'
+import { admissionPlugins } from './admission.ts'
+import { bindingRefusal, unbindingRefusal } from './binding-rules.ts'
+import { SiteSettings } from './site-settings.ts'
+import { siteLab } from './test/site-lab.ts'
 
 const containers = [{ name: 'main', image: 'till' }]
 
