@@ -41,7 +41,7 @@ const tasks: readonly Task[] = [
   {
     title: 'Data',
     everyday: { volumes: 'list, back up and restore volumes', backup: 'set up and check the backups of the cluster' },
-    others: ['recover', 'storage-format'],
+    others: ['protect', 'recover', 'storage-format'],
   },
   {
     title: 'History',

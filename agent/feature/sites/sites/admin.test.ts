@@ -7,7 +7,6 @@ import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
-import { runCheck } from './run-check.ts'
 import { SiteSettings } from './site-settings.ts'
 import { siteLab } from './test/site-lab.ts'
 
@@ -29,7 +28,6 @@ test('a renamed site keeps its settings, and its name when a neighbour gets --si
   await expect(renameSite(client, settings, 'office', 'My Shop')).rejects.toThrow('lower-case')
   await expect(markLost(client, 'office')).rejects.toThrow('not cut off')
   await expect(setHome(client, 'typo')).rejects.toThrow('there is no site')
-  await expect(runCheck(client, [], { namespace: 'typo' })).rejects.toThrow('there is no namespace')
 }, 30_000)
 
 test('a lost site is not renamed, because its branch still uses the old name', async () => {

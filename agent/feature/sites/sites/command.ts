@@ -1,8 +1,9 @@
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
+import { reportText } from './check/text.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
-import { detailsText, listText, reportText } from './text.ts'
+import { detailsText, listText } from './text.ts'
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
@@ -38,7 +39,9 @@ const check: Subcommand<RunningNodeFlags & { namespace?: string }> = {
   async run(flags, [name], context) {
     const sites = await askNode(flags, checkSitesCall, { name, namespace: flags.namespace })
     if (sites.length === 0) throw new CommandError(listText({ sites: [], current: true }))
-    const ok = sites.every(({ cut, nodeFailure }) => [...cut, ...nodeFailure].every((one) => one.severity === 'note'))
+    const ok = sites.every(({ cut, nodeFailure, nodeFailureDuringCut = [] }) =>
+      [...cut, ...nodeFailure, ...nodeFailureDuringCut].every((one) => one.severity === 'note'),
+    )
     printResult(context, { ok, sites }, sites.map(reportText).join('\n\n'))
     return ok ? 0 : 1
   },

@@ -9,6 +9,11 @@ export const sites = defineFeature({
       summary: 'list, name and check the sites: groups of nodes that share a local network',
       load: () => import('./command.ts'),
     },
+    {
+      name: 'protect',
+      summary: "give a namespace's volumes a replica and automatic failover in its site",
+      load: () => import('./protect/command.ts'),
+    },
   ],
   warnings: () => [import('./warnings.ts')],
   admission: () => import('./admission.ts'),

@@ -7,9 +7,14 @@ import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
 import type { DeclaredState } from '../../../framework/state/declaration.ts'
+import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import type { HolderReports } from '../../data/volumes/index.ts'
+import { siteVotersCall } from './check/peer-rpc.ts'
+import type { Sources } from './check/read-facts.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
+import { planProtectionCall, protectCall } from './protect/rpc.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
@@ -20,6 +25,8 @@ interface Needs {
   declared: DeclaredState
   localApi: LocalApi
   running: RunningNode
+  holderReports: HolderReports
+  siteLogs: SiteLogs
   log: Logger
 }
 
@@ -41,6 +48,20 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     }
     return { stop }
   }
+  const ownSiteLog = async () => node.siteLogs.own?.status ?? null
+  siteVotersCall.serve(mesh.tunnels, ownSiteLog)
+  const sources: Sources = {
+    client,
+    voters,
+    holders: node.holderReports,
+    nowMs: () => consensus.clock.nowMs(),
+    async siteLogOn(name) {
+      const key = membership.nodeNamed(name)?.key
+      if (key === undefined) return null
+      return key === mesh.links.self ? ownSiteLog() : siteVotersCall.ask(mesh.tunnels, key, {})
+    },
+  }
+  const protection = () => import('./protect/requests.ts')
   const admin = () => import('./admin.ts')
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
@@ -69,7 +90,11 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
         return { outlook: homeOutlook(name, (await readSites(client, [])).nodes, voters()) }
       }),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
-      handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(client, voters(), request)),
+      handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(sources, request)),
+      handle(planProtectionCall, async (request) =>
+        (await protection()).protect(sources, node.running.admin, request, true),
+      ),
+      handle(protectCall, async (request) => (await protection()).protect(sources, node.running.admin, request, false)),
     ],
   }
 }

@@ -1,6 +1,5 @@
 /** The text output of `skein site`. */
 import { tableText } from '../../../framework/command/table-text.ts'
-import type { Finding, SiteReport } from './check/finding.ts'
 import type { SiteDetails, SiteList } from './rpc.ts'
 import { readyText, voterCount } from './summary.ts'
 
@@ -42,17 +41,4 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
   const settings = site.settings?.map((one) => [one.setting, one.site, one.value ?? '-', one.object]) ?? []
   if (settings.length > 0) tables.push(tableText(['SETTING', 'SITE', 'VALUE', 'OBJECT'], settings))
   return tables.join('\n\n') + staleNote(site.current)
-}
-
-export function reportText({ site, cut, nodeFailure }: SiteReport): string {
-  return [`Site ${site}`, ...section('If it is cut off', cut), ...section('If a node dies', nodeFailure)].join('\n')
-}
-
-function section(title: string, findings: readonly Finding[]): string[] {
-  if (findings.length === 0) return [`  ${title}: no problems`]
-  const lines = [...Map.groupBy(findings, ({ remedy }) => remedy)].flatMap(([remedy, group]) => [
-    ...group.map(({ severity, subject, text }) => `    ${severity.padEnd(9)}${subject}: ${text}`),
-    `${' '.repeat(13)}${remedy}`,
-  ])
-  return [`  ${title}:`, ...lines]
 }

@@ -1,15 +1,16 @@
 import { expect, test } from 'bun:test'
 import { autonomyLabel, siteLabel } from '../../../../../api/object/site.ts'
 import type { Node, Pod, PodSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { addressedCondition } from '../../../../network/ownership/announcement-plan.ts'
 import { summarize } from '../summary.ts'
-import { checkCut } from './cut.ts'
 import type { ClusterFacts } from './facts.ts'
-import { checkNodeFailure } from './node-failure.ts'
+import { checkSite } from './report.ts'
 
 const node = (name: string, site: string, labels = {}, annotations = {}): Node => ({
   metadata: { name, labels: { [siteLabel]: site, host: name, ...labels }, annotations },
   status: {
     conditions: [{ type: 'Ready', status: 'True' }],
+    addresses: [{ type: 'InternalIP', address: '192.168.2.2' }],
     allocatable: { cpu: '2', pods: '10' },
     images: [{ names: ['docker.io/library/till:latest'] }],
   },
@@ -38,6 +39,21 @@ const webhook: ClusterFacts['webhooks'][number] = {
   clientConfig: { service: { namespace: 'policy', name: 'web' } },
   rules: [{ operations: ['CREATE'], apiGroups: [''], resources: ['pods'] }],
 }
+const cronJob = (nodeSelector: Record<string, string>, suspend = false) => ({
+  metadata: { name: 'report', namespace: 'app' },
+  spec: { schedule: '@daily', suspend, jobTemplate: { spec: { template: pod({ nodeSelector }) } } },
+})
+function balanced(ip: string, status?: string): Partial<ClusterFacts> {
+  const conditions = status
+    ? [{ type: addressedCondition, status, reason: '', message: '', lastTransitionTime: '' }]
+    : []
+  const service = {
+    metadata: { name: 'web', namespace: 'app' },
+    spec: { type: 'LoadBalancer' },
+    status: { conditions, loadBalancer: { ingress: [{ ip }] } },
+  }
+  return { slices: [slice('app', 'a')], services: [service] }
+}
 const edge = { 'skein.local/edge': 'true' }
 const failed = { 'skein.local/capabilities': 'autonomy=failed,failover=ok' }
 const ordinary = new Map([['app', {}]])
@@ -48,19 +64,30 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['no-room no-room', { pods: [pod(), pod(), pod({ nodeName: 'b' })] }],
   ['no-matching-node', { pods: [pod({ nodeSelector: { host: 'a' } })] }],
   ['no-matching-node', { replicaSets: replicaSets() }],
-  ['toleration', { replicaSets: replicaSets({ nodeName: undefined, tolerations: [{ operator: 'Exists' }] }) }],
+  ['toleration', { pods: [pod({ tolerations: [{ operator: 'Exists' }] })] }],
   ['image-missing', { pods: [pod({ initContainers: [{ name: 'i', image: 'till:2' }] })] }],
   ['pvc', { pods: [pod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })] }],
   ['statefulset', { pods: [pod({}, 'StatefulSet'), pod({}, 'StatefulSet')] }],
   ['', { pods: [pod({}, 'StatefulSet')], onlyNamespace: 'other' }],
   ['no-deployment', { pods: [pod({}, 'Job')] }],
   ['', { pods: [pod({}, 'DaemonSet')], namespaces: ordinary }],
-  ['not-autonomous failover-disabled', { namespaces: ordinary, isFailoverEnabled: false }],
+  [
+    'not-autonomous failover-disabled',
+    { namespaces: ordinary, failover: { isEnabled: false, loneNodeTolerationMs: 0 } },
+  ],
   ['quorum single-voter', { namespaces: ordinary, voters: ['a'] }],
   ['single-node', { nodes: [node('a', 'shop'), node('c', 'office')] }],
   ['no-autonomy no-failover', { nodes: [node('a', 'shop', edge), node('b', 'shop'), node('c', 'office')] }],
   ['no-failover', { nodes: [node('a', 'shop'), node('b', 'shop', edge, failed), node('c', 'office')] }],
   ['no-autonomy', { nodes: [node('a', 'shop', {}, failed), node('b', 'shop'), node('c', 'office')] }],
+  ['lease', { leases: [{ metadata: { name: 'lock', namespace: 'app' }, spec: { holderIdentity: 'till_5d41' } }] }],
+  ['', { leases: [{ metadata: { name: 'lock', namespace: 'app' }, spec: { holderIdentity: 'till-2_5d41' } }] }],
+  ['not-bound', { cronJobs: [cronJob({ host: 'b' }, true), cronJob({ [siteLabel]: 'shop' })] }],
+  ['', { cronJobs: [cronJob({ host: 'c' })] }],
+  ['', balanced('192.168.2.200', 'True')],
+  ['pool-address', balanced('192.168.2.200', 'False')],
+  ['pool-address', balanced('192.168.1.200', 'True')],
+  ['pool-address', balanced('192.168.2.2')],
   ['service-elsewhere', { slices: [slice('app', 'c')] }],
   ['', { slices: [slice('app', 'b'), slice('app', 'c')] }],
   ['webhook-elsewhere', { webhooks: [webhook], slices: [slice('policy', 'c')] }],
@@ -76,9 +103,17 @@ test.each<[string, Partial<ClusterFacts>]>([
     slices: [],
     webhooks: [],
     voters: ['c'],
-    isFailoverEnabled: true,
+    failover: { isEnabled: true, loneNodeTolerationMs: 0 },
+    storage: new Map(),
+    cronJobs: [],
+    leases: [],
+    services: [],
+    siteSpecs: new Map(),
+    siteLogs: new Map(),
+    nowMs: 1e12,
     ...changes,
   }
   const shop = summarize(facts.nodes, [], facts.voters)[1]!
-  expect([...checkCut(shop, facts), ...checkNodeFailure(shop, facts)].map(({ code }) => code).join(' ')).toBe(expected)
+  const { cut, nodeFailure } = checkSite(shop, facts)
+  expect([...cut, ...nodeFailure].map(({ code }) => code).join(' ')).toBe(expected)
 })

@@ -1,7 +1,28 @@
+import type { SiteSpec } from '../../../../../api/object/site-kind.ts'
 import type { ValidatingWebhook } from '../../../../../api/schema/generated/types/admissionregistration-v1.ts'
 import type { ReplicaSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
-import type { Namespace, Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1.ts'
+import type { Lease } from '../../../../../api/schema/generated/types/coordination-v1.ts'
+import type {
+  Namespace,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  Service,
+} from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../../../api/schema/generated/types/discovery-v1.ts'
+import type { FailoverSettings } from '../../../../control/controller/node/failover-settings.ts'
+import { controllerOf, keyFor, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import type { SiteLogStatus } from '../../../../framework/state/site-logs.ts'
+import type { ReportedVolume } from '../../../data/volumes/index.ts'
+import type { Workload } from './prediction.ts'
+
+export interface Storage {
+  claim: PersistentVolumeClaim
+  bound?: PersistentVolume
+  volume?: ReportedVolume
+}
 
 /** The state of the cluster that a check reads. */
 export interface ClusterFacts {
@@ -15,18 +36,43 @@ export interface ClusterFacts {
   /** Mutating and validating. */
   webhooks: readonly ValidatingWebhook[]
   voters: readonly string[]
-  /** Fast failover also applies outside autonomous namespaces. */
-  isFailoverEnabled: boolean
+  failover: FailoverSettings
+  /** By NAMESPACE/NAME. */
+  storage: ReadonlyMap<string, Storage>
+  cronJobs: readonly CronJob[]
+  leases: readonly Lease[]
+  services: readonly Service[]
+  siteSpecs: ReadonlyMap<string, SiteSpec | undefined>
+  /** The site logs that have a quorum. `planned` stands for the voters that a new log would get. */
+  siteLogs: ReadonlyMap<string, Pick<SiteLogStatus, 'voters' | 'leader' | 'arbiter'> | 'planned'>
+  nowMs: number
   /** Reports only on this namespace. Pods of the others still take up room. */
   onlyNamespace?: string
 }
 
-export function isReported({ onlyNamespace }: ClusterFacts, pod: Pod): boolean {
-  return onlyNamespace === undefined || pod.metadata?.namespace === onlyNamespace
+export function isReported({ onlyNamespace }: ClusterFacts, object: Pick<Pod, 'metadata'>): boolean {
+  return onlyNamespace === undefined || object.metadata?.namespace === onlyNamespace
 }
 
 export interface CheckedSite {
   name: string
   home: boolean
   nodes: readonly { name: string; ready: boolean }[]
+}
+
+export const nodeNamed = ({ nodes }: ClusterFacts, name: string | undefined): Node =>
+  nodes.find((node) => nameOf(node) === name) ?? {}
+
+export function workloadOf(pod: Pod, { replicaSets }: ClusterFacts): Workload {
+  const owner = controllerOf(pod)
+  const replicaSet = replicaSets.get(owner?.uid ?? '')
+  const { kind = 'Pod', name = nameOf(pod) } = (replicaSet && controllerOf(replicaSet)) ?? owner ?? {}
+  return { kind, namespace: namespaceOf(pod), name }
+}
+
+/** Leaves out ephemeral volumes, which a replacement does not need. */
+export function storageOf(pod: Pod, { storage }: ClusterFacts): Storage[] {
+  return (pod.spec?.volumes ?? [])
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+    .map((name) => storage.get(keyFor(namespaceOf(pod), name)) ?? { claim: { metadata: { name } } })
 }

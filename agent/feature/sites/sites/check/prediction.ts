@@ -47,3 +47,17 @@ export interface ThirdVote {
 }
 
 export const subjectOf = ({ kind, namespace, name }: Workload): string => `${kind.toLowerCase()} ${namespace}/${name}`
+
+export const stops = (code: Finding['code'], reason: string): Outcome => ({ outcome: 'stops', code, reason })
+
+const badness: Outcome['outcome'][] = ['continues', 'recovers', 'unknown', 'stops']
+
+/** `outcomes` must not be empty. */
+export function worst<T extends Outcome>(outcomes: readonly T[]): T {
+  return outcomes.toSorted(
+    (a, b) =>
+      badness.indexOf(b.outcome) - badness.indexOf(a.outcome) ||
+      (b.seconds ?? 0) - (a.seconds ?? 0) ||
+      (b.lossSeconds ?? 0) - (a.lossSeconds ?? 0),
+  )[0]!
+}

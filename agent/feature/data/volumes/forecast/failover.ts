@@ -1,0 +1,49 @@
+/** Runs the failover decision for a death that has not happened. Pure. */
+
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { nodesOf } from '../control/node-view.ts'
+import { failOver, failoverDueInMs } from '../decision/failover.ts'
+import type { HolderReport } from '../decision/holder-report.ts'
+
+export interface ReportedVolume extends ReplicatedVolume {
+  /** Of the replicas that responded. */
+  reports: readonly HolderReport[]
+}
+
+/** `delayMs` counts from the verdict `dead`. */
+export type FailoverForecast =
+  | { to: string; delayMs: number; lossSeconds: number }
+  | { refusal: string; isManual?: boolean }
+
+/**
+ * @param set the volumes of one pod
+ * @param candidates the nodes that survive and may run the pod
+ */
+export function forecastFailover(
+  set: readonly ReportedVolume[],
+  dead: Node,
+  candidates: readonly Node[],
+  nowMs: number,
+): FailoverForecast {
+  const nodes = nodesOf([dead, ...candidates], nowMs)
+  // The replicas stay in contact with the primary until it dies.
+  for (const node of nodes.values()) node.forMs = Number.POSITIVE_INFINITY
+  const primary = Object.assign(nodes.get(nameOf(dead))!, { health: 'dead' as const, forMs: 0 })
+  const delayMs = failoverDueInMs(set, primary)
+  if (delayMs === undefined) return { refusal: 'failover is manual', isManual: true }
+  primary.forMs = delayMs
+  const members = set.map((volume) => ({
+    ...volume,
+    reports: volume.reports
+      .filter(({ node }) => nodes.has(node))
+      .map((report) => ({ ...report, primarySilentMs: delayMs })),
+  }))
+  const result = failOver(members, nodes, nowMs + delayMs) ?? { refusal: 'its primary is on another node' }
+  if ('refusal' in result) return result
+  const losses = result.promoted.map(({ loss }, index) =>
+    loss.kind === 'since-copy' ? (loss.lagSeconds ?? set[index]!.spec.policy.maxLossSeconds) : 0,
+  )
+  return { to: result.to, delayMs, lossSeconds: Math.max(...losses) }
+}

@@ -1,0 +1,114 @@
+/** Whether and when the pod of a dead node gets a replacement. Pure. */
+import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { isAutonomous, verdictAnnotation } from '../../../../../api/object/site.ts'
+import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
+import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
+import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { isOnNode } from '../../../../control/object/volume-match.ts'
+import { forecastFailover } from '../../../data/volumes/index.ts'
+import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
+import { nodeNamed, storageOf, workloadOf } from './facts.ts'
+import { type Outcome, stops } from './prediction.ts'
+import type { Scenario } from './scenario.ts'
+
+/** An allowance for the neighbours' report, the verdict and the start of a container. */
+export const reactionMs = 20_000
+
+/** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
+export type Replacement = Outcome & { candidates?: Node[] }
+
+export const recoversAfter = (ms: number): Outcome => ({ outcome: 'recovers', seconds: Math.ceil(ms / 1000) })
+
+export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
+  const { facts, survivors, hasClusterQuorum } = scenario
+  const { kind, namespace } = workloadOf(pod, facts)
+  if (kind === 'Pod') return stops('no-deployment', 'no controller replaces it')
+  if (facts.replicaSets.get(controllerOf(pod)!.uid)?.spec?.template?.spec?.nodeName)
+    return stops('no-matching-node', 'its template sets nodeName')
+  if (survivors.length === 0) return stops('single-node', 'no neighbour can take over')
+  let candidates = survivors
+  const storage = storageOf(pod, facts)
+  for (const { claim, bound } of storage.filter(({ volume }) => !volume)) {
+    candidates = candidates.filter((node) => bound && isOnNode(bound, node))
+    if (candidates.length === 0) return stops('pvc', `the PVC ${nameOf(claim)} has no replica`)
+  }
+  const hasReplicas = storage.some(({ volume }) => volume)
+  const obstacle =
+    (hasReplicas || kind !== 'Deployment' ? quorumObstacle(namespace, scenario, 'it does not fail over') : undefined) ??
+    controllerObstacle(namespace, scenario)
+  if (obstacle) return obstacle
+  if (!hasClusterQuorum) candidates = candidates.filter((node) => hasCapability(node, 'autonomy'))
+  const dead = nodeNamed(facts, pod.spec?.nodeName)
+  const lack = verdictLack(dead, scenario)
+  if (lack && (hasReplicas || kind === 'StatefulSet' || !hasClusterQuorum)) return lack
+  if (hasReplicas) return withVolumes(pod, dead, candidates, scenario)
+  if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
+  return usesSiteLog(namespace, scenario) && !isEdgeNode(dead)
+    ? { ...recoversAfter(reactionMs + fencedAfterMs), candidates }
+    : stops('statefulset', 'its pods are not replaced while their node is unreachable')
+}
+
+/** Why no neighbour would report this node as dead. */
+function verdictLack(dead: Node, { survivors, hasClusterQuorum }: Scenario): Outcome | undefined {
+  // Edge nodes report only each other, and only to the cluster's leader.
+  const lackAt = (node: Node): string | undefined =>
+    isEdgeNode(node) && !(isEdgeNode(dead) && hasClusterQuorum)
+      ? `${nameOf(node)} is an edge node`
+      : lackText(node, 'failover')
+  const lack = lackAt(dead) ?? (survivors.every(lackAt) ? lackAt(survivors[0]!) : undefined)
+  return lack ? stops('no-failover', `it gets no fast failover from ${nameOf(dead)}, because ${lack}`) : undefined
+}
+
+function withVolumes(pod: Pod, dead: Node, candidates: Node[], { facts }: Scenario): Replacement {
+  const set = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
+  const allowed = candidates.filter((node) => matchesNodeAffinity(pod, node))
+  if (allowed.length === 0)
+    return stops('no-matching-node', `its node selector matches no neighbour of ${nameOf(dead)}`)
+  const forecast = forecastFailover(set, dead, allowed, facts.nowMs)
+  if ('refusal' in forecast) {
+    const names = set.map(({ spec }) => spec.claim.name).join(', ')
+    return stops(forecast.isManual ? 'pvc' : 'no-replica', `the PVC ${names} does not fail over: ${forecast.refusal}`)
+  }
+  const isFast = facts.failover.isEnabled || facts.namespaces.values().some(isAutonomous)
+  const { to, delayMs, lossSeconds } = forecast
+  return {
+    ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
+    lossSeconds,
+    candidates: [nodeNamed(facts, to)],
+  }
+}
+
+function evicted(pod: Pod, dead: Node, candidates: Node[], scenario: Scenario): Replacement {
+  const { facts } = scenario
+  const lack = verdictLack(dead, scenario)
+  const node: Node = {
+    metadata: { name: nameOf(dead), annotations: lack ? {} : { [verdictAnnotation]: 'dead' } },
+    spec: { taints: [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }] },
+    status: { conditions: [{ type: 'Ready', status: 'Unknown' }] },
+  }
+  const rules = {
+    isAutonomous: isAutonomous(facts.namespaces.get(namespaceOf(pod))),
+    settings: facts.failover,
+    isLone: false,
+  }
+  const replicaSet = facts.replicaSets.get(controllerOf(pod)!.uid)
+  const eviction = planEviction({ pod, replicaSet, node, ...rules }, facts.nowMs)
+  const tolerated = stops('toleration', 'its pods stay on an unreachable node for as long as they tolerate that')
+  if (!eviction) return tolerated
+  const isFast = !lack && (rules.isAutonomous || rules.settings.isEnabled)
+  const waitMs = eviction.dueMs - facts.nowMs
+  const delay = (): Outcome | undefined => {
+    if (!isFast) return lack ?? stops('failover-disabled', 'its pods are replaced only after their toleration')
+    if (waitMs === 0) return undefined
+    if (claimNamesOf(pod).length > 0) return stops('pvc', `it uses the PVC ${claimNamesOf(pod).join(', ')}`)
+    return workloadOf(pod, facts).kind === 'Deployment'
+      ? tolerated
+      : stops('no-deployment', 'fast failover applies only to Deployments')
+  }
+  return { ...delay(), ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + waitMs), candidates }
+}

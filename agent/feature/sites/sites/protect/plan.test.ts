@@ -1,0 +1,143 @@
+import { expect, test } from 'bun:test'
+import { autonomyLabel, siteLabel } from '../../../../../api/object/site.ts'
+import type { SiteSpec } from '../../../../../api/object/site-kind.ts'
+import { volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
+import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { volumeFor } from '../../../../worker/volume/local-path/provisioner.ts'
+import { builtInClasses } from '../../../data/volumes/control/classes.ts'
+import type { ClusterFacts, Storage } from '../check/facts.ts'
+import { checkSite } from '../check/report.ts'
+import { reportText } from '../check/text.ts'
+import { summarize } from '../summary.ts'
+import { planProtection, siteFor } from './plan.ts'
+
+const node = (name: string, site = 'shop', modes = ['copied'], gibibytes = 15): Node => ({
+  metadata: {
+    name,
+    labels: { [siteLabel]: site, 'kubernetes.io/hostname': name },
+    annotations: { [volumeSupportAnnotation]: JSON.stringify({ modes, freeBytes: gibibytes * 2 ** 30 }) },
+  },
+  status: {
+    conditions: [{ type: 'Ready', status: 'True' }],
+    addresses: [{ type: 'InternalIP', address: `192.168.2.${name.charCodeAt(0)}` }],
+    allocatable: { pods: '10' },
+    images: [{ names: ['db'] }],
+  },
+})
+const [a, b, office] = [node('a'), node('b'), node('o', 'office')]
+const mirroring = [...['a', 'b'].map((name) => node(name, 'shop', ['copied', 'mirrored'])), office]
+const database: Pod = {
+  metadata: {
+    name: 'db-0',
+    namespace: 'app',
+    uid: '1',
+    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true }],
+  },
+  spec: {
+    nodeName: 'b',
+    containers: [{ name: 'db', image: 'db' }],
+    volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }],
+  },
+}
+function folder(name: string, host = 'b'): [string, Storage] {
+  const claim = {
+    metadata: { name, namespace: 'app', uid: name },
+    spec: { volumeName: `pvc-${name}`, resources: { requests: { storage: '8Gi' } } },
+  }
+  return [`app/${name}`, { claim, bound: volumeFor(claim, host, '/data', 'Delete') }]
+}
+const before: ClusterFacts = {
+  nodes: [a, b, office],
+  namespaces: new Map([['app', { metadata: { labels: { [autonomyLabel]: 'site' } } }]]),
+  pods: [database],
+  replicaSets: new Map(),
+  slices: [],
+  webhooks: [],
+  voters: ['o'],
+  failover: { isEnabled: true, loneNodeTolerationMs: 0 },
+  storage: new Map([folder('data')]),
+  cronJobs: [],
+  leases: [],
+  services: [],
+  siteSpecs: new Map(),
+  siteLogs: new Map(),
+  nowMs: 1e12,
+}
+function plan(changes: Partial<ClusterFacts> = {}) {
+  const facts = { ...before, ...changes }
+  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts)
+}
+const check = (facts: ClusterFacts) => checkSite(summarize(facts.nodes, [], facts.voters).at(-1)!, facts)
+/** For a cut, each node's death, and each death during a cut: `-`, SECONDS/LOSS, or the code of a stop. */
+const outcomes = (facts: ClusterFacts): string =>
+  check(facts)
+    .predictions!.map(({ code, seconds, lossSeconds }) => code ?? (seconds ? `${seconds}/${lossSeconds}` : '-'))
+    .join(' ')
+const withSpec = (spec: SiteSpec) => ({ siteSpecs: new Map([['shop', spec]]) })
+const witness = (host: string) => withSpec({ witness: `${'0'.repeat(64)}@${host}:1` })
+const running = (...voters: string[]) => ({
+  siteLogs: new Map([['shop', { voters, leader: 'a', arbiter: 'cluster' }]]),
+})
+
+test.each<[string, Partial<ClusterFacts>, string]>([
+  ['the default third vote', {}, '- - 50/10 - no-third-vote'],
+  ['the router', withSpec({ tieBreaker: 'router' }), '- - 50/10 - 50/10'],
+  ['a local witness', witness('192.168.2.9'), '- - 50/10 - 50/10'],
+  ['a remote witness', witness('192.168.1.9'), '- - 50/10 - no-third-vote'],
+  ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 50/10 no-third-vote 50/10'],
+  ['a third server', { nodes: [a, b, node('c'), office] }, '- - 50/10 - - 50/10 -'],
+  ['DRBD', { nodes: mirroring }, '- 20/0 20/0 20/0 no-third-vote'],
+  ['a cluster of two', { nodes: [a, b], voters: ['b'] }, '- - no-third-vote - no-third-vote'],
+  [
+    'a cluster of two and a witness',
+    { nodes: [a, b], voters: ['a', 'b'], ...witness('192.168.2.9') },
+    '- - 50/10 - 50/10',
+  ],
+])('the cost of each failure with %s', (_name, changes, expected) => {
+  expect(outcomes(plan(changes).after)).toBe(expected)
+})
+
+test('the check judges the present replicas, voters and binding', () => {
+  expect(outcomes(before)).toBe('- - pvc - pvc')
+  const { after } = plan()
+  expect(outcomes({ ...after, ...running('b') })).toBe('- - no-third-vote - no-third-vote')
+  expect(check({ ...after, siteLogs: new Map() }).cut).toMatchObject([{ code: 'no-site-log' }])
+  after.storage.get('app/data')!.volume!.reports[0]!.lagSeconds = 900
+  expect(check(after).nodeFailure[0]?.text).toContain('may lack 900 s of writes, and maxLoss is 300 s')
+  expect(outcomes({ ...plan({ nodes: mirroring }).after, namespaces: before.namespaces })).toBe(
+    '- 20/0 20/0 not-bound not-bound',
+  )
+})
+
+test('the text has the costs and the risk of the router', () => {
+  expect(reportText(check(plan().after))).toMatch(/app\/db +continues +down 50 s, loses 10 s of data +stops if b dies/)
+  expect(reportText(check(plan(withSpec({ tieBreaker: 'router' })).after))).toContain('Two writers:  possible if')
+})
+
+test('a repeated plan has only what remains', () => {
+  const first = plan()
+  expect(first).toMatchObject({ conversions: ['app/data'], awaited: ['the site log', 'the replica of data'] })
+  const done = { ...first.after, ...running('a', 'b') }
+  expect(plan(done)).toMatchObject({ steps: [], conversions: [], awaited: [] })
+  const volume = done.storage.get('app/data')!.volume!
+  volume.reports = []
+  expect(plan(done)).toMatchObject({ steps: [], awaited: ['the replica of data'] })
+  volume.spec.policy = { failover: 'manual', everySeconds: 60, copies: 0, maxLossSeconds: 120 }
+  expect(plan(done).policies.get('pvc-data')).toEqual({
+    failover: 'auto',
+    everySeconds: 10,
+    copies: 1,
+    maxLossSeconds: 120,
+  })
+})
+
+test.each<[string, Partial<ClusterFacts>]>([
+  ['needs two full peers', { nodes: [b, office] }],
+  ['PVC data: a second server', { nodes: [node('a', 'shop', ['copied'], 9), b] }],
+  ['PVC log: b must be ready', { storage: new Map([folder('data'), folder('log')]) }],
+  ['in the sites office, shop', { storage: new Map([folder('data', 'o')]) }],
+  ['choose its site with --site', { pods: [], storage: new Map() }],
+  ['no controller would restart', { pods: [{ ...database, metadata: { name: 'bare', namespace: 'app' } }] }],
+])('it refuses: %s', (message, changes) => {
+  expect(() => plan(changes)).toThrow(message)
+})

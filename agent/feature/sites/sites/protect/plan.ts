@@ -1,0 +1,122 @@
+/** What `skein protect` has to change. It follows from the present state alone, so the command can be repeated. Pure. */
+import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../../api/object/site.ts'
+import { type CopyPolicy, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
+import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, withMetadata } from '../../../../control/object/meta.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { classOf, isOnNode, provisionedByAnnotation } from '../../../../control/object/volume-match.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
+import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../../data/volumes/index.ts'
+import { type ClusterFacts, nodeNamed, type Storage } from '../check/facts.ts'
+import { serversOf } from '../check/scenario.ts'
+import type { Protection } from './rpc.ts'
+
+export interface Plan extends Pick<Protection, 'steps' | 'conversions' | 'awaited' | 'notes'> {
+  /** By the name of the Volume. */
+  policies: Map<string, CopyPolicy>
+  after: ClusterFacts
+}
+
+const lastingStorage = (namespace: string, { storage }: ClusterFacts): Storage[] =>
+  [...storage.values()].filter(
+    ({ claim }) => namespaceOf(claim) === namespace && !isDeleting(claim) && controllerOf(claim)?.kind !== 'Pod',
+  )
+
+/** Undefined unless the volume is replicated or local-path. Empty if its node is gone. */
+function nodeOf({ bound, volume }: Storage, { nodes }: ClusterFacts): string | undefined {
+  if (bound?.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner) return volume?.status.primary
+  return nodes.find((node) => isOnNode(bound, node))?.metadata?.name ?? ''
+}
+
+/** The one site that has the namespace's binding, pods and data. */
+export function siteFor(namespace: string, wanted: string | undefined, facts: ClusterFacts): string {
+  const hosts = [
+    ...facts.pods.filter((pod) => namespaceOf(pod) === namespace).map(({ spec }) => spec?.nodeName),
+    ...lastingStorage(namespace, facts).map((one) => nodeOf(one, facts)),
+  ]
+  const used = [boundSiteOf(facts.namespaces.get(namespace)), ...hosts.map((host) => siteOf(nodeNamed(facts, host)))]
+  const [site = wanted, ...others] = new Set(used.filter((name) => name !== undefined).sort())
+  if (others.length > 0)
+    throw new AdminRefusal(
+      `${namespace} has pods or volumes in the sites ${[site, ...others].join(', ')}: move them to one site, or use a namespace for each site`,
+    )
+  if (site === undefined) throw new AdminRefusal(`${namespace} has no pods or volumes yet: choose its site with --site`)
+  if (site !== (wanted ?? site))
+    throw new AdminRefusal(`--site ${wanted}: ${namespace} is in the site ${site}, and this command does not move it`)
+  return site
+}
+
+/** Throws AdminRefusal with all obstacles. */
+export function planProtection(namespace: string, site: string, storageClass: StorageClass, facts: ClusterFacts): Plan {
+  const servers = serversOf(site, facts)
+  if (servers.length < 2)
+    throw new AdminRefusal(`a replica needs two full peers, and the site ${site} has ${servers.length}: add a server`)
+  const planner = new ProtectionPlanner(servers, storageClass, facts.nowMs)
+  const [namespaces, storage, siteLogs] = [new Map(facts.namespaces), new Map(facts.storage), new Map(facts.siteLogs)]
+  const plan: Plan = {
+    steps: [],
+    conversions: [],
+    awaited: [],
+    notes: [],
+    policies: new Map(),
+    after: { ...facts, namespaces, storage, siteLogs },
+  }
+  const object = namespaces.get(namespace)!
+  if (!boundSiteOf(object)) plan.steps.push(`bind the namespace ${namespace} to the site ${site}`)
+  namespaces.set(
+    namespace,
+    withMetadata(object, { labels: { ...object.metadata?.labels, [siteLabel]: site, [boundSiteLabel]: site } }),
+  )
+  const log = siteLogs.get(site)
+  if (typeof log !== 'object' || log.voters.length < 2) {
+    plan.awaited.push('the site log')
+    siteLogs.set(site, 'planned')
+  }
+  const obstacles: string[] = []
+  for (const one of lastingStorage(namespace, facts)) {
+    const { claim, bound, volume } = one
+    const [name, node] = [nameOf(claim), nodeOf(one, facts)]
+    if (node === undefined) {
+      plan.notes.push(
+        bound
+          ? `The PVC ${name} stays as it is, because Skein does not manage its storage.`
+          : `The PVC ${name} of the class ${classOf(claim)} has no volume yet: run this command again when it has.`,
+      )
+      continue
+    }
+    const planned = volume ? planner.withFailover(volume) : planner.converted(claim, node)
+    if ('refusal' in planned) {
+      obstacles.push(`PVC ${name}: ${planned.refusal}`)
+      continue
+    }
+    const { mode, policy } = planned.spec
+    const replica = `${mode === 'mirrored' ? 'a mirror' : `a copy every ${policy.everySeconds} s`} on ${planned.reports[0]!.node}`
+    if (!volume) {
+      const bare = facts.pods.find(
+        (pod) => namespaceOf(pod) === namespace && !controllerOf(pod) && claimNamesOf(pod).includes(name),
+      )
+      if (bare) obstacles.push(`PVC ${name}: no controller would restart the pod ${nameOf(bare)}, so delete it first`)
+      plan.conversions.push(keyOf(claim))
+      plan.steps.push(`convert the PVC ${name} to a volume with ${replica}, which restarts its pods once`)
+    } else if (!Bun.deepEquals(policy, volume.spec.policy)) {
+      plan.policies.set(nameOf(volume), policy)
+      plan.steps.push(`turn on automatic failover for the PVC ${name}, with ${replica}`)
+    } else if (canFailOver(volume, facts)) continue
+    plan.awaited.push(`the replica of ${name}`)
+    const annotations = { [siteOwnerAnnotation]: JSON.stringify({ site }) }
+    storage.set(keyOf(claim), { ...one, volume: withMetadata(planned, { annotations }) })
+  }
+  if (obstacles.length > 0) throw new AdminRefusal(`${namespace} cannot be protected: ${obstacles.join('; ')}`)
+  if (!planner.knowsSupport && plan.conversions.length > 0)
+    plan.notes.push(
+      'The servers report their free space and DRBD support at the first conversion. With DRBD, volumes get a mirror instead of a copy.',
+    )
+  return plan
+}
+
+function canFailOver(volume: ReportedVolume, facts: ClusterFacts): boolean {
+  const primary = nodeNamed(facts, volume.status.primary)
+  const others = facts.nodes.filter((node) => node !== primary)
+  return siteOwnerOf(volume) !== undefined && 'to' in forecastFailover([volume], primary, others, facts.nowMs)
+}

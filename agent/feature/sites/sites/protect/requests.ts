@@ -1,0 +1,67 @@
+import { ApiError } from '../../../../../api/object/api-error.ts'
+import { protectedClassName } from '../../../../../api/object/protected-class.ts'
+import { boundSiteLabel, boundSiteOf, siteLabel } from '../../../../../api/object/site.ts'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { namespaces, storageclasses } from '../../../../../api/schema/generated/resources.ts'
+import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
+import { AdminRefusal, type AdminRegistry, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
+import { announcedStores, volumeScheduleCall } from '../../../data/backup/index.ts'
+import { siteNamed } from '../admin.ts'
+import type { ClusterFacts } from '../check/facts.ts'
+import { readFacts, type Sources, withResponses } from '../check/read-facts.ts'
+import { checkSite } from '../check/report.ts'
+import { planProtection, siteFor } from './plan.ts'
+import type { Protection, protectCall } from './rpc.ts'
+
+type Admin = Pick<AdminRegistry, 'call'>
+
+export async function protect(
+  sources: Sources,
+  admin: Admin,
+  request: RequestOf<typeof protectCall>,
+  dryRun: boolean,
+): Promise<Protection> {
+  const { client } = sources
+  const { namespace } = request
+  // This read is linearizable, so the local reads below include the steps that an earlier call has made.
+  const storageClass = await client.resource(storageclasses).get(protectedClassName).catch(ignoreNotFound).catch(refuse)
+  const { facts, summaries } = await readFacts(sources, namespace)
+  const summary = siteNamed(summaries, siteFor(namespace, request.site, facts))
+  const site = summary.name
+  if (!storageClass || !modeOfClass(storageClass))
+    throw new AdminRefusal(
+      `the StorageClass ${protectedClassName} is missing or has another provisioner: upgrade all nodes, or create it with the provisioner of the class copied`,
+    )
+  const { after, policies, ...plan } = planProtection(
+    namespace,
+    site,
+    storageClass,
+    await withResponses(sources, facts, site),
+  )
+  if (!boundSiteOf(facts.namespaces.get(namespace))) {
+    const labels = { [siteLabel]: site, [boundSiteLabel]: site }
+    await client
+      .resource(namespaces)
+      .patch(namespace, { metadata: { labels } }, { type: 'merge', dryRun })
+      .catch(refuse)
+  }
+  for (const [name, policy] of policies)
+    await client.resource(replicatedVolumes).patch(name, { spec: { policy } }, { type: 'merge', dryRun }).catch(refuse)
+  plan.notes.push(await backupNote(admin, facts))
+  return { namespace, site, ...plan, report: checkSite(summary, after) }
+}
+
+function refuse(error: unknown): never {
+  throw error instanceof ApiError ? new AdminRefusal(error.message) : error
+}
+
+async function backupNote(admin: Admin, { nodes }: ClusterFacts): Promise<string> {
+  if (nodes.every((node) => announcedStores(node).length === 0))
+    return 'There are no backups, because the cluster has no destination: see skein backup.'
+  const schedule = await admin.call(volumeScheduleCall, {})
+  if (!schedule) return 'The state of volume backups is unknown: see skein status.'
+  return schedule.enabled === false
+    ? 'Volume backups are turned off: run skein snapshot schedule --volumes.'
+    : 'Protected volumes are backed up with each scheduled snapshot.'
+}
