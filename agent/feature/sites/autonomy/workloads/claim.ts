@@ -90,14 +90,15 @@ function obstacleOf(facts: Facts, job: Job): string | undefined {
   return withdraw.length + remove.length > 0 ? `Job ${nameOf(job)} has more pods than it needs` : undefined
 }
 
-/** Whether the site log knows more about the Job's progress than the store. */
+/** Whether the site log and the store disagree about the Job's progress. */
 function isBehind(facts: Facts, job: Job): boolean {
   const run = facts.records.get<JobRecord>(`jobs/${keyOf(job)}`)?.value
   if (run?.uid !== uidOf(job)) return false
   if (run.copy && isJobFinished(run.copy)) return true
-  if (finishedCount(facts.store, job) < run.counted) return true
-  return podRecordsOf(facts, job).some((record) => {
+  const recorded = podRecordsOf(facts, job)
+  if (finishedCount(facts.store, job, recorded) < run.counted) return true
+  return recorded.some((record) => {
     const pod = find(facts.store, pods, ...subjectOf(record), record.value.uid)
-    return !pod || (hasResult(record.value) && !isFinished(pod))
+    return !pod || hasResult(record.value) !== isFinished(pod)
   })
 }

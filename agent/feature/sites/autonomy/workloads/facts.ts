@@ -1,4 +1,5 @@
 /** The input and the output of the decisions in this folder. */
+
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { boundSiteOf } from '../../../../../api/object/site.ts'
@@ -9,6 +10,7 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { PodCounter } from '../../../../control/controller/job/pod-counter.ts'
 import { type Fence, fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
 import { controllerOf, isControlledBy, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
+import { isActive } from '../../../../control/object/pod.ts'
 import { tickOf } from '../../../../control/object/tick.ts'
 import type { LocalPod } from '../../../../framework/state/pod-gates.ts'
 import type { OwnSiteLog, RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
@@ -113,9 +115,12 @@ export function podRecordsOf({ records }: Facts, job: Job): SiteRecord<PodRecord
   return records.list<PodRecord>(`pods/${namespaceOf(job)}/`).filter(({ value }) => value.job?.uid === uidOf(job))
 }
 
-export function finishedCount(view: View, job: Job): number {
-  const { succeeded, failed } = new PodCounter(job, podsOf(view, job))
-  return succeeded + failed
+/** How many finished pods the view has counted for the Job, without those that have these records. */
+export function finishedCount(view: View, job: Job, recorded: readonly SiteRecord<PodRecord>[]): number {
+  const all = podsOf(view, job)
+  const { succeeded, failed } = new PodCounter(job, all)
+  const hasEnded = ({ value }: SiteRecord<PodRecord>) => !all.some((pod) => uidOf(pod) === value.uid && isActive(pod))
+  return Math.max(0, succeeded + failed - recorded.filter(hasEnded).length)
 }
 
 /** The ticks of the Job's CronJob. Those of an earlier CronJob of the same name do not count. */

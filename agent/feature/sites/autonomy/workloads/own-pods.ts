@@ -6,7 +6,7 @@ import { isActive, isFinished, isReady } from '../../../../control/object/pod.ts
 import type { LocalPod } from '../../../../framework/state/pod-gates.ts'
 import type { RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
 import { claim } from './claim.ts'
-import { type Facts, find, finishedCount, isBound, needsRecord, type Step, same } from './facts.ts'
+import { type Facts, find, finishedCount, isBound, needsRecord, podRecordsOf, type Step, same } from './facts.ts'
 import { amendment, copyOf, hasResult, type JobRecord, type PodRecord, removal, subjectOf } from './records.ts'
 import { fits } from './room.ts'
 
@@ -73,11 +73,15 @@ function report(facts: Facts, record: SiteRecord<PodRecord>, local: LocalPod | u
 const essenceOf = (pod: Pod): string => [isReady(pod) && pod.status?.podIP, isDeleting(pod)].join()
 
 /** Removes a pod's record, and notes how many results of its Job a store must have from now on. */
-export function countedRemoval({ records, main }: Facts, record: SiteRecord<PodRecord>): RecordChange[] {
+export function countedRemoval(facts: Facts, record: SiteRecord<PodRecord>): RecordChange[] {
+  const { records, main } = facts
   const [namespace] = subjectOf(record)
   const { name = '', uid } = record.value.job ?? {}
   const run = records.get<JobRecord>(`jobs/${namespace}/${name}`)
   const job = run && run.value.uid === uid && find(main, jobs, namespace, name, uid)
   if (!run || !job) return [removal(record)]
-  return [removal(record), amendment(run, { counted: Math.max(run.value.counted, finishedCount(main, job)) })]
+  const others = podRecordsOf(facts, job).filter(
+    (other) => other.key !== record.key && find(main, pods, ...subjectOf(other)),
+  )
+  return [removal(record), amendment(run, { counted: Math.max(run.value.counted, finishedCount(main, job, others)) })]
 }

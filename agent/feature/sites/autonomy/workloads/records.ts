@@ -20,7 +20,7 @@ export interface PodRecord {
 /** Under `jobs/NAMESPACE/NAME`: the Job that has its tick, until main has its result or the Job is deleted. */
 export interface JobRecord {
   uid: string
-  /** How many finished pods main had counted when the last of their records was removed. */
+  /** How many of its pods main has counted as finished, and have no record any more. */
   counted: number
   /** Present while main lacks the Job or its result. */
   copy?: Job

@@ -6,7 +6,7 @@ import { readiness } from '../../../../control/controller/node/lifecycle.ts'
 import { isDeleting } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import type { RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
-import { type Facts, fenceOf, find, isBound, isOnMain, ownerIn, type Step } from './facts.ts'
+import { type Facts, fenceOf, find, finishedCount, isBound, isOnMain, ownerIn, type Step } from './facts.ts'
 import { countedRemoval } from './own-pods.ts'
 import {
   amendment,
@@ -80,6 +80,8 @@ function ofJob(facts: Facts, record: SiteRecord<JobRecord>): Step[] {
     if (copy && isJobFinished(copy)) return fits(facts, namespace, 'history') ? [] : step('forget', forget)
     return fits(facts, namespace, 'ordinal', result) ? step('finish', result) : step('forget', forget)
   }
+  // Main has lost results, as by a restore. The Job must not repeat that work, so it is deleted.
+  if (finishedCount(facts.store, job, []) < record.value.counted) return step('forget', forget, true)
   return isOnMain(facts) && copy && !isJobFinished(copy)
     ? step('drop the copy of', [amendment(record, { copy: undefined })])
     : []

@@ -1,5 +1,5 @@
 /** A StatefulSet and a CronJob in a bound namespace. ../../workloads/test has a faster model with harsher faults. */
-import { siteLabel } from '../../../../../../api/object/site.ts'
+import { boundSiteLabel, siteLabel } from '../../../../../../api/object/site.ts'
 import { cronjobs, jobs, namespaces, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
 import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
 import { MemorySiteLogs } from '../../../../../framework/test/memory-site-logs.ts'
@@ -30,7 +30,7 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
   })
   await client
     .resource(namespaces)
-    .patch(namespace, { metadata: { labels: { [siteLabel]: 'shop' } } }, { type: 'merge' })
+    .patch(namespace, { metadata: { labels: { [siteLabel]: 'shop', [boundSiteLabel]: 'shop' } } }, { type: 'merge' })
   const template = { ...report!.template, spec: { ...report!.template.spec!, restartPolicy: 'Never' } }
   await crons.create({
     metadata: { name: 'report' },
