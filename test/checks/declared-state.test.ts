@@ -16,7 +16,7 @@ const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file 
 
 /** Names of things other than ConfigMaps and Secrets that a node stores or reads. */
 const otherNames =
-  /^skein-(addresses|boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|support-|connect-?|command|session)$/
+  /^skein-(addresses|boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|stack-?|support-|connect-?|command|session)$/
 
 test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
   const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))
@@ -58,6 +58,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'IPAddressPool 1 08fb58ca',
     'Site 1 6b38a0b6',
     'SiteDeployment 2 0b5018d3',
+    'SiteStack 1 58a53bf9',
     'Upgrade 2 d5b84bbd',
     'Volume 2 432441a8',
     'VolumeSnapshot 1 6d5cf0b0',

@@ -13,7 +13,8 @@ import { samples } from './samples.ts'
 
 const crdPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 /** The kinds whose status says whether they work. */
-const reporting = /^(SiteDeployment|HelmChart|IPAddressPool|BGP.*|BFDProfile|Community|Gateway|(HTTP|GRPC|TLS)Route)$/
+const reporting =
+  /^(SiteDeployment|SiteStack|HelmChart|IPAddressPool|BGP.*|BFDProfile|Community|Gateway|(HTTP|GRPC|TLS)Route)$/
 /** What JavaScript says of a type or size that the code did not expect. */
 const programError =
   /TypeError|ReferenceError|RangeError|is not a function|is not an object|is not iterable|call stack size|No default value/

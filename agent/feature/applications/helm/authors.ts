@@ -2,10 +2,10 @@ import { authorAnnotation, type Credential } from '../../../../api/object/user.t
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import type { HelmChartConfig } from './shared/kind.ts'
 
-/** Why no Job may run for this HelmChart or HelmChartConfig. Objects from manifests and earlier releases have no author. */
+/** Why no Job may run for this HelmChart, HelmChartConfig or SiteStack. Objects from manifests and earlier releases have no author. */
 export async function authorRefusal(
   { checkCredential }: ControlContext,
-  object: HelmChartConfig | undefined,
+  object: Pick<HelmChartConfig, 'kind' | 'metadata'> | undefined,
 ): Promise<string | undefined> {
   const text = object?.metadata.annotations?.[authorAnnotation]
   if (text === undefined) return undefined

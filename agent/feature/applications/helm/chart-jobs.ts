@@ -23,19 +23,17 @@ import type { KubernetesObject, ResourceRef } from '../../../control/object/type
 import { authorRefusal } from './authors.ts'
 import { chargedInputs } from './budget.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
-import {
-  accountName,
-  bindingOf,
-  inputSecret,
-  inputsLabel,
-  jobOf,
-  ownedMetadata,
-  requestLabel,
-  secretName,
-} from './objects.ts'
+import { bindingOf, inputSecret, inputsLabel, jobOf, ownedMetadata, requestLabel, secretName } from './objects.ts'
 import { hasCondition, type Progress, progressOf, workingPhase } from './progress.ts'
 import { ChartError, type JobInputs, uninstallInputs } from './request.ts'
-import { chartLabel, type HelmChart, helmChartConfigs, helmCharts, trustedNamespace } from './shared/kind.ts'
+import {
+  accountName,
+  chartLabel,
+  type HelmChart,
+  helmChartConfigs,
+  helmCharts,
+  trustedNamespace,
+} from './shared/kind.ts'
 import { problemsOf } from './validation.ts'
 
 /** A revocation is no API event, so the authors of an unfinished installation are checked at this interval. */

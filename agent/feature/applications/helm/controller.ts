@@ -37,6 +37,7 @@ import {
   helmCharts,
   isManaged,
   managedByAnnotation,
+  stackOfChart,
 } from './shared/kind.ts'
 
 const finalizer = 'skein.local/helm-uninstall'
@@ -96,12 +97,12 @@ function isActive(context: ControlContext, chart: HelmChart): boolean {
   const [crd, namespace] = parentsOf(context, chart)
   if (context.omitsHelmController || !isBuiltIn(crd) || [crd, namespace].some((one) => !one || isDeleting(one)))
     return false
-  return isManaged(chart) && (!isDeleting(chart) || hasFinalizer(chart, finalizer))
+  return isManaged(chart) && (!isDeleting(chart) || (hasFinalizer(chart, finalizer) && !stackOfChart(chart)))
 }
 
 async function reconcileChart(chart: HelmChart, chartJobs: ChartJobs, writer: Writer): Promise<number | undefined> {
   if (!hasFinalizer(chart, finalizer) || !chart.metadata.annotations?.[managedByAnnotation]) {
-    const annotations = { ...chart.metadata.annotations, [managedByAnnotation]: controllerName }
+    const annotations = { [managedByAnnotation]: controllerName, ...chart.metadata.annotations }
     const claimed = withoutFinalizer(withMetadata(chart, { annotations }), k3sFinalizer)
     await writer.update(helmCharts, hasFinalizer(claimed, finalizer) ? claimed : withFinalizer(claimed, finalizer))
     return undefined

@@ -9,12 +9,11 @@ import { controllerReference, nameOf } from '../../../control/object/meta.ts'
 import type { ResourceRef } from '../../../control/object/types.ts'
 import { helmImageName } from '../../../worker/oci/helm-image.ts'
 import type { JobInputs } from './request.ts'
-import { chartLabel, type HelmChart, helmCharts, helmNodeLabel, trustedNamespace } from './shared/kind.ts'
+import { accountName, chartLabel, type HelmChart, helmCharts, helmNodeLabel, trustedNamespace } from './shared/kind.ts'
 
 export const inputsLabel = 'skein.local/helm-inputs'
 export const requestLabel = 'skein.local/helm-request'
 
-export const accountName = (chart: string): string => `helm-${chart}`
 export const secretName = (chart: string): string => `helm-inputs-${chart}`
 
 /** A Job's name has at most 63 characters. */

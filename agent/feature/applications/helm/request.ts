@@ -3,7 +3,13 @@
 import type { ConfigMap, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { canonicalJson } from '../../../control/object/equal.ts'
 import { keyOf } from '../../../control/object/meta.ts'
-import { type HelmChart, type HelmChartConfigSpec, type HelmChartSpec, targetNamespaceOf } from './shared/kind.ts'
+import {
+  type HelmChart,
+  type HelmChartConfigSpec,
+  type HelmChartSpec,
+  stackOfChart,
+  targetNamespaceOf,
+} from './shared/kind.ts'
 import { isChartUrl } from './validation.ts'
 
 /** The content of request.json. The Job may run on a node of another release, so only add fields. */
@@ -64,7 +70,7 @@ function missing(field: string, what: string): never {
 function releaseOf(chart: HelmChart) {
   const { metadata, spec } = chart
   return {
-    release: metadata.name!,
+    release: stackOfChart(chart) ?? metadata.name!,
     namespace: targetNamespaceOf(chart),
     driver: spec?.driver ?? 'secret',
     owner: hashOf(keyOf(chart)),
@@ -89,7 +95,11 @@ export function installInputs(chart: HelmChart, sources: Sources): JobInputs {
   const createsNamespace = spec.createNamespace && targetNamespaceOf(chart) !== chart.metadata.namespace
   const valueFlags = Object.keys(files).map((file) => `--values=${file}`)
   const flags = [
-    ...switches({ '--create-namespace': createsNamespace, '--take-ownership': takeOwnership }),
+    ...switches({
+      '--create-namespace': createsNamespace,
+      '--take-ownership': takeOwnership,
+      '--skip-crds': stackOfChart(chart),
+    }),
     ...setFlags(spec),
   ]
   const settings = { ...releaseOf(chart), version, serverSide, forceConflicts, takeOwnership }

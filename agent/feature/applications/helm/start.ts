@@ -7,7 +7,7 @@ import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { embeddedClients } from '../../../payload/embedded.ts'
 import { inputsLabel } from './objects.ts'
-import { type HelmChart, helmCharts, helmNodeLabel, readyConditionOf } from './shared/kind.ts'
+import { type HelmChart, helmCharts, helmNodeLabel, readyConditionOf, stackOfChart } from './shared/kind.ts'
 import { helmChartFailed } from './warnings.ts'
 
 type Needs = Pick<ComponentSources, 'options' | 'assignment' | 'log'> & { localApi: LocalApi }
@@ -34,13 +34,16 @@ export async function start({ options, assignment: { nodeName }, localApi, log }
     (localApi.registry.view().list(helmCharts, '') as HelmChart[]).flatMap((chart) => {
       const { namespace = '', name = '' } = chart.metadata
       const phase = readyConditionOf(chart)?.reason
-      return phase === undefined ? [] : { namespace, name, phase }
+      return phase === undefined ? [] : { namespace, name, phase, stack: stackOfChart(chart) }
     })
   return {
     runnables: [{ runsOn: 'every-node', reconciler }],
     stop: async () => helmJobs.stop(),
+    // A SiteStack reports its own failures.
     warnings: () =>
-      charts().flatMap(({ namespace, name, phase }) => (phase === 'Failed' ? helmChartFailed(namespace, name) : [])),
+      charts().flatMap(({ namespace, name, phase, stack }) =>
+        phase === 'Failed' && !stack ? helmChartFailed(namespace, name) : [],
+      ),
     metrics: () =>
       charts().flatMap(({ namespace, name, phase }) => [
         gauge(

@@ -4,13 +4,16 @@ import { CommandError, type CommandModule } from '../../../framework/command.ts'
 import { type Rollout, rolloutsCall } from './rpc.ts'
 
 export const command: CommandModule<RunningNodeFlags & { namespace?: string }> = {
-  description: 'A SiteDeployment runs a workload in each selected site. Create and change it with kubectl.',
+  description:
+    'A SiteDeployment runs a workload in each selected site, and a SiteStack a whole application. Create and change them with kubectl.',
   examples: {
-    'skein rollouts': 'Show the progress of all SiteDeployments.',
+    'skein rollouts': 'Show the progress of all SiteDeployments and SiteStacks.',
     'skein rollouts till -n shop': 'Show each site of this SiteDeployment.',
   },
   declare(command) {
-    command.argument('[name]', 'name of a SiteDeployment').option('-n, --namespace <name>', 'only this namespace')
+    command
+      .argument('[name]', 'name of a SiteDeployment or SiteStack')
+      .option('-n, --namespace <name>', 'only this namespace')
     declareDataDirectory(command)
   },
   async run(flags, [name], context) {
@@ -18,9 +21,9 @@ export const command: CommandModule<RunningNodeFlags & { namespace?: string }> =
       (one) => (flags.namespace ?? one.namespace) === one.namespace && (name ?? one.name) === one.name,
     )
     if (name !== undefined && rollouts.length === 0)
-      throw new CommandError(`there is no SiteDeployment ${name}: "skein rollouts" lists all`)
+      throw new CommandError(`there is no SiteDeployment or SiteStack ${name}: "skein rollouts" lists all`)
     if (context.output === 'json') context.print(JSON.stringify({ rollouts }))
-    else if (rollouts.length === 0) context.print('There are no SiteDeployments.')
+    else if (rollouts.length === 0) context.print('There are no SiteDeployments or SiteStacks.')
     else context.print(name === undefined ? overview(rollouts) : bySite(rollouts))
     return 0
   },
@@ -28,7 +31,7 @@ export const command: CommandModule<RunningNodeFlags & { namespace?: string }> =
 
 function overview(rollouts: Rollout[]): string {
   const rows = rollouts.map(({ namespace, name, readySites = 0, selectedSites = 0, phase, message }) => [
-    namespace,
+    namespace || `${name}-*`,
     name,
     `${readySites}/${selectedSites}`,
     phase ?? '',
@@ -38,8 +41,14 @@ function overview(rollouts: Rollout[]): string {
 }
 
 function bySite(rollouts: Rollout[]): string {
-  const rows = rollouts.flatMap(({ namespace, sites = [] }) =>
-    sites.map(({ site, phase, updated, message }) => [namespace, site, phase, updated ? 'yes' : 'no', message ?? '']),
+  const rows = rollouts.flatMap(({ namespace: common, sites = [] }) =>
+    sites.map(({ site, namespace = common, phase, updated, message }) => [
+      namespace,
+      site,
+      phase,
+      updated ? 'yes' : 'no',
+      message ?? '',
+    ]),
   )
   return tableText(['NAMESPACE', 'SITE', 'STATUS', 'UPDATED', 'MESSAGE'], rows)
 }

@@ -1,24 +1,30 @@
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { JsonSchema } from '../../../../api/schema/validation/structural/schema.ts'
 import * as typed from '../../../framework/object-work/status-schema.ts'
 import { type SiteDeploymentStatus, type SiteProgress, siteDeployments } from './shared/kind.ts'
 
-const text = (description: string): JsonSchema => ({ type: 'string', description })
-const count = (description: string): JsonSchema => ({ type: 'integer', format: 'int32', minimum: 0, description })
-const values = (description: string): JsonSchema => ({
+export const text = (description: string): JsonSchema => ({ type: 'string', description })
+export const count = (description: string): JsonSchema => ({
+  type: 'integer',
+  format: 'int32',
+  minimum: 0,
+  description,
+})
+export const values = (description: string): JsonSchema => ({
   type: 'object',
   additionalProperties: { type: 'string', maxLength: 4096 },
   maxProperties: 100,
   description,
 })
 /** `validation.ts` checks these fields with the rules of a Deployment. */
-const open = (description: string): JsonSchema => ({
+export const open = (description: string): JsonSchema => ({
   type: 'object',
   'x-kubernetes-preserve-unknown-fields': true,
   description,
 })
 
-const spec: JsonSchema = {
+export const spec: JsonSchema = {
   type: 'object',
   required: ['template'],
   properties: {
@@ -57,56 +63,72 @@ const spec: JsonSchema = {
   },
 }
 
+export const progressFields = { site: typed.text, phase: typed.text, updated: typed.flag, message: typed.text }
+
 export const statusSchema: JsonSchema = typed.fieldsOf<SiteDeploymentStatus>({
   observedGeneration: typed.integer,
   phase: typed.text,
   message: typed.text,
   selectedSites: typed.integer,
   readySites: typed.integer,
-  sites: typed.listOf(
-    typed.fieldsOf<SiteProgress>({ site: typed.text, phase: typed.text, updated: typed.flag, message: typed.text }),
-  ),
+  sites: typed.listOf(typed.fieldsOf<Omit<SiteProgress, 'namespace'>>(progressFields)),
   conditions: typed.conditions,
 })
 
-const { group, version, resource, kind } = siteDeployments
+interface RolloutKind {
+  description: string
+  spec: JsonSchema
+  status: JsonSchema
+  shortNames?: string[]
+}
 
-const siteDeploymentDefinition = {
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name: `${resource}.${group}` },
-  spec: {
-    group,
-    scope: 'Namespaced',
-    names: { kind, plural: resource, singular: kind.toLowerCase(), shortNames: ['sitedeploy'] },
-    versions: [
-      {
-        name: version,
-        served: true,
-        storage: true,
-        subresources: { status: {} },
-        additionalPrinterColumns: [
-          { name: 'Sites', type: 'integer', jsonPath: '.status.selectedSites' },
-          { name: 'Ready', type: 'integer', jsonPath: '.status.readySites' },
-          { name: 'Status', type: 'string', jsonPath: '.status.phase' },
-          { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
-          { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
-        ],
-        schema: {
-          openAPIV3Schema: {
-            type: 'object',
-            description: 'Runs a number of replicas in each selected site, and rolls changes out site by site.',
-            required: ['spec'],
-            properties: {
-              spec,
-              status: { ...statusSchema, description: 'The progress of the rollout, in total and for each site.' },
+export const rolloutCrd = (
+  { group, version, resource, kind, namespaced }: ResourceRef,
+  { description, spec, status, shortNames }: RolloutKind,
+): CustomResourceDefinition =>
+  ({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${resource}.${group}` },
+    spec: {
+      group,
+      scope: namespaced ? 'Namespaced' : 'Cluster',
+      names: { kind, plural: resource, singular: kind.toLowerCase(), ...(shortNames && { shortNames }) },
+      versions: [
+        {
+          name: version,
+          served: true,
+          storage: true,
+          subresources: { status: {} },
+          additionalPrinterColumns: [
+            { name: 'Sites', type: 'integer', jsonPath: '.status.selectedSites' },
+            { name: 'Ready', type: 'integer', jsonPath: '.status.readySites' },
+            { name: 'Status', type: 'string', jsonPath: '.status.phase' },
+            { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+            { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
+          ],
+          schema: {
+            openAPIV3Schema: {
+              type: 'object',
+              description,
+              required: ['spec'],
+              properties: {
+                spec,
+                status: { ...status, description: 'The progress of the rollout, in total and for each site.' },
+              },
             },
           },
         },
-      },
-    ],
-  },
-} as CustomResourceDefinition
+      ],
+    },
+  }) as CustomResourceDefinition
 
 export const revision = 2
-export const crds = [siteDeploymentDefinition]
+export const crds = [
+  rolloutCrd(siteDeployments, {
+    description: 'Runs a number of replicas in each selected site, and rolls changes out site by site.',
+    spec,
+    status: statusSchema,
+    shortNames: ['sitedeploy'],
+  }),
+]

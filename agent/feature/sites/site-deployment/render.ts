@@ -23,7 +23,7 @@ const references = new Map([
 ])
 
 export function variablesOf(
-  { spec: { values = {}, overrides = [] } }: SiteDeployment,
+  { spec: { values = {}, overrides = [] } }: { spec: Pick<SiteDeployment['spec'], 'values' | 'overrides'> },
   site: string,
   siteValues: Readonly<Record<string, string>> = {},
 ): Record<string, string> {

@@ -1,86 +1,94 @@
-/** Decides which site is updated next. Pure. */
-import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
-import { conditionOf, isComplete } from '../../../control/controller/deployment/status.ts'
-import { hashAnnotation } from './render.ts'
-import type { SiteDeploymentSpec, SiteDeploymentStatus, SiteProgress } from './shared/kind.ts'
+/** Decides which sites of a SiteDeployment or SiteStack are updated next. Pure. */
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../control/object/meta.ts'
+import { isFinished } from '../../../control/object/pod.ts'
+import type { SiteDeploymentStatus, SiteProgress } from './shared/kind.ts'
+import type { SiteStackSpec } from './shared/stack.ts'
+
+type RolloutSpec = Pick<SiteStackSpec, 'firstSites' | 'paused' | 'maxWaveSize'>
 
 export interface SiteTarget {
   site: string
   /** One of its nodes is Ready. */
   isOnline: boolean
-  wanted: Deployment
-  current?: Deployment
-  /** Why its Deployment cannot be written. */
+  namespace?: string
+  /** It has been given the current version. */
+  updated: boolean
+  /** Its last rollout has not succeeded. */
+  isUnproven: boolean
+  /** Of the version that it has. */
+  health: Pick<SiteProgress, 'phase' | 'message'>
+  /** Why it cannot be given the current version. */
   obstacle?: string
   /** Its entry in the last status. */
   reported?: SiteProgress
 }
 
-export interface RolloutPlan {
-  /** The sites whose Deployment is created or updated now. */
-  writes: SiteTarget[]
+export interface RolloutPlan<T> {
+  /** The sites that get the current version now. */
+  writes: T[]
   status: SiteDeploymentStatus
 }
 
 type Summary = Pick<SiteDeploymentStatus, 'phase' | 'message'>
 
-export function planRollout(spec: SiteDeploymentSpec, unordered: readonly SiteTarget[]): RolloutPlan {
+export function planRollout<T extends SiteTarget>(spec: RolloutSpec, unordered: readonly T[]): RolloutPlan<T> {
   const targets = inOrder(spec.firstSites ?? [], unordered)
   const sites = targets.map(progressOf)
   const failure = failureOf(targets, sites)
   const waiting = targets.filter((_, at) => sites[at]!.phase === 'Waiting')
-  // A site that has nothing to lose need not wait: it has no Deployment, or its last rollout has not succeeded.
-  const urgent = waiting.filter(({ current }) => current === undefined || !hasRolledOut(current))
+  // A site that has nothing to lose need not wait.
+  const urgent = waiting.filter(({ isUnproven }) => isUnproven)
   const isBlocked = failure !== undefined || sites.some(({ phase }) => phase === 'Updating')
-  const writes = spec.paused ? [] : urgent.length > 0 || isBlocked ? urgent : waiting.slice(0, 1)
   const readySites = sites.filter(({ phase }) => phase === 'Ready').length
+  const writes = spec.paused ? [] : urgent.length > 0 || isBlocked ? urgent : nextWave(spec, waiting, readySites)
   const summary: Summary = failure ? { phase: 'Failed', message: failure } : summaryOf(spec, sites)
   return { writes, status: { ...summary, selectedSites: sites.length, readySites, sites } }
 }
 
-function inOrder(first: readonly string[], targets: readonly SiteTarget[]): SiteTarget[] {
+function inOrder<T extends SiteTarget>(first: readonly string[], targets: readonly T[]): T[] {
   const rank = ({ site }: SiteTarget): number => (first.includes(site) ? first.indexOf(site) : first.length)
   return targets.toSorted((a, b) => rank(a) - rank(b) || (a.site < b.site ? -1 : 1))
 }
 
-function progressOf({ site, isOnline, wanted, current, obstacle, reported }: SiteTarget): SiteProgress {
-  const updated = current?.metadata?.annotations?.[hashAnnotation] === wanted.metadata!.annotations![hashAnnotation]
+/** A wave is never larger than the number of sites in which the version works. Each of `firstSites` is its own wave. */
+function nextWave<T extends SiteTarget>(
+  { firstSites = [], maxWaveSize = 1 }: RolloutSpec,
+  waiting: T[],
+  readySites: number,
+): T[] {
+  const isSingle = readySites === 0 || waiting.some(({ site }) => firstSites.includes(site))
+  return waiting.slice(0, isSingle ? 1 : Math.min(readySites, maxWaveSize))
+}
+
+function progressOf({ site, namespace, isOnline, updated, health, obstacle, reported }: SiteTarget): SiteProgress {
   // Switching a failed site off must not send the same version to the next site.
   if (!isOnline && updated && reported?.updated && reported.phase === 'Failed') return reported
-  if (!isOnline) return { site, phase: 'Offline', updated }
-  if (obstacle !== undefined) return { site, phase: 'Failed', updated, message: obstacle }
-  if (current === undefined || !updated) return { site, phase: 'Waiting', updated }
-  if (isComplete(current, current.status ?? {})) return { site, phase: 'Ready', updated }
-  const failed = current.status?.conditions?.find(
-    ({ type, status }) =>
-      (type === 'ReplicaFailure' && status === 'True') || (type === 'Progressing' && status === 'False'),
-  )
-  if (failed && isObserved(current)) return { site, phase: 'Failed', updated, message: failed.message }
-  return { site, phase: 'Updating', updated }
+  const entry = { site, updated, ...(namespace && { namespace }) }
+  if (!isOnline) return { ...entry, phase: 'Offline' }
+  if (obstacle !== undefined) return { ...entry, phase: 'Failed', message: obstacle }
+  return updated ? { ...entry, ...health } : { ...entry, phase: 'Waiting' }
 }
 
-function isObserved({ metadata, status }: Deployment): boolean {
-  return (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0)
-}
-
-/** Its last rollout succeeded, even if pods have failed since. */
-function hasRolledOut(deployment: Deployment): boolean {
-  const { reason = 'NewReplicaSetAvailable' } = conditionOf(deployment.status?.conditions, 'Progressing') ?? {}
-  return reason === 'NewReplicaSetAvailable' || reason === 'DeploymentPaused'
+/** The entry of a site that a SiteStack no longer selects. */
+export function stopProgress(site: string, namespace: string, pods: readonly Pod[]): SiteProgress {
+  const pod = pods.find((one) => !isFinished(one))
+  const message = pod
+    ? `the pod ${nameOf(pod)} has not stopped`
+    : `its data is kept until you run kubectl delete namespace ${namespace}`
+  return { site, namespace, phase: pod ? 'Stopping' : 'Stopped', updated: false, message }
 }
 
 function failureOf(targets: readonly SiteTarget[], sites: readonly SiteProgress[]): string | undefined {
   const failed = sites.find(({ phase }) => phase === 'Failed')
   if (failed) return `the rollout failed in site ${failed.site}: ${failed.message}`
   // One lost line is chance. Two, with no success anywhere, may be caused by the new version.
-  const lost = sites.filter(
-    ({ phase, updated }, at) => phase === 'Offline' && updated && !hasRolledOut(targets[at]!.current!),
-  )
+  const lost = sites.filter(({ phase, updated }, at) => phase === 'Offline' && updated && targets[at]!.isUnproven)
   if (lost.length < 2 || sites.some(({ phase }) => phase === 'Ready')) return undefined
   return `these sites went offline while they were updated: ${namesOf(lost)}`
 }
 
-function summaryOf({ paused }: SiteDeploymentSpec, sites: readonly SiteProgress[]): Summary {
+function summaryOf({ paused }: RolloutSpec, sites: readonly SiteProgress[]): Summary {
   const { Updating = [], Waiting = [], Offline = [] } = Object.groupBy(sites, ({ phase }) => phase)
   if (paused) return { phase: 'Paused', message: 'spec.paused is set' }
   if (sites.length === 0) return { phase: 'WaitingForSites', message: 'no site matches spec.siteSelector' }

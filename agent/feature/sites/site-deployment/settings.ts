@@ -1,7 +1,9 @@
 import type { ObjectCheck } from '../../../../api/object/object-check.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import { type SiteDeployment, siteDeployments } from './shared/kind.ts'
+import { type SiteStack, siteStacks } from './shared/stack.ts'
 
 export const siteDeploymentCrds: DeclaredCrds = {
   kind: 'crds',
@@ -9,21 +11,27 @@ export const siteDeploymentCrds: DeclaredCrds = {
   load: () => import('./definition.ts'),
 }
 
-const inAll: Pick<SiteReference, 'kind' | 'resource' | 'find'> = {
-  kind: 'sites',
-  resource: siteDeployments,
-  find: (view) => view.list(siteDeployments),
+export const siteStackCrds: DeclaredCrds = {
+  kind: 'crds',
+  resources: [siteStacks],
+  load: () => import('./stack-definition.ts'),
 }
 
-const siteFields: SiteReference<SiteDeployment>[] = [
+const inAll = (resource: ResourceRef): Pick<SiteReference, 'kind' | 'resource' | 'find'> => ({
+  kind: 'sites',
+  resource,
+  find: (view) => view.list(resource),
+})
+
+const siteFields = (resource: ResourceRef): SiteReference<SiteDeployment | SiteStack>[] => [
   {
-    ...inAll,
+    ...inAll(resource),
     what: 'override',
     read: ({ spec }) => spec.overrides ?? [],
     patch: (overrides) => ({ spec: { overrides } }),
   },
   {
-    ...inAll,
+    ...inAll(resource),
     what: 'rollout position',
     read: ({ spec }) => spec.firstSites?.map((site) => ({ site })) ?? [],
     patch: (entries) => ({ spec: { firstSites: entries.map(({ site }) => site) } }),
@@ -33,5 +41,13 @@ const siteFields: SiteReference<SiteDeployment>[] = [
 export function state(): Declaration[] {
   const inspect: ObjectCheck['inspect'] = async (object, exists) =>
     (await import('./validation.ts')).inspectSiteDeployment(object as unknown as SiteDeployment, exists)
-  return [...siteFields, siteDeploymentCrds, { resources: [siteDeployments], matches: () => true, inspect }]
+  const inspectStack: ObjectCheck['inspect'] = async (object, exists) =>
+    (await import('./stack-validation.ts')).inspectStack(object as unknown as SiteStack, exists)
+  return [
+    ...[siteDeployments, siteStacks].flatMap(siteFields),
+    siteDeploymentCrds,
+    siteStackCrds,
+    { resources: [siteDeployments], matches: () => true, inspect },
+    { resources: [siteStacks], matches: () => true, inspect: inspectStack },
+  ]
 }

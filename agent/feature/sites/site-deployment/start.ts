@@ -1,27 +1,59 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { boundSiteOf } from '../../../../api/object/site.ts'
+import type { ClusterView } from '../../../../api/resource/definition.ts'
+import { namespaces, pods } from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { keyFor, nameOf } from '../../../control/object/meta.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { withTypedStatus } from '../../../framework/object-work/status-schema.ts'
 import { statusSchema } from './definition.ts'
+import { stopProgress } from './rollout.ts'
 import { type Rollout, rolloutsCall } from './rpc.ts'
 import { type SiteDeployment, siteDeployments } from './shared/kind.ts'
+import { type SiteStack, siteStacks, stackOf } from './shared/stack.ts'
 import { rolloutFailed } from './warnings.ts'
+
+const stackRollout = (name: string, status?: Partial<Rollout>): Rollout => ({
+  ...status,
+  kind: siteStacks.kind,
+  namespace: '',
+  name,
+})
+
+/** A deleted SiteStack stays listed while a site has its data. */
+function deletedStacks(view: ClusterView): Rollout[] {
+  return [...Map.groupBy(view.list(namespaces).filter(boundSiteOf), stackOf)].flatMap(([name, kept]) => {
+    if (name === undefined || view.get(siteStacks, '', name)) return []
+    const sites = kept.map((one) => stopProgress(boundSiteOf(one)!, nameOf(one), view.list(pods, nameOf(one)) as Pod[]))
+    return stackRollout(name, { phase: 'Deleted', message: 'its sites keep their data', sites })
+  })
+}
 
 /** Reports the rollouts from this node's copy of the state. */
 export async function start({ localApi }: { localApi: LocalApi }): Promise<Started> {
   const rollouts = (): Rollout[] =>
     (localApi.registry.view().list(siteDeployments, '') as unknown as SiteDeployment[])
       .map((one) => withTypedStatus(one, statusSchema))
-      .map(({ metadata: { namespace = '', name = '' }, status }) => ({ ...status, namespace, name }))
+      .map(({ metadata: { namespace = '', name = '' }, status }) => ({
+        ...status,
+        kind: siteDeployments.kind,
+        namespace,
+        name,
+      }))
+  const stacks = (): Rollout[] =>
+    (localApi.registry.view().list(siteStacks) as unknown as SiteStack[]).map(({ metadata, status }) =>
+      stackRollout(metadata.name!, status),
+    )
   return {
-    admin: [handle(rolloutsCall, async () => rollouts())],
+    admin: [handle(rolloutsCall, async () => [...rollouts(), ...stacks(), ...deletedStacks(localApi.registry.view())])],
     warnings: () =>
-      rollouts().flatMap(({ namespace, name, phase }) =>
-        phase === 'Failed' ? rolloutFailed(`${namespace}/${name}`) : [],
+      [...rollouts(), ...stacks()].flatMap(({ kind, namespace, name, phase }) =>
+        phase === 'Failed' ? rolloutFailed(kind!, keyFor(namespace, name)) : [],
       ),
-    metrics: () =>
-      rollouts().flatMap(({ namespace, name, selectedSites = 0, readySites = 0 }) => [
+    metrics: () => [
+      ...rollouts().flatMap(({ namespace, name, selectedSites = 0, readySites = 0 }) => [
         gauge('skein_site_deployment_sites', 'Sites that a SiteDeployment selects.', selectedSites, {
           namespace,
           name,
@@ -31,5 +63,10 @@ export async function start({ localApi }: { localApi: LocalApi }): Promise<Start
           name,
         }),
       ]),
+      ...stacks().flatMap(({ name, selectedSites = 0, readySites = 0 }) => [
+        gauge('skein_site_stack_sites', 'Sites that a SiteStack selects.', selectedSites, { name }),
+        gauge('skein_site_stack_sites_ready', 'Sites in which its current version is ready.', readySites, { name }),
+      ]),
+    ],
   }
 }

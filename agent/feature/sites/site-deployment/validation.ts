@@ -17,11 +17,14 @@ import { deploymentBytes, oversize } from './size.ts'
 /** The name becomes a label's value. */
 const maxNameLength = 63
 
-const error = (field: string, message: string): Finding => ({ ...warningAbout(field, message), severity: 'error' })
+export const error = (field: string, message: string): Finding => ({
+  ...warningAbout(field, message),
+  severity: 'error',
+})
 
 export function inspectSiteDeployment({ metadata, spec }: SiteDeployment, exists: ObjectExists): Finding[] {
   const { name = '' } = metadata
-  const { overrides = [], firstSites = [] } = spec
+  const { overrides = [] } = spec
   const sizes = [undefined, ...overrides].map((one) =>
     deploymentBytes({ metadata, spec }, { ...spec.values, ...one?.values }),
   )
@@ -32,18 +35,24 @@ export function inspectSiteDeployment({ metadata, spec }: SiteDeployment, exists
     findings.push(invalidValue('metadata.name', name, `must be no more than ${maxNameLength} characters`))
   if (spec.template.spec?.nodeSelector?.[siteLabel] !== undefined || spec.template.spec?.nodeName)
     findings.push(error('spec.template.spec', 'must not name a node or a site: select sites with spec.siteSelector'))
-  const checkSite = (field: string, site: string): void => {
-    if (!exists(sites, site)) findings.push(warningAbout(field, 'there is no site with this name yet'))
-  }
-  for (const [at, site] of firstSites.entries()) checkSite(`spec.firstSites[${at}]`, site)
-  for (const [at, { site, values }] of overrides.entries()) {
-    checkSite(`spec.overrides[${at}].site`, site)
+  for (const [at, { values }] of overrides.entries())
     findings.push(...valueFindings(`spec.overrides[${at}].values`, values))
-  }
-  return findings
+  return [...unknownSites(spec, exists), ...findings]
 }
 
-function valueFindings(field: string, values: Record<string, string> = {}): Finding[] {
+export function unknownSites(
+  { firstSites = [], overrides = [] }: Pick<SiteDeploymentSpec, 'firstSites' | 'overrides'>,
+  exists: ObjectExists,
+): Finding[] {
+  const check = (field: string, site: string): Finding[] =>
+    exists(sites, site) ? [] : [warningAbout(field, 'there is no site with this name yet')]
+  return [
+    ...firstSites.flatMap((site, at) => check(`spec.firstSites[${at}]`, site)),
+    ...overrides.flatMap(({ site }, at) => check(`spec.overrides[${at}].site`, site)),
+  ]
+}
+
+export function valueFindings(field: string, values: Record<string, string> = {}): Finding[] {
   return Object.keys(values)
     .filter((name) => name === siteVariable || !/^[A-Za-z_][\w.-]*$/.test(name))
     .map((name) => invalidValue(field, name, `expected the name of an environment variable other than ${siteVariable}`))
@@ -56,7 +65,7 @@ function templateFindings(spec: SiteDeploymentSpec): Finding[] {
   return deploymentFindings({ selector, template, strategy, minReadySeconds, progressDeadlineSeconds })
 }
 
-function selectorFindings({ siteSelector = {} }: SiteDeploymentSpec): Finding[] {
+export function selectorFindings({ siteSelector = {} }: Pick<SiteDeploymentSpec, 'siteSelector'>): Finding[] {
   // The errors of the selector as a whole, such as that it is empty, apply only to Deployments.
   return deploymentFindings({ selector: siteSelector })
     .filter(({ field }) => field === 'spec' || field.startsWith('spec.selector.'))

@@ -5,12 +5,12 @@ export const rolloutFailed = defineWarning(
     code: 'site-rollout-failed',
     severity: 'warning',
     scope: 'cluster',
-    summary: 'The rollout of a SiteDeployment has stopped at a failure. Later sites keep their version.',
-    remedy: 'See the cause with "skein rollouts". Then correct the SiteDeployment, or revert it with "skein undo".',
+    summary: 'The rollout of a SiteDeployment or SiteStack has stopped at a failure. Later sites keep their version.',
+    remedy: 'See the cause with "skein rollouts". Then correct the object, or revert it with "skein undo".',
   },
-  (key: string) => ({
+  (kind: string, key: string) => ({
     object: key,
-    text: `the rollout of SiteDeployment ${key} has stopped at a failure`,
+    text: `the rollout of ${kind} ${key} has stopped at a failure`,
     remedy: 'see the cause with "skein rollouts"',
   }),
 )

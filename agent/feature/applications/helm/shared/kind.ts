@@ -76,11 +76,27 @@ export const helmNodeLabel = 'skein.local/helm'
 /** k3s's controller also claims a HelmChart with this annotation, and ignores those that others have claimed. */
 export const managedByAnnotation = 'helmcharts.cattle.io/managed-by'
 export const controllerName = 'skein'
+/** Followed by the stack's name. Earlier releases take it for another controller, and leave the HelmChart alone. */
+const stackManager = 'skein-stack/'
 
-export function isManaged({ metadata: { annotations = {} } }: HelmChart): boolean {
+export const accountName = (chart: string): string => `helm-${chart}`
+
+export const stackChartAnnotations = (stack: string): Record<string, string> => ({
+  [managedByAnnotation]: stackManager + stack,
+})
+
+/** The release of a SiteStack's HelmChart is named after the stack, installs no CRDs, and is never uninstalled. */
+export function stackOfChart({ metadata }: HelmChart): string | undefined {
+  const manager = metadata.annotations?.[managedByAnnotation]
+  const stack = manager?.startsWith(stackManager) ? manager.slice(stackManager.length) : ''
+  return /^[a-z0-9][a-z0-9-]*$/.test(stack) ? stack : undefined
+}
+
+export function isManaged(chart: HelmChart): boolean {
+  const { annotations = {} } = chart.metadata
   return (
     !('helmcharts.helm.cattle.io/unmanaged' in annotations) &&
-    (annotations[managedByAnnotation] ?? controllerName) === controllerName
+    ((annotations[managedByAnnotation] ?? controllerName) === controllerName || stackOfChart(chart) !== undefined)
   )
 }
 

@@ -17,17 +17,19 @@ export interface SiteDeploymentSpec
   paused?: boolean
 }
 
-export type SitePhase = 'Ready' | 'Updating' | 'Waiting' | 'Offline' | 'Failed'
+export type SitePhase = 'Ready' | 'Updating' | 'Waiting' | 'Offline' | 'Failed' | 'Stopping' | 'Stopped'
 
 export interface SiteProgress {
   site: string
+  /** Only in a SiteStack. */
+  namespace?: string
   phase: SitePhase
-  /** The site's Deployment has the current specification. */
+  /** The site has the current specification. */
   updated: boolean
   message?: string
 }
 
-export type RolloutPhase = 'Complete' | 'Progressing' | 'WaitingForSites' | 'Paused' | 'Failed'
+export type RolloutPhase = 'Complete' | 'Progressing' | 'WaitingForSites' | 'Paused' | 'Failed' | 'Deleted'
 
 export interface SiteDeploymentStatus {
   observedGeneration?: number

@@ -8,8 +8,17 @@ import {
   Table,
 } from '../../../operations/dashboard/browser/view-api.ts'
 import { deploymentName, type SiteDeployment, type SiteProgress, siteDeployments } from '../shared/kind.ts'
+import { siteStacks } from '../shared/stack.ts'
 
-const tones = { Ready: 'good', Updating: 'moving', Waiting: 'quiet', Offline: 'warn', Failed: 'bad' } as const
+const tones = {
+  Ready: 'good',
+  Updating: 'moving',
+  Waiting: 'quiet',
+  Offline: 'warn',
+  Failed: 'bad',
+  Stopping: 'moving',
+  Stopped: 'quiet',
+} as const
 
 const columns: Column<SiteProgress>[] = [
   { title: 'Site', width: 20, value: ({ site }) => site },
@@ -30,15 +39,19 @@ function Rollout({ object }: Subject) {
   return (
     <Table<SiteProgress & { key: string }>
       label="Sites"
-      items={status.sites.map((one) => ({ ...one, key: one.site }))}
+      items={status.sites.map((one) => ({ ...one, key: one.namespace ?? one.site }))}
       columns={columns}
-      link={({ site }) => linkToObject('deployments.apps', { namespace, name: deploymentName(name, site) })}
+      link={({ site, namespace: own }) =>
+        own
+          ? linkToObject('namespaces', { name: own })
+          : linkToObject('deployments.apps', { namespace, name: deploymentName(name, site) })
+      }
     />
   )
 }
 
-const kindId = `${siteDeployments.resource}.${siteDeployments.group}`
+const kindIds = [siteDeployments, siteStacks].map(({ resource, group }) => `${resource}.${group}`)
 
 export const view: FeatureView = {
-  objectTab: { title: 'Sites', Component: Rollout, appliesTo: ({ kind }) => kind.id === kindId },
+  objectTab: { title: 'Sites', Component: Rollout, appliesTo: ({ kind }) => kindIds.includes(kind.id) },
 }

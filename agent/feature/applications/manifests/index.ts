@@ -1,0 +1,1 @@
+export { digestOf, isMapping, objectText, parseManifest } from './parse.ts'

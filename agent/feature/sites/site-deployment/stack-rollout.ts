@@ -1,0 +1,169 @@
+import { boundSiteOf, siteLabel, siteOf } from '../../../../api/object/site.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
+import { namespaces, nodes, secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Node, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { ControlContext } from '../../../control/controller-runtime/context.ts'
+import type { Writer } from '../../../control/controller-runtime/writer.ts'
+import { keyFor, nameOf } from '../../../control/object/meta.ts'
+import { labelPredicate } from '../../../control/object/selector.ts'
+import { weightOf } from '../../../framework/object-work/budget.ts'
+import { authorRefusal } from '../../applications/helm/index.ts'
+import { digestOf } from '../../applications/manifests/index.ts'
+import { siteVariable } from './render.ts'
+import { planRollout, type SiteTarget } from './rollout.ts'
+import { refusalOf, retryMs } from './rollout-control.ts'
+import type { SiteDeploymentStatus } from './shared/kind.ts'
+import { controlNamespace, type SiteStack, stackLabel, stackOf } from './shared/stack.ts'
+import { fitName, maxStackBytes, StackError, type StackRenderer, sizeAdvice } from './stack-render.ts'
+import { type SiteVersion, StackSite } from './stack-site.ts'
+import { needsHelm } from './stack-validation.ts'
+
+interface StackTarget extends SiteTarget {
+  place: StackSite
+  /** Absent if there is an obstacle. */
+  version?: SiteVersion
+  /** The time until its update counts as failed. */
+  remainingMs: number
+}
+
+/** Throws errors again that a retry may overcome. */
+export const obstacleOf = (error: unknown): string => (error instanceof StackError ? error.message : refusalOf(error))
+
+/** Infinity if no node is Ready. */
+function onlineSinceMs(members: readonly Node[]): number {
+  const ready = members
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .filter(({ type, status }) => type === 'Ready' && status === 'True')
+  return Math.min(...ready.map(({ lastTransitionTime = '' }) => Date.parse(lastTransitionTime) || 0))
+}
+
+/** One step of a SiteStack's rollout. */
+export class StackRollout {
+  #sizeBytes = 0
+
+  /** @param installed the sites that have a namespace, oldest first */
+  constructor(
+    private readonly context: ControlContext,
+    private readonly writer: Writer,
+    private readonly stack: SiteStack,
+    private readonly renderer: StackRenderer,
+    private readonly installed: readonly StackSite[],
+  ) {}
+
+  /** Throws StackError if no site can be changed. */
+  async advance(): Promise<{ status: SiteDeploymentStatus; recheckMs?: number }> {
+    const { spec } = this.stack
+    const targets = this.#targets()
+    await this.#prepare()
+    for (const { place, isOnline, updated } of targets) if (isOnline && updated) await place.followUpdate()
+    for (const target of planRollout(spec, targets).writes) {
+      target.obstacle = await this.#install(target).catch(obstacleOf)
+      if (target.obstacle) break
+    }
+    const { status } = planRollout(spec, targets)
+    const deselected = this.installed.filter((one) => !targets.some(({ place }) => place === one))
+    for (const place of spec.paused ? [] : deselected) await place.stop()
+    status.sites.push(...deselected.map((place) => place.stopProgress()))
+    const waitMs = Math.min(...targets.map(({ obstacle, remainingMs }) => (obstacle ? retryMs : remainingMs)))
+    return { status, recheckMs: Number.isFinite(waitMs) ? waitMs : undefined }
+  }
+
+  async #prepare(): Promise<void> {
+    if (this.context.omitsHelmController) throw new StackError(needsHelm)
+    const stack = nameOf(this.stack)
+    const name = controlNamespace(stack)
+    const spaces = this.context.informers.of(namespaces)
+    // Renaming a site unbinds its namespaces. The new name must not get an empty database meanwhile.
+    const unbound = spaces.list().find((one) => stackOf(one) === stack && nameOf(one) !== name && !boundSiteOf(one))
+    if (unbound)
+      throw new StackError(
+        `the namespace ${nameOf(unbound)} is not bound: label it ${siteLabel}=SITE, or remove its label ${stackLabel}`,
+      )
+    const stored = spaces.get(name)
+    if (!stored) await this.writer.create(namespaces, { metadata: { name, labels: { [stackLabel]: stack } } })
+    else if (stackOf(stored) !== stack)
+      throw new StackError(
+        `the namespace ${name} exists: to use it for this SiteStack, label it ${stackLabel}=${stack}`,
+      )
+  }
+
+  async #install(target: StackTarget): Promise<undefined> {
+    if (target.place.isClearing) return
+    const refusal = await authorRefusal(this.context, this.stack)
+    if (refusal) throw new StackError(refusal)
+    await target.place.install(target.version!)
+    Object.assign(target, { updated: true, health: { phase: 'Updating' } })
+    this.writer.event(this.stack, 'Normal', 'UpdatingSite', `Rolling out to site ${target.site}`)
+  }
+
+  #targets(): StackTarget[] {
+    const { informers } = this.context
+    const members = Map.groupBy(informers.of(nodes).list(), siteOf)
+    const isSelected = labelPredicate(this.stack.spec.siteSelector ?? {})
+    return informers
+      .of(sites)
+      .list()
+      .filter(
+        (site) => members.has(nameOf(site)) && isSelected({ ...site.metadata?.labels, [siteLabel]: nameOf(site) }),
+      )
+      .map((site) => this.#target(site, onlineSinceMs(members.get(nameOf(site))!)))
+  }
+
+  #target(object: Site, onlineMs: number): StackTarget {
+    const { context, writer, stack } = this
+    const site = nameOf(object)
+    const place =
+      this.installed.find((one) => one.site === site) ??
+      new StackSite(context, writer, nameOf(stack), site, fitName(`${nameOf(stack)}-${site}`, 63))
+    const { version, obstacle } = this.#versionFor(object)
+    if (this.#sizeBytes > maxStackBytes)
+      throw new StackError(`all sites together need more than ${maxStackBytes} bytes, including Secrets: ${sizeAdvice}`)
+    const seconds = stack.spec.progressDeadlineSeconds!
+    // The time starts again when a site returns from a cut.
+    const remainingMs = Math.max(place.startedMs ?? Infinity, onlineMs) + seconds * 1000 - context.clock.nowMs()
+    const health = place.health()
+    const isLate = health.phase === 'Updating' && remainingMs <= 0
+    return {
+      site,
+      place,
+      version,
+      obstacle,
+      namespace: place.namespace,
+      isOnline: Number.isFinite(onlineMs),
+      updated: version !== undefined && place.has(version),
+      isUnproven: place.startedMs !== undefined,
+      health: isLate ? { phase: 'Failed', message: `${health.message} after ${seconds} s` } : health,
+      remainingMs: remainingMs > 0 ? remainingMs : Infinity,
+      reported: stack.status?.sites?.find((one) => one.site === site),
+    }
+  }
+
+  #versionFor(site: Site): Pick<StackTarget, 'version' | 'obstacle'> {
+    const { secrets: wanted = [], progressDeadlineSeconds } = this.stack.spec
+    try {
+      const { spec, digest, sizeBytes } = this.renderer.render(nameOf(site), site.spec?.values)
+      this.#sizeBytes += sizeBytes
+      const originals = wanted.map(({ name, from = name }) => [name, this.#secret(from, nameOf(site))] as const)
+      // The UID salts the digest, which more users can read than the Secret.
+      const contents = originals.map(([name, { metadata, data }]) => [name, metadata!.uid, data])
+      this.#sizeBytes += weightOf(contents)
+      const timeout = `${progressDeadlineSeconds}s`
+      return {
+        version: {
+          spec: { ...spec, timeout },
+          digest: digestOf([digest, contents, timeout]),
+          secrets: new Map(originals),
+        },
+      }
+    } catch (error) {
+      return { obstacle: obstacleOf(error) }
+    }
+  }
+
+  #secret(pattern: string, site: string): Secret {
+    const [namespace, name] = [controlNamespace(nameOf(this.stack)), pattern.replaceAll(`$(${siteVariable})`, site)]
+    const secret = this.context.informers.of(secrets).get(keyFor(namespace, name))
+    if (!secret) throw new StackError(`the Secret ${name} is missing: create it in the namespace ${namespace}`)
+    return secret
+  }
+}
