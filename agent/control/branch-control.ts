@@ -14,12 +14,11 @@ import { ttlAfterFinishedController } from './controller/job/ttl.ts'
 import { type BranchScope, branchNodeControllers, branchVerdictsWritten } from './controller/node/branch-controllers.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import { replicaSetController } from './controller/replicaset/controller.ts'
-import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
 import { statefulSetController } from './controller/statefulset/controller.ts'
+import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
 import { Controller } from './controller-runtime/controller.ts'
 import { Informers } from './controller-runtime/informers.ts'
 import { Scheduler } from './scheduler/scheduler.ts'
-import { withSiteVolumes } from './volume-state/client.ts'
 import { branchVolumeCopier } from './volume-state/copies.ts'
 
 export interface BranchControlOptions extends BranchScope {
@@ -50,8 +49,7 @@ const counted = [pods, replicasets, deployments, configmaps, secrets, jobs]
 
 /** Starts the scheduler and controllers of one opening of a branch, on its primary, and returns at once. */
 export function startBranchControl(options: BranchControlOptions): Control {
-  const { clock, site, random = Math.random } = options
-  const client = withSiteVolumes(options.client, options.siteLogs)
+  const { client, clock, site, random = Math.random } = options
   const log = options.log.child('branch-control')
   const manager = client.as('system:kube-controller-manager')
   const informers = new Informers(manager, log, random)
@@ -75,7 +73,7 @@ export function startBranchControl(options: BranchControlOptions): Control {
     return Promise.all(runnables.map((runnable) => runnable.start()))
   }
   const start = async () => {
-    await run([branchVolumeCopier({ ...context, client: options.client })])
+    await run([branchVolumeCopier(context)])
     stopping.signal.throwIfAborted()
     await run(branchNodeControllers(context, options).map((definition) => new Controller(context, definition)))
     // The base has main's verdicts, by which the wrong pods would be away.

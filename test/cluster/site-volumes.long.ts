@@ -69,7 +69,6 @@ test('a database fails over in a cut-off shop, and keeps running when the line a
     await shop.until('the survivor reports the volume', async () =>
       JSON.stringify(await second.status()).includes('volume-primary-dead'),
     )
-    console.log(JSON.stringify((await second.status())!.warnings))
     await shop.until('the database runs next door', async () => Boolean(await podOn(second)))
     console.log(`the database ran again after ${Math.round((performance.now() - offMs) / 1000)} s`)
     expect(await run(second, 'cat /data/orders; echo later >> /data/orders')).toContain('order')

@@ -1,7 +1,7 @@
 /** The problems of replicated volumes. Each follows from stored objects or from one node's report, so no node polls another. Pure. */
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { verdictOf } from '../../../../../api/object/site.ts'
-import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { periodText } from '../shared/text.ts'
@@ -42,7 +42,9 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup): Generato
   if (!status.populated) return
   const pvc = pvcOf(volume)
   const isDead = (name: string) => !nodeOf(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
-  if (isDead(status.primary)) yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1)
+  const siteFailsOver = siteOwnerOf(volume) !== undefined && spec.policy.failover === 'auto'
+  if (isDead(status.primary))
+    yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver)
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))
   if (length < spec.policy.copies)

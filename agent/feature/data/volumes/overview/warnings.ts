@@ -81,10 +81,13 @@ export const volumePrimaryDead = defineWarning(
     summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
-  (pvc: string, node: string, hasCopy: boolean) => ({
+  (pvc: string, node: string, hasCopy: boolean, siteFailsOver?: boolean) => ({
     object: pvc,
     text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
-    remedy: `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
+    remedy:
+      hasCopy && siteFailsOver
+        ? `wait a minute for the failover, or start ${node}. If the site has no quorum, run skein site takeover; otherwise see the PVC's events`
+        : `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
 )
 
