@@ -30,6 +30,12 @@ function commandLine(): string[] {
   return given.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : given
 }
 
+if (process.argv0 === 'skein-guard') {
+  const { runGuard } = await import('./feature/sites/fencing/guard/guard.ts')
+  await runGuard(process.argv[2]!, process.argv[3])
+  process.exit(0)
+}
+
 const words = commandLine()
 // Here, and not in the command: what a node loads would be loaded twice.
 if (words[0] === 'start') restartWithRuntimeSettings()

@@ -8,7 +8,11 @@ import { commandTable } from './table.ts'
 const { features } = nodeFeatures
 
 test('uninstalling withdraws routes before it stops the proxy', () => {
-  expect(features.filter(({ hooks }) => hooks?.uninstallBeforePods).map(({ name }) => name)).toEqual(['bgp', 'ingress'])
+  expect(features.filter(({ hooks }) => hooks?.uninstallBeforePods).map(({ name }) => name)).toEqual([
+    'fencing',
+    'bgp',
+    'ingress',
+  ])
 })
 
 test('features add subcommands only to commands that exist', () => {

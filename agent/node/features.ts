@@ -48,6 +48,7 @@ import { conflicts } from '../feature/sites/autonomy/conflicts/feature.ts'
 import { autonomy } from '../feature/sites/autonomy/feature.ts'
 import { edge, edgeLinks } from '../feature/sites/edge/feature.ts'
 import { failover } from '../feature/sites/failover/feature.ts'
+import { fencing } from '../feature/sites/fencing/feature.ts'
 import { siteDeployment } from '../feature/sites/site-deployment/feature.ts'
 import { siteLog } from '../feature/sites/site-log/feature.ts'
 import { sites } from '../feature/sites/sites/feature.ts'
@@ -111,6 +112,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(core.siteClient)
   .essential(lock)
   .essential(siteLog)
+  .essential(fencing)
   .optional(bandwidth)
   .optional(alerts)
   .optional(clusterHealth, alerts)

@@ -23,6 +23,7 @@ import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
 import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { HostPorts } from './pod/admission/host-ports.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
+import { isFrozen } from './pod-freeze.ts'
 import { Prober } from './probe/prober.ts'
 import { linkRuntimeSocket } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
@@ -172,7 +173,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
       images: runtime.snapshotter ? new ImageMounts(connection, runtime.snapshotter) : undefined,
     }),
     events,
-    prober: new Prober(connection),
+    prober: new Prober(connection, (pod) => isFrozen(parts.cgroups.freezerOf(pod))),
     get hostIPs() {
       return hostIps(options)
     },

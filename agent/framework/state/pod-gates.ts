@@ -34,6 +34,8 @@ export interface GatedWorker {
   /** Undefined until the runtime has been read. */
   localPods(): LocalPod[] | undefined
   wakeHeld(): void
+  /** The cgroup file that freezes the pod, once it has a sandbox. */
+  freezerOf(pod: Pod): string
   /** Kills and removes the pod's containers. If the API still has the pod, it must pass the gates again. */
   kill(uid: string): void
 }

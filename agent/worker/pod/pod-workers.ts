@@ -111,6 +111,10 @@ export class PodWorkers implements GatedWorker {
     return [...local.values()]
   }
 
+  freezerOf(pod: Pod): string {
+    return this.#parts.cgroups.freezerOf(pod)
+  }
+
   wakeHeld(): void {
     for (const podWorker of this.all()) if (podWorker.memory.hold) podWorker.wake()
   }

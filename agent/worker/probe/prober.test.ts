@@ -44,8 +44,7 @@ test('a probe that runs once in a month runs once', async () => {
 
 test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', async (cause) => {
   let frozenChecks = 0
-  const isFrozen = () => frozenChecks-- > 0
-  const prober = new Prober({} as RuntimeConnection)
+  const prober = new Prober({} as RuntimeConnection, () => frozenChecks-- > 0)
   let requests = 0
   await using server = Bun.serve({
     port: 0,
@@ -62,10 +61,7 @@ test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', asyn
   const pod = { metadata: { name: 'p', uid: 'uid' }, spec: { containers } }
   const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
   const memory = newPodWorkerState()
-  prober.sync(
-    { pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, isFrozen, changed() {}, tell() {} },
-    containers,
-  )
+  prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell() {} }, containers)
   await until('the probe has run again or failed', () => requests > 1 || memory.probes.get('c')?.liveness === 'failure')
   prober.stopAll()
   expect(memory.probes.get('c')?.liveness).toBe('success')

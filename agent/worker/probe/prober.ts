@@ -22,8 +22,6 @@ export interface ProbedPod {
   running: readonly ContainerState[]
   /** Then its readiness alone is still probed: services send to a pod that ends for as long as it serves. */
   isEnding(): boolean
-  /** A fenced pod cannot respond, which is no reason to restart it. */
-  isFrozen?(): boolean
   changed(): void
   tell(reason: 'Unhealthy' | 'ProbeWarning', container: string, message: string): void
 }
@@ -44,7 +42,11 @@ export class Prober {
   readonly #paused = new Set<string>()
   readonly #inFlight = new Set<{ uid: string; isIgnored: boolean }>()
 
-  constructor(connection: RuntimeConnection) {
+  /** @param isFrozen a fenced pod cannot respond, which is no reason to restart it */
+  constructor(
+    connection: RuntimeConnection,
+    readonly isFrozen?: (pod: Pod) => boolean,
+  ) {
     this.#connection = connection
   }
 
@@ -104,7 +106,7 @@ export class Prober {
       if (kind === 'startup' ? hasStarted() : results[kind] === 'failure' && kind === 'liveness') return
       if (kind !== 'readiness' && probed.isEnding()) return
       const attempt = { uid: probed.pod.metadata?.uid ?? '', isIgnored: false }
-      const isExcused = () => kind !== 'readiness' && probed.isFrozen?.()
+      const isExcused = () => kind !== 'readiness' && this.isFrozen?.(probed.pod)
       if (this.#paused.has(attempt.uid) || isExcused()) return
       this.#inFlight.add(attempt)
       const outcome = await runProbe(this.#connection, probe, target, timeoutMs)

@@ -3,7 +3,7 @@ import type { Role } from '../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { NeighbourWatch, roundMs } from './neighbour-watch.ts'
+import { NeighbourWatch, roundMs, type Silence } from './neighbour-watch.ts'
 import type { Prober } from './prober.ts'
 import type { NeighbourStatus } from './rpc.ts'
 import { noWitness, probeFailed } from './warnings.ts'
@@ -56,6 +56,10 @@ export class NeighbourMonitor {
 
   hasOutlived(name: string, contactMs: number): boolean {
     return this.#watch.hasOutlived(name, contactMs, performance.now())
+  }
+
+  silenceOf(name: string): Silence | undefined {
+    return this.#watch.silenceOf(name)
   }
 
   get status(): NeighbourStatus[] {

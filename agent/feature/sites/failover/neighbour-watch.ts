@@ -9,6 +9,12 @@ export interface ProbeResult {
   hasWitness: boolean
 }
 
+/** A period in which this node listened, and no frame came from a neighbour. */
+export interface Silence {
+  fromMs: number
+  toMs: number
+}
+
 export const roundMs = 1000
 /** Used once every probed neighbour is reported. */
 const slowRoundMs = 5000
@@ -32,6 +38,7 @@ interface Suspicion {
 
 /** Decides which neighbours this node reports as silent. Pure: the caller probes, and passes the time. */
 export class NeighbourWatch {
+  #roundMs = 0
   #suspicions = new Map<string, Suspicion>()
   /** For each probed neighbour, the latest period in which a witness responded without a gap. */
   readonly #witnessed = new Map<string, { fromMs: number; toMs: number }>()
@@ -45,6 +52,7 @@ export class NeighbourWatch {
    * @param uptimeMs since the host booted, not since the agent started
    */
   round(results: readonly ProbeResult[], nowMs: number, uptimeMs: number): number | undefined {
+    this.#roundMs = nowMs
     const before = this.#suspicions
     this.#suspicions = new Map()
     for (const { name, hasResponded, hasWitness } of results) {
@@ -77,6 +85,13 @@ export class NeighbourWatch {
     const period = this.#witnessed.get(name)
     if (!period || !this.silent.includes(name)) return false
     return period.fromMs - contactMs <= firstRoundMs && nowMs - period.toMs <= maxUnwitnessedMs
+  }
+
+  /** From the report to the last round. Undefined unless the neighbour is silent. */
+  silenceOf(name: string): Silence | undefined {
+    return this.silent.includes(name)
+      ? { fromMs: this.#suspicions.get(name)!.countedMs, toMs: this.#roundMs }
+      : undefined
   }
 
   /** Sorted. */

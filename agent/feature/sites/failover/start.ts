@@ -6,6 +6,7 @@ import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
+import type { NeighbourMonitor } from './neighbour-monitor.ts'
 import { type NeighbourSources, watchNeighbours } from './neighbours.ts'
 import { failoverStatusCall, setFailoverCall } from './rpc.ts'
 
@@ -13,6 +14,7 @@ interface Needs extends NeighbourSources {
   mesh: Mesh
   localApi: LocalApi
   networkAccess: NetworkAccess
+  shareNeighbours?(monitor: NeighbourMonitor): void
 }
 
 export async function start(node: Needs): Promise<Started> {
@@ -20,6 +22,7 @@ export async function start(node: Needs): Promise<Started> {
   const neighbours = await watchNeighbours(node, client, anyRole)
   const monitor = neighbours.monitors.get('peer')!
   node.mesh.hasOutlived = (name, contactMs) => monitor.hasOutlived(name, contactMs)
+  node.shareNeighbours?.(monitor)
   const admin = () => import('./admin.ts')
   return {
     stop: neighbours.stop,

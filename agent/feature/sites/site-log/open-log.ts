@@ -3,6 +3,7 @@ import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transpor
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { Channel } from '../../../../mesh/site-log/channel.ts'
 import { SiteLog } from '../../../../mesh/site-log/site-log.ts'
+import { GuardFiles, isSoleVoter } from '../fencing/index.ts'
 import { arbitersOf } from './arbiters.ts'
 import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
@@ -24,6 +25,7 @@ export async function openLog(
       return streams.connect(key, timeoutMs)
     },
   })
+  const guard = GuardFiles.of(node.directory)
   const log: SiteLog = await SiteLog.open({
     site,
     self: node.assignment.nodeName,
@@ -35,7 +37,14 @@ export async function openLog(
         .filter(({ value }) => value.status?.primary === name).length,
     changed,
     disk: fileDisk(node.directory.siteLog),
-    transport,
+    transport: {
+      listen: (receive) => transport.listen(receive),
+      send(to, envelope) {
+        // Before another server can learn that it has a vote, and so the means to take over.
+        if (guard.isExempt && !isSoleVoter(log.status, node.assignment.nodeName)) guard.setExempt(false)
+        transport.send(to, envelope)
+      },
+    },
     clock: systemClock,
     log: node.log.child('site-log'),
   })

@@ -69,6 +69,8 @@ export class SimulatedWorker {
     })
   }
 
+  freezerOf = (): string => ''
+
   wakeHeld(): void {
     if (!this.#isStopped) for (const pod of this.#pods.list()) this.#observe(pod)
   }

@@ -1,0 +1,75 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
+import type { Order } from '../protocol/confirmation.ts'
+import type { Lease } from '../protocol/lease.ts'
+
+/** What the guard tells the agent, and the guard that replaces it. Add only optional fields. */
+export interface GuardReport {
+  pid: number
+  /** The inode of its executable. */
+  executable: number
+  atMs: number
+  lease: Lease
+  /** The freezer files of the pods that it guards, and of those that it has frozen. */
+  guarded: string[]
+  frozen: string[]
+  hasWatchdog: boolean
+}
+
+/** The same for all processes, and it includes the time in which the host was suspended. */
+export const uptimeMs = (): number => Math.round(Number.parseFloat(readFileSync('/proc/uptime', 'latin1')) * 1000)
+
+/** The agent and its guard share only these files. They are in memory, so a boot forgets them and a dead disk does not block them. */
+export class GuardFiles {
+  constructor(readonly directory: string) {}
+
+  static of({ worker }: Pick<DataDirectory, 'worker'>): GuardFiles {
+    return new GuardFiles(`${stateDirectoryOf(resolve(worker))}-guard`)
+  }
+
+  get order(): Order | undefined {
+    return this.#read('order.json')
+  }
+
+  get report(): GuardReport | undefined {
+    return this.#read('report.json')
+  }
+
+  get isExempt(): boolean {
+    return existsSync(join(this.directory, 'exempt'))
+  }
+
+  writeOrder(order: Order): void {
+    mkdirSync(this.directory, { recursive: true, mode: 0o700 })
+    writeAtomicallySync(join(this.directory, 'order.json'), JSON.stringify(order), { sync: 'none' })
+  }
+
+  writeReport(report: GuardReport): void {
+    writeAtomicallySync(join(this.directory, 'report.json'), JSON.stringify(report), { sync: 'none' })
+  }
+
+  setExempt(isExempt: boolean): void {
+    if (isExempt === this.isExempt) return
+    if (isExempt) writeFileSync(join(this.directory, 'exempt'), '')
+    else rmSync(join(this.directory, 'exempt'))
+  }
+
+  /** Undefined unless the guard that wrote the report still runs. */
+  get guardPid(): number | undefined {
+    const pid = this.report?.pid
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').includes(this.directory) ? pid : undefined
+    } catch {
+      // It has exited.
+      return undefined
+    }
+  }
+
+  #read<Content>(name: string): Content | undefined {
+    const path = join(this.directory, name)
+    return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : undefined
+  }
+}

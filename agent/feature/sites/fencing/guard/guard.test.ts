@@ -1,0 +1,98 @@
+import { expect, test } from 'bun:test'
+import { readFileSync } from 'node:fs'
+import { until } from '../../../../../test/lab/until.ts'
+import { freezeAfterMs } from '../../../../control/object/fencing.ts'
+import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
+import { freeze, isFrozen } from '../../../../worker/pod-freeze.ts'
+import { hierarchies } from '../../../data/backup/volume/test/test-cgroup.ts'
+import { Prober } from '../../failover/index.ts'
+import { confirm } from '../protocol/confirmation.ts'
+import { GuardedHost, hosts } from '../test/guarded-host.ts'
+import { uninstallAfterPods, uninstallBeforePods } from '../uninstall.ts'
+import { uptimeMs } from './files.ts'
+import { hostWatchdog } from './launcher.ts'
+
+const instruct = ({ server, pod }: GuardedHost, leftMs: number) =>
+  server.instruct({ pods: [pod], hosts, confirmedMs: uptimeMs() - freezeAfterMs + leftMs })
+const untilFrozen = ({ pod }: GuardedHost, wanted = true) =>
+  until(`frozen is ${wanted}`, () => isFrozen(pod.freezer) === wanted)
+const untilTick = ({ files }: GuardedHost, atMs = uptimeMs()) =>
+  until('the guard reports', () => (files.report?.atMs ?? 0) > atMs)
+const scene = (name: string, run: (host: GuardedHost) => Promise<void>, hierarchy = hierarchies[0]!) =>
+  test.concurrent(name, async () => {
+    await using host = new GuardedHost(hierarchy)
+    instruct(host, 0)
+    await untilFrozen(host)
+    await run(host)
+  }, 120_000)
+
+for (const hierarchy of hierarchies)
+  scene(
+    `${hierarchy}: neither a snapshot nor a new guard thaws a pod, and a replaced pod dies without a write`,
+    async (host) => {
+      const { writes, files, server, pod } = host
+      const pid = files.guardPid!
+      process.kill(pid, 'SIGSTOP')
+      await (await freeze([{ ...pod, pauseProbes: () => () => {} }], 60_000))()
+      await until('the hanging guard is replaced', () => {
+        server.keepGuard()
+        return files.report!.pid !== pid
+      })
+      expect(readFileSync(host.watchdog, 'latin1')).toMatch(/^\.*$/)
+      const logs = new MemorySiteLogs('shop', 'b')
+      await logs.of('shop')!.commit([{ key: 'pods/shop/db-0', version: 0, value: { uid: 'second', node: 'b' } }])
+      await confirm(server, { own: logs.own, client: logs.of('shop')! })
+      await host.writer.exited
+      expect(host.writes).toBe(writes)
+      await until('the guard exits', () => files.guardPid === undefined)
+      expect(readFileSync(host.watchdog, 'latin1')).toMatch(/^\.+V$/)
+    },
+    hierarchy,
+  )
+
+scene("without an agent, the partner's ARP replies keep the pod running", async (host) => {
+  instruct(host, 8000)
+  await untilTick(host, uptimeMs() + 9000)
+  expect(host.server.isRunnable(host.pod)).toBe(true)
+})
+
+scene("the partner's own ARP requests prove nothing", async (host) => {
+  host.partner.sh('ip link set eth0 arp off')
+  const prober = host.partner.enter(() => new Prober())
+  const timer = setInterval(() => host.partner.enter(() => prober.ask(new Map([['a', '192.168.7.2']]), [])), 300)
+  instruct(host, 8000)
+  await untilTick(host, uptimeMs() + 9000)
+  clearInterval(timer)
+  prober.close()
+  expect(host.server.frozen).toEqual([host.pod])
+})
+
+scene('an exempt pod runs without its partner, and a terminated guard freezes it', async (host) => {
+  host.partner.sh('ip link set eth0 down')
+  const thaw = await freeze([{ ...host.pod, pauseProbes: () => () => {} }], 60_000)
+  await untilTick(host, uptimeMs() + 1000)
+  host.server.exempt()
+  await untilFrozen(host, false)
+  expect((await thaw()).hasHeld).toBe(false)
+  process.kill(host.files.guardPid!, 'SIGTERM')
+  await until('the guard exits', () => host.files.guardPid === undefined)
+  await untilFrozen(host)
+  expect(readFileSync(host.watchdog, 'latin1')).toEndWith('V')
+})
+
+scene(
+  'uninstalling kills a frozen pod and ends the guard',
+  async (host) => {
+    const { writes } = host
+    await uninstallBeforePods(host)
+    await host.writer.exited
+    await uninstallAfterPods(host)
+    expect([host.writes, host.files.order]).toEqual([writes, undefined])
+    expect(readFileSync(host.watchdog, 'latin1')).toEndWith('V')
+  },
+  hierarchies.at(-1),
+)
+
+test("lab nodes and tests never get the machine's watchdog", () => {
+  expect([hostWatchdog('/lab'), hostWatchdog('')]).toEqual([undefined, undefined])
+})

@@ -1,0 +1,2 @@
+export { GuardFiles } from './guard/files.ts'
+export { isSoleVoter } from './protocol/records.ts'

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { type GuardFiles, uptimeMs } from './guard/files.ts'
+import { killPod, thawPod } from './guard/freezer.ts'
+import { GuardLauncher } from './guard/launcher.ts'
+import type { GuardedServer, Order } from './protocol/confirmation.ts'
+import type { Hosts } from './protocol/lease.ts'
+import type { GuardedPod } from './protocol/records.ts'
+
+interface OwnServerOptions {
+  name: string
+  files: GuardFiles
+  watchdog: string | undefined
+  /** The worker's pods that need a guard. None until the worker has started. */
+  found(): GuardedPod[]
+  isBound(pod: GuardedPod): boolean
+  hosts(): Hosts | undefined
+  log: Logger
+}
+
+/** The agent's side of the guard. */
+export class OwnServer implements GuardedServer {
+  readonly name: string
+  readonly uptimeMs = uptimeMs
+  readonly launcher: GuardLauncher
+  order: Order | undefined
+  readonly #options: OwnServerOptions
+
+  constructor(options: OwnServerOptions) {
+    this.#options = options
+    this.name = options.name
+    this.order = options.files.order
+    this.launcher = new GuardLauncher(options.files, options.watchdog)
+  }
+
+  /** A pod stays guarded while it has a cgroup, even if its object or its PVC is gone. */
+  pods(): GuardedPod[] {
+    const kept = this.guarded.filter((pod) => existsSync(pod.freezer) && this.#options.isBound(pod))
+    return [...new Map([...kept, ...this.#options.found()].map((pod) => [pod.uid, pod])).values()]
+  }
+
+  get guarded(): GuardedPod[] {
+    return this.order?.pods ?? []
+  }
+
+  get frozen(): GuardedPod[] {
+    const frozen = this.#options.files.report?.frozen ?? []
+    return this.guarded.filter(({ freezer }) => frozen.includes(freezer))
+  }
+
+  /** Whether a working guard has taken the pod over, and lets it run. */
+  isRunnable({ freezer }: GuardedPod): boolean {
+    const { report } = this.#options.files
+    const isGuarded = this.guarded.some((pod) => pod.freezer === freezer) && report?.guarded.includes(freezer) === true
+    return isGuarded && !report.frozen.includes(freezer) && this.launcher.isWorking
+  }
+
+  hosts(): Hosts | undefined {
+    return this.#options.hosts()
+  }
+
+  kill({ name, freezer }: GuardedPod): void {
+    if (existsSync(freezer)) this.#options.log.warn('killing what is left of a pod that was replaced', { pod: name })
+    killPod(freezer)
+  }
+
+  instruct(order: Order): void {
+    // Nothing will confirm these, as after `skein site lost`. The worker starts them again if they are still wanted.
+    for (const { uid, freezer } of this.frozen) {
+      if (order.pods.some((pod) => pod.uid === uid)) continue
+      killPod(freezer)
+      thawPod(freezer)
+    }
+    this.#options.files.writeOrder(order)
+    this.order = order
+    this.keepGuard()
+  }
+
+  exempt(): void {
+    this.#options.files.setExempt(true)
+  }
+
+  keepGuard(): void {
+    // A guard that was killed has left the watchdog armed.
+    if (this.guarded.length > 0 || this.#options.files.report?.guarded.length) this.launcher.ensure()
+  }
+}

@@ -1,0 +1,71 @@
+/** How a server earns the right to run its guarded pods. All I/O is passed in, so the simulation runs this code. */
+import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
+import type { Hosts } from './lease.ts'
+import { type FencingLog, type GuardedPod, type GuardRecord, guardPrefix, isReplaced, isSoleVoter } from './records.ts'
+
+/** What the agent tells its guard. A guard of another release may read it, so add only optional fields. */
+export interface Order {
+  pods: GuardedPod[]
+  confirmedMs: number
+  hosts?: Hosts | undefined
+  /** No agent will confirm the pods again, so they are killed instead of frozen. */
+  isFinal?: boolean
+}
+
+export interface GuardedServer {
+  name: string
+  uptimeMs(): number
+  /** The last order of this boot. */
+  readonly order: Order | undefined
+  /** The pods that need a guard, including those that are about to start. */
+  pods(): GuardedPod[]
+  /** Undefined while the neighbours are unknown. */
+  hosts(): Hosts | undefined
+  kill(pod: GuardedPod): void
+  instruct(order: Order): void
+  /** Lets the pods run without confirmations, until the site log withdraws that. */
+  exempt(): void
+}
+
+/** Lifts this server's fence, kills the pods that were replaced, and renews the lease of the rest. Throws StoreError. */
+export async function confirm(server: GuardedServer, { own, client }: FencingLog): Promise<void> {
+  const { name } = server
+  // Taken first, because the agent may stand still for any time after the barrier.
+  const confirmedMs = server.uptimeMs()
+  const wasSoleVoter = isSoleVoter(own.status, name)
+  await own.barrier()
+  const fence = own.records.get<Fence>(fencePrefix + name)
+  if (fence) {
+    // The others may also have given an ordinal up without a successor. Once the fence is lifted, nothing shows that.
+    const ordinals = (fence.value.isComplete && server.order?.pods.filter(({ isOrdinal }) => isOrdinal)) || []
+    const unchanged = ordinals.map((pod) => {
+      const version = own.records.get(`pods/${pod.name}`)?.version ?? 0
+      if (version === 0) server.kill(pod)
+      return { key: `pods/${pod.name}`, version }
+    })
+    await client.commit([...unchanged, { key: fence.key, version: fence.version, value: null }])
+  }
+
+  const pods = server.pods().filter((pod) => !isReplaced(pod, name, own.records))
+  for (const pod of server.order?.pods ?? []) if (isReplaced(pod, name, own.records)) server.kill(pod)
+  const promise = own.records.get<GuardRecord>(guardPrefix + name)
+  const hosts = server.hosts() ?? promise?.value.hosts ?? {}
+  // An earlier change may have an unknown outcome. Only a further write rules it out.
+  const isChanging = server.order !== undefined && server.order.hosts === undefined
+  if (isChanging || !Bun.deepEquals(hosts, promise?.value.hosts)) {
+    server.instruct({ pods, confirmedMs })
+    await client.commit([
+      { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts } },
+      { key: fencePrefix + name, version: 0 },
+    ])
+  }
+  server.instruct({ pods, confirmedMs, hosts })
+  if (wasSoleVoter && isSoleVoter(own.status, name) && !own.records.get(fencePrefix + name)) server.exempt()
+}
+
+/** A server without guarded pods needs no lease, and so causes no traffic. */
+export function needsConfirmation(server: GuardedServer, { own: { records } }: FencingLog): boolean {
+  const hosts = server.hosts()
+  if (server.order?.pods.length || server.pods().length > 0 || records.get(fencePrefix + server.name)) return true
+  return hosts !== undefined && !Bun.deepEquals(hosts, records.get<GuardRecord>(guardPrefix + server.name)?.value.hosts)
+}

@@ -1,0 +1,181 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { isEdgeNode } from '../../../../api/object/edge-node.ts'
+import { siteOf } from '../../../../api/object/site.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { splitKey } from '../../../control/object/meta.ts'
+import type { DataDirectory } from '../../../framework/data-directory.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import type { PodGates } from '../../../framework/state/pod-gates.ts'
+import { type SiteLogs, StoreError } from '../../../framework/state/site-logs.ts'
+import type { NeighbourMonitor } from '../failover/index.ts'
+import { FencingGate } from './gate.ts'
+import { GuardFiles } from './guard/files.ts'
+import { hostWatchdog } from './guard/launcher.ts'
+import { guardedPod, isBound } from './guarded-pods.ts'
+import { OnLinkHosts } from './hosts.ts'
+import { OwnServer } from './own-server.ts'
+import { confirm, needsConfirmation } from './protocol/confirmation.ts'
+import { Fencer } from './protocol/fencer.ts'
+import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
+import type { FencingStatus } from './status.ts'
+import { guardFailing, podsFenced } from './warnings.ts'
+
+interface Needs {
+  options: { worker: { cgroupRoot: string } }
+  assignment: { nodeName: string }
+  directory: Pick<DataDirectory, 'worker'>
+  localApi: Pick<LocalApi, 'registry'>
+  siteLogs: SiteLogs
+  podGates: PodGates
+  log: Logger
+}
+
+interface Gives {
+  shareNeighbours(monitor: NeighbourMonitor): void
+}
+
+/** Only in a site that has a log. */
+const recheckMs = 2000
+const guardStartMs = 20_000
+
+export async function start(node: Needs): Promise<Started<Gives>> {
+  const { siteLogs, podGates } = node
+  const { nodeName } = node.assignment
+  const log = node.log.child('fencing')
+  const view = node.localApi.registry.view()
+  const files = GuardFiles.of(node.directory)
+  const site = (): string => siteLogs.own?.status.site ?? siteOf(view.get(nodes, '', nodeName)?.object) ?? ''
+  const fencingLog = (): FencingLog | undefined => {
+    const [{ own }, client] = [siteLogs, siteLogs.of(site())]
+    return own && client && { own, client }
+  }
+  const isServer = (name: string): boolean => {
+    const other = view.get(nodes, '', name)?.object
+    return other !== undefined && siteOf(other) === site() && !isEdgeNode(other)
+  }
+  const asGuarded = (pod: Pod | undefined): GuardedPod | undefined => {
+    const isLive = pod !== undefined && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
+    return isLive && podGates.worker ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view) : undefined
+  }
+  const onLink = new OnLinkHosts()
+  let neighbours: NeighbourMonitor | undefined
+  let failure: Error | undefined
+  let workedMs = performance.now()
+  const server: OwnServer = new OwnServer({
+    name: nodeName,
+    files,
+    watchdog: hostWatchdog(node.options.worker.cgroupRoot),
+    found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
+    isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
+    hosts() {
+      const servers = neighbours?.status.filter(({ name }) => isServer(name))
+      return servers && onLink.of(Object.fromEntries(servers.map(({ name, address }) => [name, address])))
+    },
+    log,
+  })
+
+  const confirmer = new Reconciler({
+    async reconcile() {
+      const current = fencingLog()
+      if (current) {
+        if (needsConfirmation(server, current)) await confirm(server, current)
+      } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
+      else if (server.order?.pods.length) server.instruct({ ...server.order, pods: [] })
+      failure = undefined
+      return current && recheckMs
+    },
+    failed(error) {
+      failure = error
+    },
+    retry: 500,
+    cooldownMs: () => 200,
+  })
+  // Separate, because a confirmation can wait for several seconds.
+  let wasFrozen = false
+  const keeper = new Reconciler({
+    reconcile() {
+      server.keepGuard()
+      if (server.guarded.length === 0 || server.launcher.isWorking) workedMs = performance.now()
+      const pods = namesOf(server.frozen).join(' ')
+      if (pods && !wasFrozen) log.warn('pods are frozen, because this server is isolated from its site', { pods })
+      wasFrozen = pods !== ''
+      if (gate.hasChanged()) podGates.worker?.wakeHeld()
+      return siteLogs.of(site()) && recheckMs / 2
+    },
+    failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
+    retry: recheckMs,
+  })
+  const fencer = new Fencer(nodeName)
+  const reporter = new Reconciler({
+    async reconcile() {
+      const current = fencingLog()
+      if (!current) return undefined
+      const changes = fencer.changes(current.own, (name) => neighbours?.silenceOf(name), performance.now())
+      if (changes.length === 0) return recheckMs
+      await current.client.commit(changes)
+      log.info('fencing a silent server', { changes: JSON.stringify(changes) })
+      return 0
+    },
+    failed: ({ message }) => log.debug('a fence was not recorded', { error: message }),
+    retry: recheckMs,
+  })
+  const reconcilers = [confirmer, keeper, reporter]
+  const wake = (): void => {
+    for (const reconciler of reconcilers) reconciler.wake()
+  }
+  const unsubscribe = siteLogs.onChange(wake)
+
+  const gate: FencingGate = new FencingGate(wake, (object) => {
+    const pod = siteLogs.of(site()) && asGuarded(object)
+    return (
+      pod && {
+        freezer: pod.freezer,
+        isRunnable: server.isRunnable(pod),
+        lacksQuorum: failure instanceof StoreError,
+        isReplaced: siteLogs.own !== undefined && isReplaced(pod, nodeName, siteLogs.own.records),
+      }
+    )
+  })
+  podGates.gates.add(gate)
+  const status = (): FencingStatus | undefined => {
+    const [guarded, frozen] = [namesOf(server.guarded), namesOf(server.frozen)]
+    const waiting = failure ? namesOf(server.pods()).filter((name) => !guarded.includes(name)) : []
+    if (guarded.length + waiting.length === 0) return undefined
+    const stalled = performance.now() - workedMs > guardStartMs ? 'its guard process does not respond' : undefined
+    const error = failure && !(failure instanceof StoreError) ? failure.message : stalled
+    return {
+      guarded,
+      frozen,
+      waiting,
+      isExempt: files.isExempt,
+      hasWatchdog: files.report?.hasWatchdog === true,
+      error,
+    }
+  }
+  return {
+    gives: {
+      shareNeighbours(monitor) {
+        neighbours = monitor
+      },
+    },
+    // As `one-node`, so that a stopping agent does not wait for a quorum.
+    runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
+    stop: async () => unsubscribe(),
+    status: () => ({ fencing: status() }),
+    warnings() {
+      const { frozen = [], waiting = [], error } = status() ?? {}
+      if (error !== undefined) return [guardFailing(error)]
+      if (frozen.length > 0) return [podsFenced(frozen, true)]
+      return waiting.length > 0 ? [podsFenced(waiting, false)] : []
+    },
+    metrics: () => [
+      gauge('skein_fencing_frozen_pods', 'Pods that are frozen because this node is isolated.', server.frozen.length),
+    ],
+  }
+}
+
+const namesOf = (pods: readonly GuardedPod[]): string[] => pods.map(({ name }) => name)

@@ -1,0 +1,29 @@
+import type { NodeStatus } from '../../../framework/status.ts'
+
+/** Pods are given as NAMESPACE/NAME. */
+export interface FencingStatus {
+  guarded: string[]
+  frozen: string[]
+  /** They cannot start without the site's quorum. */
+  waiting: string[]
+  isExempt: boolean
+  hasWatchdog: boolean
+  error?: string | undefined
+}
+
+declare module '../../../framework/status.ts' {
+  interface NodeStatus {
+    fencing?: FencingStatus
+  }
+}
+
+/** The row of `skein status`, if the node has guarded pods. */
+export function statusRows({ fencing }: NodeStatus): string[][] {
+  if (fencing === undefined) return []
+  const { guarded, frozen, waiting, isExempt, hasWatchdog, error } = fencing
+  if (error !== undefined) return [['fencing', 'failed', error]]
+  const held = [...new Set([...frozen, ...waiting])].join(', ')
+  if (held) return [['fencing', frozen.length > 0 ? 'frozen' : 'waiting', `until the site has a quorum: ${held}`]]
+  const exemption = isExempt ? '; exempt as the only voter' : ''
+  return [['fencing', 'ready', `guarded pods: ${guarded.length}; watchdog: ${hasWatchdog ? 'yes' : 'no'}${exemption}`]]
+}

@@ -1,0 +1,60 @@
+import '../../../../../test/lab/needs-root.ts'
+import { mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Subprocess } from 'bun'
+import { silentLogger } from '../../../../../mesh/logger/logger.ts'
+import { join as connect, Namespace } from '../../../../network/test/namespace.ts'
+import { GuardFiles } from '../guard/files.ts'
+import { killPod, thawPod } from '../guard/freezer.ts'
+import { OwnServer } from '../own-server.ts'
+import type { GuardedPod } from '../protocol/records.ts'
+import { uninstallAfterPods } from '../uninstall.ts'
+
+export const hosts = { b: '192.168.7.3' }
+let count = 0
+
+/** The host `a` with a real guard and a pod that keeps appending to a file, and a cable to the host `b`. Its watchdog is a plain file. */
+export class GuardedHost {
+  readonly worker = mkdtempSync(join(tmpdir(), 'skein-fencing-'))
+  readonly files = GuardFiles.of(this)
+  readonly network = new Namespace(`guard${++count}`)
+  readonly partner = new Namespace(`partner${count}`)
+  readonly journal = join(this.worker, 'journal')
+  readonly watchdog = join(this.worker, 'watchdog')
+  readonly pod: GuardedPod
+  readonly writer: Subprocess
+  readonly server: OwnServer
+  readonly #cgroup: string
+
+  constructor(hierarchy: string) {
+    connect([this.network, 'eth0', '192.168.7.2/24'], [this.partner, 'eth0', `${hosts.b}/24`])
+    for (const file of [this.journal, this.watchdog]) writeFileSync(file, '')
+    this.#cgroup = join(hierarchy, `skein-test-${crypto.randomUUID()}`)
+    mkdirSync(join(this.#cgroup, 'container'), { recursive: true })
+    const script = 'while printf a >>"$0"; do read -t 0.02; [ $? -gt 128 ] || exit; done'
+    this.writer = Bun.spawn(['bash', '-c', script, this.journal], { stdin: 'pipe' })
+    writeFileSync(join(this.#cgroup, 'container', 'cgroup.procs'), String(this.writer.pid))
+    const freezer = join(this.#cgroup, hierarchy.endsWith('freezer') ? 'freezer.state' : 'cgroup.freeze')
+    this.pod = { uid: 'first', name: 'shop/db-0', freezer, isOrdinal: true, volumes: [] }
+    const { files, watchdog } = this
+    const sources = { found: () => [this.pod], isBound: () => true, hosts: () => hosts }
+    this.server = new OwnServer({ name: 'a', files, watchdog, ...sources, log: silentLogger })
+    const ensure = this.server.launcher.ensure.bind(this.server.launcher)
+    this.server.launcher.ensure = () => this.network.enter(ensure)
+  }
+
+  get writes() {
+    return readFileSync(this.journal, 'latin1')
+  }
+
+  async [Symbol.asyncDispose]() {
+    killPod(this.pod.freezer)
+    await uninstallAfterPods(this)
+    thawPod(this.pod.freezer)
+    await this.writer.exited
+    for (const folder of [join(this.#cgroup, 'container'), this.#cgroup]) rmdirSync(folder)
+    for (const namespace of [this.network, this.partner]) namespace.remove()
+    rmSync(this.worker, { recursive: true })
+  }
+}

@@ -1,0 +1,63 @@
+import { afterEach, expect, mock, spyOn, test } from 'bun:test'
+import { failureOf } from '../../../../../test/lab/failure.ts'
+import { NeighbourWatch } from '../../failover/neighbour-watch.ts'
+import * as lease from '../protocol/lease.ts'
+import * as records from '../protocol/records.ts'
+import { type Omission, simulate } from './simulation.ts'
+
+afterEach(() => void mock.restore())
+
+/** Each case starts at a seed that is known to fail, and searches on from there. */
+async function expectTwoWriters(firstSeed: number, omits?: Omission) {
+  const run = async () => {
+    for (let seed = firstSeed; seed < firstSeed + 1000; seed++) await simulate(seed, omits)
+  }
+  const failure = String(await failureOf(run()))
+  expect(failure).toContain('writes after it was replaced')
+}
+
+test('a replaced pod never writes, the site recovers, and stopping the agents freezes nothing', async () => {
+  let takeovers = 0
+  for (let seed = 1; seed <= 20; seed++) takeovers += await simulate(seed)
+  expect(takeovers).toBeGreaterThan(5)
+}, 120_000)
+
+test.each<[Omission, number]>([
+  ['precondition', 54],
+  ['withdrawal', 15],
+  ['replies only', 57],
+  ['barrier', 3],
+  ['early time', 69],
+  ['clock rate', 14],
+])('the simulation notices the lack of a safeguard: %s', (omits, seed) => expectTwoWriters(seed, omits), 300_000)
+
+const { silenceOf } = NeighbourWatch.prototype
+test.each<[string, number, () => unknown]>([
+  ['a replaced pod is thawed', 4, () => spyOn(records, 'isReplaced').mockReturnValue(false)],
+  ['one report fences one of three servers', 6, () => spyOn(lease, 'reportsNeeded').mockReturnValue(1)],
+  [
+    'an ARP reply revives an expired lease',
+    43,
+    () =>
+      spyOn(lease, 'withAnswer').mockImplementation((old, host, atMs) => ({
+        ...old,
+        answeredMs: { ...old.answeredMs, [host]: atMs },
+      })),
+  ],
+  [
+    'a stalled agent takes its own pause for silence',
+    19,
+    () =>
+      spyOn(NeighbourWatch.prototype, 'silenceOf').mockImplementation(function (this: NeighbourWatch, name) {
+        const silence = silenceOf.call(this, name)
+        return silence && { ...silence, toMs: Infinity }
+      }),
+  ],
+])(
+  'the simulation notices if %s',
+  (_, seed, mutate) => {
+    mutate()
+    return expectTwoWriters(seed)
+  },
+  300_000,
+)
