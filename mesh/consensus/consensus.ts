@@ -18,6 +18,7 @@ import type { LeaderRules } from './leader-selection.ts'
 import type { MemberSource } from './members.ts'
 import { openOperations, serveOperations } from './operations-tunnel.ts'
 import { OwnReport } from './own-report.ts'
+import { PairController } from './pair-controller.ts'
 import { RaftChannel } from './raft-channel.ts'
 import type { Report } from './report.ts'
 import { Reports } from './reports.ts'
@@ -102,6 +103,7 @@ export class Consensus {
   /** Cluster time, for everything above. */
   readonly clock: ClusterClock
   readonly tree: Tree
+  readonly pair: PairController
   /** The damage found in the log's files. Available while the log is still opening. */
   readonly damage: StoredDamage
   readonly #options: ConsensusOptions
@@ -128,9 +130,21 @@ export class Consensus {
     this.damage = new StoredDamage(options)
     this.clock = new ClusterClock(clock)
     this.#leaderHeardMs = clock.monotonicMs()
+    this.pair = new PairController(options, {
+      log: () => this.#log,
+      hasNoLog: () => this.#waitsForQuorum,
+      heardMs: (id) => this.#channel.heardMs(id),
+      changed: () => this.#voterController?.checkSoon(),
+    })
     this.tree = new Tree({ ...options, clock: this.clock, tickMs }, () => this.#log)
     const { router, planner, feeds } = this.tree
-    this.#channel = new RaftChannel({ ...options, router, identity: options, busy: () => feeds.markBusy() })
+    this.#channel = new RaftChannel({
+      ...options,
+      router,
+      identity: options,
+      busy: () => feeds.markBusy(),
+      hasDiverged: (peer) => this.pair.divergence(peer) !== undefined,
+    })
     this.#own = new OwnReport({
       ...options,
       tickMs,
@@ -196,6 +210,7 @@ export class Consensus {
       agreedOnTime: () => this.#agreedOnTime(),
     })
     this.#log = log
+    this.pair.announce()
     this.clock.follow(() => log.timeMs)
     this.clock.hasOthers = () => membersOf(log.status.configuration).length > 1
     this.tree.check()
@@ -233,6 +248,7 @@ export class Consensus {
       self: links.self,
       log: this.#log,
       source,
+      pair: this.pair,
       heardMs: (id) => this.#channel.heardMs(id),
       reports: () => new Map<string, Report>([...this.#reports.received, [links.self, this.#own.describe()]]),
       heartbeatGapMs: (pulseTicks + responseTicks) * tickMs,
@@ -338,7 +354,7 @@ export class Consensus {
       leader,
       configuration,
       heldBack: listed(this.#voterController?.heldBack),
-      refused: listed(this.#channel.refusals),
+      refused: listed(new Map([...this.#channel.refusals, ...this.pair.refusals])),
       skewMs: this.#reports.isCompared || this.clock.stampAheadMs > skewWarningMs ? this.clock.skewMs : undefined,
       featureLevel: this.#openLog.featureLevel,
       elections: { ...this.#elections },
@@ -356,6 +372,7 @@ export class Consensus {
   async close(): Promise<void> {
     this.#stopping.abort(new Error('consensus is closed'))
     this.#unfollow?.()
+    await this.pair.leave()
     await this.#voterController?.leave()
     for (const stop of this.#stopTimers) stop()
     this.#reports.close()
@@ -398,6 +415,7 @@ export class Consensus {
 
   #check(): void {
     this.tree.check()
+    this.pair.check()
     this.#voterController?.tick()
     for (const listener of this.#checkListeners) listener()
   }

@@ -14,6 +14,8 @@ export interface RaftChannelOptions {
   /** Datagrams are exchanged only with nodes of the same log. */
   identity: LogIdentity
   isSecret?: IsSecret
+  /** A log can diverge during a session, after the handshake. */
+  hasDiverged?(peer: PeerKey): boolean
   /** Called every half minute or so while this learner sends many requests to the leader. */
   busy?(): void
   clock: Clock
@@ -186,6 +188,7 @@ export class RaftChannel implements Transport {
   }
 
   #received(from: PeerKey, datagram: Uint8Array): void {
+    if (this.#options.hasDiverged?.(from)) return
     this.#heardMs.set(from, this.#options.clock.monotonicMs())
     this.#deliver?.(from, datagram)
   }

@@ -8,13 +8,15 @@ import { StoreError } from '../store/store.ts'
 import { chooseLeader, type LeaderRules, leaderRules } from './leader-selection.ts'
 import { median } from './median.ts'
 import type { MemberSource } from './members.ts'
+import { chooseVotersOrPair, type PairSource } from './pair-selection.ts'
 import type { Report } from './report.ts'
-import { chooseSuccessor, chooseVoters, type MemberFacts, type VoterRules, voterRules } from './voter-selection.ts'
+import { chooseSuccessor, type MemberFacts, type VoterRules, voterRules } from './voter-selection.ts'
 
 export interface VoterControllerOptions {
   self: NodeId
   log: MemberLog
   source: MemberSource
+  pair: PairSource
   /** The value of `clock.monotonicMs()` at the node's last Raft message. */
   heardMs(id: NodeId): number | undefined
   /** This node's own report, and the latest from each other node since this node became leader. */
@@ -198,9 +200,9 @@ export class VoterController {
   }
 
   #changesMembers(status: RaftStatus, members: MemberFacts[]): boolean {
-    const { self, log, logger, source } = this.#options
+    const { self, log, logger, source, pair } = this.#options
     const rules = { ...this.#rules, wantedVoters: source.wantedVoters?.() ?? this.#rules.wantedVoters }
-    const { target, heldBack } = chooseVoters(self, status.configuration, members, rules)
+    const { target, heldBack } = chooseVotersOrPair(self, status.configuration, members, rules, pair)
     this.#heldBack = heldBack
     if (target === undefined) return false
     const { reason, ...configuration } = target
@@ -260,7 +262,7 @@ export class VoterController {
   }
 
   #facts(status: RaftStatus): MemberFacts[] {
-    const { self, source, clock, heardMs, heartbeatGapMs } = this.#options
+    const { self, source, clock, heardMs, heartbeatGapMs, pair } = this.#options
     const nowMs = clock.monotonicMs()
     const known = source.members()
     if (known.length === 0) return []
@@ -289,7 +291,9 @@ export class VoterController {
         joinedForMs: clock.nowMs() - joinedMs,
         silentForMs,
         presentForMs: nowMs - (this.#presentSinceMs.get(id) ?? nowMs),
-        isCaughtUp: id === self || (isFollowing(progress?.state) && status.commit - progress!.match <= maxLag),
+        isCaughtUp:
+          id === self ||
+          (isFollowing(progress?.state) && status.commit - progress!.match <= maxLag && !pair.isLeaving(id)),
         writeP99Ms: report?.writeP99Ms,
         links: report && new Map(report.links.map(({ peer, isDirect }) => [peer, { isDirect }])),
       }

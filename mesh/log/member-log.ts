@@ -1,7 +1,7 @@
 import type CoreStorage from 'hypercore-storage'
 import type { Duplex } from 'streamx'
 import { within } from '../clock/deadline.ts'
-import type { ConfigurationTarget } from '../raft/configuration.ts'
+import type { ConfigurationTarget, Fork, Pairing } from '../raft/configuration.ts'
 import type { Leadership } from '../raft/effects.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
@@ -222,6 +222,16 @@ export class MemberLog implements CommittedLog, ErasableLog {
   changeMembers(target: ConfigurationTarget): Refusal | undefined {
     const begun = this.#driver.proposeConfiguration(target)
     return begun instanceof Refusal ? begun : undefined
+  }
+
+  /** See `Raft.takeOver`. Its messages leave after this turn of the event loop. */
+  takeOver(granted: Pairing, fork?: Fork): boolean {
+    return this.#driver.takeOver(granted, fork)
+  }
+
+  /** It has failed, or is closed. */
+  get isStopped(): boolean {
+    return this.#failure !== undefined
   }
 
   /** At the leader: from here on entries may need this level. Only once every member knows it. */

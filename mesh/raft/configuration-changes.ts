@@ -4,6 +4,7 @@ import {
   type ConfigurationTarget,
   claimablePairing,
   encodeConfiguration,
+  type Fork,
   firstStep,
   isJoint,
   isVoter,
@@ -42,14 +43,14 @@ export class ConfigurationChanges {
   }
 
   /** See `Raft.takeOver`. The partner cannot win a term without this node, so no other entry has the next term. */
-  takeOver(granted: Pairing): boolean {
+  takeOver(granted: Pairing, fork?: Fork): boolean {
     const { state, election } = this.#components
     const { current } = state.membership
     const pairing = claimablePairing(current, state.id)
     if (pairing?.id !== granted.id || pairing.arbiter !== granted.arbiter) return false
     election.becomeFollower(state.term + 1, null)
     const learners = membersOf(current).filter((id) => id !== state.id)
-    const data = encodeConfiguration({ voters: [state.id], outgoing: [], learners })
+    const data = encodeConfiguration({ voters: [state.id], outgoing: [], learners, fork: fork ?? current.fork })
     const entry: Entry = { index: state.log.lastIndex + 1, term: state.term, kind: 'configuration', data }
     state.log.append([entry])
     state.membership.append([entry])

@@ -11,6 +11,15 @@ export interface Configuration {
   readonly learners: readonly NodeId[]
   /** Present while two voters have an arbiter, and in the joint configurations that begin and end this. */
   readonly pairing?: Pairing
+  /** The latest takeover that the partner may have made too. All later configurations repeat it. */
+  readonly fork?: Fork
+}
+
+/** Two logs have diverged if they name the same pairing and different nodes. */
+export interface Fork {
+  readonly pairing: Index
+  readonly by: NodeId
+  readonly wasLeader: boolean
 }
 
 /** One period in which two voters share the vote. Its arbiter lets at most one of them continue alone. */
@@ -86,12 +95,12 @@ export function firstStep(current: Configuration, target: ConfigurationTarget, i
   const isNewPair = voters.length === 2 && !sameVoters
   if (isNewPair && current.pairing) throw new Error('a pairing must end before another pair can vote')
   const pairing = isNewPair && target.arbiter !== undefined ? { id: index, arbiter: target.arbiter } : current.pairing
-  return { voters, outgoing: sameVoters ? [] : old, learners, ...(pairing && { pairing }) }
+  return { ...current, voters, outgoing: sameVoters ? [] : old, learners, ...(pairing && { pairing }) }
 }
 
 /** The configuration after a joint one. */
-export function leaveJoint({ voters, learners, pairing }: Configuration): Configuration {
-  return { voters, outgoing: [], learners, ...(voters.length === 2 && pairing && { pairing }) }
+export function leaveJoint({ pairing, ...joint }: Configuration): Configuration {
+  return { ...joint, outgoing: [], ...(joint.voters.length === 2 && pairing && { pairing }) }
 }
 
 /**
@@ -107,8 +116,8 @@ export function claimablePairing({ voters, outgoing, pairing }: Configuration, i
 const format = 1
 
 /** JSON, since it is rare, small and must be readable by every later release. */
-export function encodeConfiguration({ voters, outgoing, learners, pairing }: Configuration): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format, voters, outgoing, learners, pairing }))
+export function encodeConfiguration({ voters, outgoing, learners, pairing, fork }: Configuration): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ format, voters, outgoing, learners, pairing, fork }))
 }
 
 /** Throws on anything that `encodeConfiguration` of this or an older release did not write. */
@@ -117,9 +126,9 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   if (value.format !== format) {
     throw new Error(`configuration of format ${value.format}, this build supports ${format}: upgrade this node`)
   }
-  const { voters, outgoing, learners, pairing } = value
+  const { voters, outgoing, learners, pairing, fork } = value
   if (!areIds(voters) || !areIds(outgoing) || !areIds(learners)) throw new Error('damaged configuration entry')
-  return { voters, outgoing, learners, ...(pairing && { pairing }) }
+  return { voters, outgoing, learners, ...(pairing && { pairing }), ...(fork && { fork }) }
 }
 
 function areIds(value: unknown): value is NodeId[] {

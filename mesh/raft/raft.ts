@@ -1,5 +1,5 @@
 import { type Components, createComponents } from './components.ts'
-import { type Configuration, type ConfigurationTarget, isVoter, type Pairing } from './configuration.ts'
+import { type Configuration, type ConfigurationTarget, type Fork, isVoter, type Pairing } from './configuration.ts'
 import { dispatch } from './dispatch.ts'
 import type { Effects, Leadership, Persist } from './effects.ts'
 import type { HardState, Index, LogPosition, NodeId } from './entry.ts'
@@ -189,8 +189,8 @@ export class Raft {
   }
 
   /** Makes this node the only voter, after the arbiter has granted it this pairing. False if the pairing has ended meanwhile. */
-  takeOver(granted: Pairing): boolean {
-    return this.parts.changes.takeOver(granted)
+  takeOver(granted: Pairing, fork?: Fork): boolean {
+    return this.parts.changes.takeOver(granted, fork)
   }
 
   /** Hands leadership to a voter. Undefined: it has begun; the outcome shows in `Effects.leadership`. */

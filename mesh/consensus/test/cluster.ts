@@ -5,6 +5,7 @@ import { MemoryLinkNetwork } from '../../link/test/memory-links.ts'
 import type { CommittedBlock } from '../../log/committed-log.ts'
 import type { MemberLog } from '../../log/member-log.ts'
 import { silentLogger } from '../../logger/logger.ts'
+import type { Arbiter } from '../../pair/arbiter.ts'
 import { openTunnels } from '../../tunnel/open-tunnels.ts'
 import { Consensus } from '../consensus.ts'
 import type { Member, WantedVoters } from '../members.ts'
@@ -41,6 +42,7 @@ export class TestCluster {
   readonly #members = new Map<string, Member>()
   readonly #watchers = new Set<() => void>()
   wantedVoters: WantedVoters = 3
+  arbiter: Arbiter | undefined
   readonly #peers = new Map([...'1234567'].map((id) => [id, nowhere]))
 
   constructor(readonly directory: string) {}
@@ -62,6 +64,7 @@ export class TestCluster {
       rules,
       knownFeatureLevel,
     })
+    consensus.pair.wanted = consensus.pair.named = () => this.arbiter
     consensus.heldLevel = options.heldLevel
     this.#opening.set(id, consensus)
     this.links.heal(id)

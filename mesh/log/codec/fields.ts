@@ -1,4 +1,4 @@
-import type { Configuration, PlacedConfiguration } from '../../raft/configuration.ts'
+import type { Configuration, Fork, Pairing, PlacedConfiguration } from '../../raft/configuration.ts'
 import type { Entry, LogPosition } from '../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../raft/message.ts'
 import { decodeEntry, encodeEntry } from '../raft-log/entry-codec.ts'
@@ -84,11 +84,41 @@ export const position: Field<LogPosition> = {
   },
 }
 
-const configuration: Field<Configuration> = {
-  encode: ({ voters, outgoing, learners }) => [voters, outgoing, learners],
+const pairingField = optional<Pairing>({
+  encode: ({ id, arbiter }) => [id, arbiter],
   decode(value, name) {
-    const [voters, outgoing, learners] = asList(value, name, 3).map((ids) => texts.decode(ids, name))
-    return { voters: voters!, outgoing: outgoing!, learners: learners! }
+    const [id, arbiter] = asList(value, name, 2)
+    return { id: count.decode(id, name), arbiter: text.decode(arbiter, name) }
+  },
+})
+
+const forkField = optional<Fork>({
+  encode: ({ pairing, by, wasLeader }) => [pairing, by, wasLeader],
+  decode(value, name) {
+    const [pairing, by, wasLeader] = asList(value, name, 3)
+    return { pairing: count.decode(pairing, name), by: text.decode(by, name), wasLeader: flag.decode(wasLeader, name) }
+  },
+})
+
+/** Builds before feature level 9 refuse more than three items. */
+const configuration: Field<Configuration> = {
+  encode: ({ voters, outgoing, learners, pairing, fork }) => [
+    voters,
+    outgoing,
+    learners,
+    ...(pairing || fork ? [pairingField.encode(pairing), forkField.encode(fork)] : []),
+  ],
+  decode(value, name) {
+    const items = asList(value, name, 3)
+    const [pairing, fork] = [pairingField.decode(items[3], name), forkField.decode(items[4], name)]
+    const [voters, outgoing, learners] = items.slice(0, 3).map((ids) => texts.decode(ids, name))
+    return {
+      voters: voters!,
+      outgoing: outgoing!,
+      learners: learners!,
+      ...(pairing && { pairing }),
+      ...(fork && { fork }),
+    }
   },
 }
 

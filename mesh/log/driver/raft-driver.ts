@@ -1,6 +1,6 @@
 import type { Clock } from '../../clock/clock.ts'
 import type { Logger } from '../../logger/logger.ts'
-import type { ConfigurationTarget } from '../../raft/configuration.ts'
+import type { ConfigurationTarget, Fork, Pairing } from '../../raft/configuration.ts'
 import type { Effects, FeedSource, Leadership } from '../../raft/effects.ts'
 import type { Entry, Index, LogPosition, NodeId } from '../../raft/entry.ts'
 import type { Message, SnapshotMetadata } from '../../raft/message.ts'
@@ -145,6 +145,10 @@ export class RaftDriver {
 
   proposeConfiguration(target: ConfigurationTarget): LogPosition | Refusal | undefined {
     return this.#run(() => this.#raft.proposeConfiguration(target))
+  }
+
+  takeOver(granted: Pairing, fork?: Fork): boolean {
+    return this.#run(() => this.#raft.takeOver(granted, fork)) === true
   }
 
   /** Resolves when nothing is applied any more: peers give what is committed, and `fed` says how far. False: not now. */

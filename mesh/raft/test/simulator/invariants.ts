@@ -28,7 +28,16 @@ export class Invariants {
   readonly #newest = { registers: new Registers(), applied: 0 }
 
   /** What happened, so that a test can see that its runs were not idle. */
-  readonly seen = { elections: 0, commits: 0, configurations: 0, snapshots: 0, fed: 0, podsEnded: 0, readmissions: 0 }
+  readonly seen = {
+    elections: 0,
+    commits: 0,
+    configurations: 0,
+    snapshots: 0,
+    fed: 0,
+    podsEnded: 0,
+    readmissions: 0,
+    takeovers: 0,
+  }
 
   installed(): void {
     this.seen.snapshots++

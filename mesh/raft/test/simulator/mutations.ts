@@ -1,3 +1,5 @@
+import type { grantAfter } from '../../../pair/arbiter.ts'
+import { type claimablePairing, isVoter } from '../../configuration.ts'
 import type { Persist } from '../../effects.ts'
 import type { Message } from '../../message.ts'
 import type { Raft } from '../../raft.ts'
@@ -23,6 +25,9 @@ export interface Mutation {
   endsPodsUnasked?: boolean
   /** A node that lost its log takes the state of any peer and votes at once. */
   skipsReadmission?: boolean
+  /** These replace the rules of the witness, and of the node that asks it. */
+  grantAfter?: typeof grantAfter
+  claimable?: typeof claimablePairing
 }
 
 export const mutations: Mutation[] = [
@@ -149,6 +154,47 @@ export const mutations: Mutation[] = [
     timing: 'slow',
     patch: ({ parts }) => {
       parts.suspicion.probe = () => {}
+    },
+  },
+  {
+    name: 'the witness grants a pairing to both voters',
+    noticedBySeed: 1_000_003,
+    grantAfter: (_last, wanted) => wanted,
+  },
+  {
+    name: 'a grant is used for a later pairing',
+    noticedBySeed: 1_000_144,
+    patch: (raft) => {
+      raft.takeOver = (granted) => raft.parts.changes.takeOver(raft.status.configuration.pairing ?? granted)
+    },
+  },
+  {
+    name: 'a voter takes over although a quorum can do without it',
+    noticedBySeed: 1_000_005,
+    claimable: (configuration, id) => (isVoter(configuration, id) ? configuration.pairing : undefined),
+    patch: (raft) => {
+      const { state, changes } = raft.parts
+      raft.takeOver = (granted) => {
+        const { current, index } = state.membership
+        if (current.pairing?.id !== granted.id) return false
+        const learners = state.peers
+        state.membership.learn(index, { voters: [state.id], outgoing: [], learners, pairing: granted })
+        return changes.takeOver(granted)
+      }
+    },
+  },
+  {
+    name: 'the entry of a takeover keeps the old term',
+    noticedBySeed: 1_000_005,
+    patch: (raft) => {
+      const { state, election, changes } = raft.parts
+      const becomeFollower = election.becomeFollower.bind(election)
+      raft.takeOver = (granted) => {
+        election.becomeFollower = () => becomeFollower(state.term, null)
+        const isDone = changes.takeOver(granted)
+        election.becomeFollower = becomeFollower
+        return isDone
+      }
     },
   },
 ]

@@ -12,11 +12,11 @@ export function keptSeeds(): number[] {
     .map((name) => Number.parseInt(name, 10))
 }
 
-/** `SEED` runs that one, `SEEDS` that many, counted from `FIRST_SEED` (1). */
-export function seedsToRun(defaultCount: number): number[] {
+/** `SEED` runs that one, `SEEDS` that many, counted from `FIRST_SEED` (`first`). */
+export function seedsToRun(defaultCount: number, first = 1): number[] {
   const { SEED, SEEDS, FIRST_SEED } = process.env
   if (SEED !== undefined) return [Number(SEED)]
-  return Array.from({ length: Number(SEEDS ?? defaultCount) }, (_, offset) => Number(FIRST_SEED ?? 1) + offset)
+  return Array.from({ length: Number(SEEDS ?? defaultCount) }, (_, offset) => Number(FIRST_SEED ?? first) + offset)
 }
 
 /** Runs the seeds; a failing one is printed and kept as a file that says why. */

@@ -11,6 +11,7 @@ import { checkLinearizable, type Operation } from './linearizability.ts'
 import type { Mutation } from './mutations.ts'
 import { Network } from './network.ts'
 import { SimulatedNode } from './node.ts'
+import { firstPairSeed, Pairs } from './pairs.ts'
 import { Pods } from './pods.ts'
 import { Registers } from './registers.ts'
 import { Releases, type Timing } from './releases.ts'
@@ -44,6 +45,7 @@ export class Simulation implements Cluster {
   readonly limits: Partial<Limits>
   readonly #clients: Clients
   readonly #first: Configuration
+  readonly #pairs: Pairs | undefined
   readonly #losesLogs: boolean
   readonly #announcesHealing: boolean
 
@@ -73,6 +75,7 @@ export class Simulation implements Cluster {
     for (const id of voters) this.#add(id, first, empty)
     this.#add('l1', { index: 0, term: 0, configuration: emptyConfiguration }, empty)
     this.#clients = new Clients(this, clientCount)
+    if (seed >= firstPairSeed) this.#pairs = new Pairs(this)
   }
 
   get history(): readonly Operation[] {
@@ -117,6 +120,7 @@ export class Simulation implements Cluster {
     const faults = new Faults(this, this.#losesLogs)
     this.schedule.runUntil(faultyMs)
     faults.stop()
+    if (this.#pairs) this.#pairs.isQuiet = true
     // With every other seed no link reports that it is back, and the nodes have to find each other in spite of their back-offs.
     if (this.#announcesHealing) for (const node of this.nodes) this.announce(node)
     this.#clients.callsMembersOnly = true

@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { firstPairSeed } from './pairs.ts'
 import { timings } from './releases.ts'
 import { keptSeeds, runSeeds, seedsToRun } from './run-seeds.ts'
 import { Simulation, simulate } from './simulation.ts'
@@ -6,7 +7,10 @@ import { Simulation, simulate } from './simulation.ts'
 test.each([...timings])(
   '%s timing: no seed breaks a safety property, loses an answered write, reads an old value or stays without a leader',
   (timing) => {
-    const { failures, seen, undecided } = runSeeds([...keptSeeds(), ...seedsToRun(120)], timing)
+    const { failures, seen, undecided } = runSeeds(
+      [...keptSeeds(), ...seedsToRun(120), ...seedsToRun(25, firstPairSeed)],
+      timing,
+    )
     expect(failures.map(({ seed, failure }) => `${seed}: ${failure}`)).toEqual([])
     expect(undecided).toBe(0)
     if (process.env.SEED !== undefined) return
