@@ -21,7 +21,7 @@ const tasks: readonly Task[] = [
       site: 'list the sites, and check what survives an outage',
       upgrade: 'upgrade all nodes, or roll back',
     },
-    others: ['check', 'start', 'token', 'edge', 'failover', 'time', 'uninstall'],
+    others: ['check', 'start', 'token', 'edge', 'failover', 'witness', 'time', 'uninstall'],
   },
   {
     title: 'Diagnosis',

@@ -71,6 +71,8 @@ export interface QuorumStatus {
   learners: string[]
   /** A leader is known and a majority of the voters is reachable. Absent in older releases. */
   hasQuorum?: boolean
+  /** What lets one of two voters continue alone: `router`, or `witness HOST:PORT`. */
+  arbiter?: string
   /** Only on the leader: the nodes that are not promoted although more voters are wanted, and why. */
   heldBack: { node: string; reason: string }[]
 }

@@ -52,6 +52,7 @@ import { fencing } from '../feature/sites/fencing/feature.ts'
 import { siteDeployment } from '../feature/sites/site-deployment/feature.ts'
 import { siteLog } from '../feature/sites/site-log/feature.ts'
 import { sites } from '../feature/sites/sites/feature.ts'
+import { witness } from '../feature/sites/witness/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import type { Feature } from '../framework/feature.ts'
 import { FeatureList } from '../framework/lifecycle/feature-list.ts'
@@ -124,6 +125,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(core.bootstrap)
   .optional(core.leaderHandover)
   .optional(sites)
+  .optional(witness)
   .optional(siteDeployment)
   .optional(helm)
   .optional(backup)

@@ -56,6 +56,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: udp, ports: [3784, 4784], address: 'all', when: 'bgp', clients: 'routers', purpose: 'BFD, if a peer uses it. Port 4784 is for multihop peers.' },
   { protocols: both, ports: [30000, 32767], label: '30000 to 32767', address: 'all', when: 'services', isRedirect: true, clients: 'your users', purpose: 'NodePorts, and the health check ports of Services with `externalTrafficPolicy: Local`.' },
   { protocols: udp, ports: [49737, 49738, 49739, 49740], address: 'all', when: 'rendezvous', clients: 'all nodes', purpose: 'Rendezvous and relay for nodes behind NAT.' },
+  { protocols: udp, ports: [49741], address: 'all', when: 'rendezvous', clients: 'the two servers', purpose: 'A [witness](../tasks/high-availability.md#two-servers-and-a-witness). Only with `--witness`, or on a host that runs `skein witness`.' },
   { protocols: tcp, ports: [49738], address: 'all', when: 'rendezvous', clients: 'laptops', purpose: 'WebSocket relay for [laptops](../tasks/connect.md).' },
   { protocols: tcp, ports: [49737], address: 'all', when: 'rendezvous', clients: 'nodes that publish', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). Only with `--allow-publish`.' },
 ]

@@ -192,7 +192,7 @@ const ofTests = ['mesh/store', 'mesh/log', 'test', 'scripts/benchmark']
 
 /** What tests may use beside: what stands in for the other side, and what test/ offers. */
 function forTests(from: string): string[] {
-  if (from === 'mesh/raft') return ['test/random']
+  if (from === 'mesh/raft') return ['test/random', 'mesh/pair/arbiter.ts']
   if (from.startsWith('api')) return [...ofTests, 'api']
   return from.startsWith('agent') ? [...ofTests, 'api/local', 'agent'] : ofTests
 }

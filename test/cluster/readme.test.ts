@@ -102,6 +102,10 @@ describe('the commands of README and docs', () => {
       'skein upgrade abort': 'there is no upgrade',
       'skein upgrade rollback': 'there is no upgrade',
       'skein upgrade confirm': 'there is no upgrade',
+      'skein witness install --listen nowhere': 'not an IPv4 address',
+      'skein witness start --listen nowhere': 'not an IPv4 address',
+      'skein witness set 127.0.0.1 --site shop': 'there is no site',
+      'skein witness remove --site shop': 'there is no site',
       'skein time correct': 'not ahead',
       // This cluster is a minute old, and has no such namespace.
       'skein log -n shop': 'never existed',

@@ -136,7 +136,7 @@ async function localPathVolumes(flags: RunningNodeFlags, node: string): Promise<
 }
 
 function votersText({ wanted, members, voters }: VotersView): string {
-  const possible = Math.min(wanted, members % 2 === 1 ? members : members - 1)
+  const possible = Math.min(wanted, members % 2 === 1 || voters.length === 2 ? members : members - 1)
   const rest = voters.length === possible ? '' : '; skein status shows why the change is pending'
   const few = possible < wanted ? ` (with ${members} nodes, only ${possible} can vote)` : ''
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`

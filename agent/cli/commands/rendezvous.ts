@@ -5,12 +5,14 @@ import { Rendezvous } from '../../../mesh/swarm/rendezvous.ts'
 import { raisePriority } from '../../../mesh/thread/priority.ts'
 import { loadRelay, relayPortOf } from '../../feature/network/connect/index.ts'
 import { openForRendezvous, parseClusterAllowance } from '../../feature/network/publish/index.ts'
+import { defaultWitnessDirectory, openWitness } from '../../feature/sites/witness/index.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 
 interface RendezvousFlags {
   listen: string
   address?: string
+  witness?: string | true
   with?: string[]
   allowPublish?: string[]
 }
@@ -35,6 +37,10 @@ export const command: CommandModule<RendezvousFlags> = {
         `0.0.0.0:${defaultPort}`,
       )
       .option('--address <host>', 'public address of this host, if it is behind a port forward')
+      .option(
+        '--witness [directory]',
+        `also be a witness for two servers, on the fifth UDP port; the default directory is ${defaultWitnessDirectory}`,
+      )
       .option('--with <host:port...>', 'other rendezvous servers to form one DHT with')
       .option(
         '--allow-publish <key=what...>',
@@ -50,10 +56,17 @@ export const command: CommandModule<RendezvousFlags> = {
     const allowed = flags.allowPublish?.map(parseClusterAllowance)
     const rendezvous = await open(flags, context)
     try {
+      const { host, port } = endpoint(flags.listen)
+      const directory = flags.witness === true ? defaultWitnessDirectory : flags.witness
+      const witness =
+        directory === undefined
+          ? undefined
+          : await openWitness({ host, port: port + portCount }, directory, context.log)
       const entrance = allowed && (await openForRendezvous(endpoint(flags.listen), allowed, context.log))
       const relay = await openRelay(rendezvous, flags, context)
       await ended
       context.log.info('stopping')
+      await witness?.close()
       await relay?.stop(true)
       await entrance?.close()
     } finally {

@@ -87,9 +87,10 @@ function historyText({ sinceMs, durable, transient }: RetainedHistory): string {
   return `${sizeText(durable.bytes)} of changes${since} (${limits}); ${reports}`
 }
 
-function quorumText({ leader, term, voters, learners, heldBack }: QuorumStatus): string {
+function quorumText({ leader, term, voters, learners, arbiter, heldBack }: QuorumStatus): string {
   const parts = [leader === null ? 'no leader' : `led by ${leader} in term ${term}`]
   if (voters.length > 0) parts.push(`voters ${voters.join(', ')}`)
+  if (arbiter) parts.push(`tie-breaker: ${arbiter}`)
   if (learners.length > 0) parts.push(`learners ${learners.join(', ')}`)
   parts.push(...heldBack.map(({ node, reason }) => `${node} does not vote yet: ${reason}`))
   return parts.join('; ')

@@ -1,5 +1,7 @@
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { anyRole, peersOnly } from '../../../mesh/link/links.ts'
+import type { Witnesses } from '../../../mesh/pair/witnesses.ts'
+import { connectArbiters } from '../../cluster/arbiters.ts'
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
@@ -21,7 +23,9 @@ interface Needs extends MeshSources {
 const cloneWarningMs = 3600_000
 
 /** Opens the transports to other nodes. No link is established before the store starts. */
-export async function start(node: Needs): Promise<Started<{ mesh: Mesh; attribution: TrafficAttribution }>> {
+export async function start(
+  node: Needs,
+): Promise<Started<{ mesh: Mesh; witnesses: Witnesses; attribution: TrafficAttribution }>> {
   const failed = (cause: Error) =>
     node.ended(new Error(`${cause.message}; correct the problem, then start the node again`, { cause }))
   const diskGuard = await DiskGuard.open({
@@ -44,7 +48,7 @@ export async function start(node: Needs): Promise<Started<{ mesh: Mesh; attribut
       return systemClock.monotonicMs() - atMs < cloneWarningMs ? [nodeCloned(name)] : []
     })
   return {
-    gives: { mesh, attribution: new TrafficAttribution() },
+    gives: { mesh, witnesses: connectArbiters(mesh, node), attribution: new TrafficAttribution() },
     stop: () => mesh.stop().finally(() => diskGuard.stop()),
     status: () => ({ clusterTime: new Date(consensus.clock.nowMs()).toISOString(), links: named() }),
     warnings: () => [

@@ -2,6 +2,8 @@ import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { ConsensusStatus } from '../../../mesh/consensus/consensus.ts'
 import type { Membership } from '../../../mesh/identity/membership.ts'
 import { describeSinglePointOfFailure, singlePointsOfFailure } from '../../../mesh/link/single-points-of-failure.ts'
+import { describeArbiter } from '../../../mesh/pair/witnesses.ts'
+import { isJoint } from '../../../mesh/raft/configuration.ts'
 import type { VoterReachability } from '../../cluster/recovery/rpc.ts'
 import type { QuorumStatus } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -27,6 +29,8 @@ export function quorumStatus(
         : voters.map(({ name }) => name),
     learners: configuration.learners.map((key) => nameOf(members, key)),
     hasQuorum: leader !== null && voters.filter(({ answers }) => answers).length > voters.length / 2,
+    arbiter:
+      configuration.pairing && !isJoint(configuration) ? describeArbiter(configuration.pairing.arbiter) : undefined,
     heldBack: heldBack.map(({ id, reason }) => ({ node: nameOf(members, id), reason })),
   }
 }

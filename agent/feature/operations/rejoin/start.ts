@@ -9,10 +9,11 @@ import { missingKeysReason, type OwnCluster } from '../../../../mesh/identity/re
 import { assertWritable } from '../../../cluster/admin.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
-import { keptSnapshot } from '../../../cluster/recovery/next-state.ts'
+import { keptSnapshot, prepareEmptyState } from '../../../cluster/recovery/next-state.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { saveEncryptedSnapshot } from '../../data/backup/index.ts'
+import { RestartRequested } from '../upgrade/index.ts'
 import { awaitedWarnings, invitationHandlers } from './invitations.ts'
 import { assertTokenApplies, type ReturningNeeds, ReturningNode, type ReturningRole } from './returning-node.ts'
 import { newerStateKept } from './warnings.ts'
@@ -37,6 +38,7 @@ export async function start(node: Needs): Promise<Started> {
   const sources = { membership: cluster.membership, liveKeyring, assertCanInvite }
   const returning = new ReturningNode(node, peerRole(node))
   const { started } = returning
+  void node.mesh.consensus.pair.overruled.then(() => giveUpLog(node)).catch(node.ended)
   const kept = await keptSnapshot(directory)
   const isKept = () => kept !== undefined && Date.now() - kept.savedMs < keptWarningMs && existsSync(kept.file)
   return {
@@ -48,6 +50,15 @@ export async function start(node: Needs): Promise<Started> {
       ...(isKept() ? [newerStateKept(kept!.file)] : []),
     ],
   }
+}
+
+/** Both servers of a pair continued alone. This one saves its state, and comes back as a node without a log. */
+async function giveUpLog({ cluster: { store }, liveKeyring, assignment, directory, log, ended }: Needs): Promise<void> {
+  log.error("both servers continued alone: this node saves its cluster state, restarts, and takes the other server's")
+  await prepareEmptyState(directory, {
+    saveState: (file) => saveEncryptedSnapshot({ store, liveKeyring, assignment }, file),
+  })
+  ended(new RestartRequested())
 }
 
 const joinKeyOf = (set: Pick<Keyring, 'clusterSeed'>): string => joinKeyPair(set).publicKey.toString('hex')

@@ -48,12 +48,13 @@ export const newerStateKept = defineWarning(
     code: 'newer-state-kept',
     severity: 'warning',
     scope: 'node',
-    summary: 'The node rejoined a restored cluster in the last 7 days, and has kept its newer cluster state.',
+    summary:
+      'In the last 7 days the node rejoined a restored cluster, or a server that had also continued alone. It has saved its own cluster state.',
     remedy:
       'Restore the named snapshot with --practice on a spare server to read the later changes. Delete it to end the warning.',
   },
   (file: string) => ({
-    text: `this node had changes that the restored cluster lacks, and has saved them in ${file}`,
+    text: `this node had changes that the cluster lacks, and has saved them in ${file}`,
     remedy: 'restore that snapshot with --practice on a spare server to read them, or delete it',
   }),
 )

@@ -1,10 +1,11 @@
+import { formatWitness, siteArbiter } from '../../../../api/object/site-arbiter.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type Arbiter, grantAfter, routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { nameOf } from '../../../../mesh/site-log/message.ts'
 import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
-import { specOf } from './site-facts.ts'
+import { serversOf, specOf } from './site-facts.ts'
 
 /** An idle learner hears the leader every 15 s, and the message may be held up on its way. */
 const pulseMs = 20_000
@@ -41,7 +42,12 @@ export function arbitersOf(
       }),
   }
   return (name) => {
-    if (name !== undefined) return [router, cluster].find((arbiter) => arbiter.name === name)
-    return specOf(node, site).tieBreaker === 'router' ? router : cluster
+    if (name !== undefined)
+      return [router, cluster].find((arbiter) => arbiter.name === name) ?? node.witnesses.named(name)
+    const choice = siteArbiter(specOf(node, site))
+    if (choice.kind !== 'witness') return choice.kind === 'router' ? router : cluster
+    const keys = serversOf(node, site).flatMap((server) => node.cluster.membership.nodeNamed(server)?.key ?? [])
+    // A witness serves exactly two servers.
+    return node.witnesses.of(formatWitness(choice), `site/${site}/${generation()}`, keys) ?? cluster
   }
 }

@@ -1,6 +1,7 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Witnesses } from '../../../../mesh/pair/witnesses.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
@@ -11,6 +12,7 @@ export interface Needs {
   directory: DataDirectory
   keyring: Keyring
   mesh: Mesh
+  witnesses: Witnesses
   cluster: OpenCluster
   localApi: LocalApi
   log: Logger

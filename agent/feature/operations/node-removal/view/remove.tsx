@@ -31,7 +31,9 @@ async function consequencesOf(name: string) {
   const leaving = pods.items.filter(hasToLeave)
   const peers = members.filter(({ role }) => role !== 'edge')
   if (peers.length === 3 && peers.some((peer) => peer.name === name)) {
-    warnings.push('High availability needs three servers. Of the remaining two, only one will vote.')
+    warnings.push(
+      'High availability needs three servers. Of the remaining two, only one will vote, unless they have a witness.',
+    )
   }
   return { evicted: leaving.map(podText), lost: immovable(name, leaving, volumes.items), replicated, warnings }
 }

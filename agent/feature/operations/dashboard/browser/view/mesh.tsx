@@ -92,7 +92,8 @@ const columns: Column<MeshLink & { key: string }>[] = [
 export function quorumText(nodes: MeshNode[]): string {
   const voters = nodes.filter(({ role }) => role !== 'learner')
   const answering = voters.filter(({ answers }) => answers).length
-  const spare = answering - (Math.floor(voters.length / 2) + 1)
+  // Two nodes vote only with an arbiter, which lets either continue alone.
+  const spare = voters.length === 2 && answering === 2 ? 1 : answering - (Math.floor(voters.length / 2) + 1)
   const leader = nodes.find(({ role }) => role === 'leader')?.name
   return [words.leads(leader), words.voters(answering, voters.length), words.spare(spare)].join(' ')
 }

@@ -1,0 +1,1 @@
+export { defaultWitnessDirectory, openWitness } from './server-commands.ts'

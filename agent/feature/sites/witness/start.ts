@@ -1,0 +1,77 @@
+import { type ArbiterChoice, clusterArbiter, formatWitness, siteArbiter } from '../../../../api/object/site-arbiter.ts'
+import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
+import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
+import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'
+import type { Started } from '../../../framework/feature.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import { witnessHandlers } from './admin.ts'
+import { probeWitnessCall } from './peer-rpc.ts'
+import { type Needs, probe, serversOf, siteOfNode, specOf } from './servers.ts'
+import { pairUse } from './state.ts'
+import { pairWaiting, witnessUnusable } from './warnings.ts'
+
+/** Reads only memory, on a tick that the node has anyway. */
+const checkMs = 10_000
+/** A leader polls more often. This finds a path that is broken only from the other server. */
+const probeMs = 300_000
+
+export async function start(node: Needs): Promise<Started> {
+  const { mesh, cluster } = node
+  const ofCluster = (): ReturnType<typeof clusterArbiter> =>
+    cluster.membership.admitted.length === 2
+      ? clusterArbiter(
+          serversOf(node).map(({ site }) => site),
+          (site) => specOf(node, site),
+        )
+      : undefined
+  const ofNode = (): ArbiterChoice =>
+    ofCluster() ?? siteArbiter(specOf(node, siteOfNode(node, mesh.nameOf(mesh.links.self) ?? '')))
+  mesh.consensus.pair.wanted = () => {
+    const choice = ofCluster()
+    if (choice?.kind !== 'witness') return choice && mesh.consensus.pair.named(routerArbiter)
+    return node.witnesses.of(
+      formatWitness(choice),
+      'main',
+      serversOf(node).map(({ key }) => key),
+    )
+  }
+  probeWitnessCall.serve(mesh.tunnels, (request) => probe(node, request))
+
+  let obstacle: string | undefined
+  let last: { witness: string; problem?: string; dueMs: number } | undefined
+  const reconciler = new Reconciler({
+    async reconcile() {
+      const choice = ofNode()
+      if (choice.kind === 'witness' && (last?.witness !== formatWitness(choice) || performance.now() >= last.dueMs)) {
+        const { problem } = await probe(node, choice)
+        last = {
+          witness: formatWitness(choice),
+          problem,
+          dueMs: performance.now() + (problem ? 2 * witnessPollMs : probeMs),
+        }
+      }
+      const isLeader = mesh.consensus.leadership.role === 'leader'
+      obstacle = isLeader && ofCluster() ? await cluster.levels.tryRaise(pairUse) : undefined
+      return msUntilNextTick(checkMs)
+    },
+    failed: ({ message }) => node.log.debug('the feature level for two voters is not raised yet', { error: message }),
+    retry: checkMs,
+  })
+  return {
+    runnables: [{ runsOn: 'every-node', reconciler }],
+    async stop() {
+      // The API closes before the log, which still has to hand over its vote.
+      const arbiter = mesh.consensus.pair.wanted?.()
+      mesh.consensus.pair.wanted = () => arbiter
+    },
+    warnings() {
+      if (obstacle !== undefined) return [pairWaiting(obstacle)]
+      const choice = ofNode()
+      if (choice.kind !== 'witness') return []
+      const witness = formatWitness(choice)
+      const problem = node.witnesses.problemOf(witness) ?? (last?.witness === witness ? last.problem : undefined)
+      return problem === undefined ? [] : [witnessUnusable(`${choice.host}:${choice.port}`, problem)]
+    },
+    admin: witnessHandlers(node),
+  }
+}

@@ -1,0 +1,27 @@
+import { defineWarning } from '../../../framework/warning.ts'
+
+export const witnessUnusable = defineWarning(
+  {
+    code: 'witness-unusable',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot use its witness, so it cannot take over from the other server.',
+    remedy: 'Start the witness, and allow its UDP port. If it has moved or lost its disk, run skein witness set again.',
+  },
+  (endpoint: string, reason: string) => ({
+    subject: endpoint,
+    text: `the witness ${endpoint} cannot decide a failover, because ${reason}`,
+    remedy: 'repair it, or run skein witness set again',
+  }),
+)
+
+export const pairWaiting = defineWarning(
+  {
+    code: 'pair-waiting',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A cluster of two has a witness or tie-breaker that it cannot use yet, so only one server votes.',
+    remedy: 'Upgrade both servers, and confirm the upgrade.',
+  },
+  (reason: string) => ({ text: reason }),
+)
