@@ -44,7 +44,8 @@ test('skein protect converts a running application, which is backed up and fails
 
     const destination = `${office.directory}/backups`
     mkdirSync(destination)
-    await office.end('SIGTERM')
+    // A graceful stop would give the only vote to the shop.
+    await office.end('SIGKILL')
     await office.start(['--snapshots', destination])
     await shop.until('a snapshot is taken', async () => Boolean(await office.ask('snapshot', 'take')))
     await shop.until('the volume is backed up', async () =>

@@ -1,8 +1,8 @@
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { siteNamed } from './admin.ts'
 import type { SiteReport } from './check/finding.ts'
-import { readFacts, type Sources, withResponses } from './check/read-facts.ts'
 import { checkSite } from './check/report.ts'
+import { readFacts, type Sources, withResponses } from './read-facts.ts'
 import type { SiteSummary } from './summary.ts'
 
 /** Checks one site or all. */

@@ -11,10 +11,10 @@ import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { HolderReports } from '../../data/volumes/index.ts'
 import { siteVotersCall } from './check/peer-rpc.ts'
-import type { Sources } from './check/read-facts.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
 import { planProtectionCall, protectCall } from './protect/rpc.ts'
+import type { Sources } from './read-facts.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
@@ -61,7 +61,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       return key === mesh.links.self ? ownSiteLog() : siteVotersCall.ask(mesh.tunnels, key, {})
     },
   }
-  const protection = () => import('./protect/requests.ts')
+  const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {

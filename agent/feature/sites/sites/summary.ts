@@ -1,7 +1,9 @@
 /** The state of each site, from its Nodes. Pure. */
+
 import { siteNamePattern, siteOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
 import { defaultLostAfter, type Site, type SitePhase } from '../../../../api/object/site-kind.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isReady, readiness } from './check/readiness.ts'
 
 /** Printed as JSON: fields are only added. */
 export interface SiteSummary {
@@ -11,11 +13,6 @@ export interface SiteSummary {
   lostAfter: string
   nodes: { name: string; ready: boolean; voter: boolean; verdict?: Verdict }[]
 }
-
-const readiness = (node: Node): string | undefined =>
-  node.status?.conditions?.find(({ type }) => type === 'Ready')?.status
-
-export const isReady = (node: Node): boolean => readiness(node) === 'True' && verdictOf(node) === undefined
 
 /** The node's site, unless the label cannot be the name of a Site. */
 export function validSiteOf(node: Node | undefined): string | undefined {

@@ -1,8 +1,13 @@
 /** The built-in StorageClasses, and the choice of a mode for a class that prefers a mirror. Pure. */
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
-import { preferMirrorAnnotation, protectedClassName } from '../../../../../api/object/protected-class.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
-import { type VolumeMode, volumeDriver, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
+import {
+  preferMirrorAnnotation,
+  protectedClassName,
+  type VolumeMode,
+  volumeDriver,
+  volumeSupportAnnotation,
+} from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { type Nodes, shareNetwork } from '../decision/node-facts.ts'

@@ -1,5 +1,5 @@
 /** What `skein site check` and `skein protect` predict. It is printed as JSON: fields are only added. */
-import type { Finding } from './finding.ts'
+import type { remedies } from './remedies.ts'
 
 export interface Failure {
   /** In `death-during-cut`, the server dies when the site has been cut off for a few minutes. */
@@ -27,7 +27,7 @@ export interface Outcome {
   /** With `recovers`, if it has replicated volumes: the period whose writes may be lost. */
   lossSeconds?: number
   /** The finding that explains a stop or a delay. */
-  code?: Finding['code']
+  code?: keyof typeof remedies
   reason?: string
 }
 
@@ -48,7 +48,7 @@ export interface ThirdVote {
 
 export const subjectOf = ({ kind, namespace, name }: Workload): string => `${kind.toLowerCase()} ${namespace}/${name}`
 
-export const stops = (code: Finding['code'], reason: string): Outcome => ({ outcome: 'stops', code, reason })
+export const stops = (code: keyof typeof remedies, reason: string): Outcome => ({ outcome: 'stops', code, reason })
 
 const badness: Outcome['outcome'][] = ['continues', 'recovers', 'unknown', 'stops']
 

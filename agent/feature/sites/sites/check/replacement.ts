@@ -42,13 +42,17 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
     (hasReplicas || kind !== 'Deployment' ? quorumObstacle(namespace, scenario, 'it does not fail over') : undefined) ??
     controllerObstacle(namespace, scenario)
   if (obstacle) return obstacle
+  if (!hasClusterQuorum && kind !== 'Deployment' && kind !== 'StatefulSet') {
+    if (kind === 'Job') return { outcome: 'unknown', reason: 'a cut-off site continues only the Jobs of CronJobs' }
+    return stops('no-deployment', "its controller needs the cluster's quorum")
+  }
   if (!hasClusterQuorum) candidates = candidates.filter((node) => hasCapability(node, 'autonomy'))
   const dead = nodeNamed(facts, pod.spec?.nodeName)
   const lack = verdictLack(dead, scenario)
   if (lack && (hasReplicas || kind === 'StatefulSet' || !hasClusterQuorum)) return lack
   if (hasReplicas) return withVolumes(pod, dead, candidates, scenario)
   if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
-  return usesSiteLog(namespace, scenario) && !isEdgeNode(dead)
+  return usesSiteLog(namespace, scenario) && !isEdgeNode(dead) && claimNamesOf(pod).length === 0
     ? { ...recoversAfter(reactionMs + fencedAfterMs), candidates }
     : stops('statefulset', 'its pods are not replaced while their node is unreachable')
 }
@@ -64,7 +68,8 @@ function verdictLack(dead: Node, { survivors, hasClusterQuorum }: Scenario): Out
   return lack ? stops('no-failover', `it gets no fast failover from ${nameOf(dead)}, because ${lack}`) : undefined
 }
 
-function withVolumes(pod: Pod, dead: Node, candidates: Node[], { facts }: Scenario): Replacement {
+function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenario): Replacement {
+  const { facts } = scenario
   const set = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
   const allowed = candidates.filter((node) => matchesNodeAffinity(pod, node))
   if (allowed.length === 0)
@@ -75,7 +80,10 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], { facts }: Scenar
     return stops(forecast.isManual ? 'pvc' : 'no-replica', `the PVC ${names} does not fail over: ${forecast.refusal}`)
   }
   const isFast = facts.failover.isEnabled || facts.namespaces.values().some(isAutonomous)
-  const { to, delayMs, lossSeconds } = forecast
+  const { to, lossSeconds } = forecast
+  // An ordinal waits for the fence even if its mirrors do not.
+  const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
+  const delayMs = Math.max(forecast.delayMs, isOrdinal ? fencedAfterMs : 0)
   return {
     ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,

@@ -15,10 +15,10 @@ import {
 } from '../../../../../mesh/raft/configuration.ts'
 import { siteVoters } from '../../../../../mesh/site-log/site-voters.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { isReady } from '../summary.ts'
 import type { ClusterFacts } from './facts.ts'
 import { hasAddress, isOnNetworkOf } from './networks.ts'
 import type { Failure, ThirdVote } from './prediction.ts'
+import { isReady } from './readiness.ts'
 
 export class Scenario {
   readonly isCut: boolean

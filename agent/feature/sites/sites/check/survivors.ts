@@ -6,10 +6,10 @@ import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
-import { isReady } from '../summary.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
+import { isReady } from './readiness.ts'
 import { reactionMs, recoversAfter } from './replacement.ts'
 import type { Scenario } from './scenario.ts'
 

@@ -1,4 +1,4 @@
-import { protectedClassName } from '../../../../../api/object/protected-class.ts'
+import { protectedClassName } from '../../../../../api/object/volume-kind.ts'
 import { backoffMs } from '../../../../../mesh/clock/backoff.ts'
 import { printResult } from '../../../../framework/command/print-result.ts'
 import {

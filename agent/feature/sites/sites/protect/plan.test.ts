@@ -86,7 +86,7 @@ test.each<[string, Partial<ClusterFacts>, string]>([
   ['a remote witness', witness('192.168.1.9'), '- - 50/10 - no-third-vote'],
   ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 50/10 no-third-vote 50/10'],
   ['a third server', { nodes: [a, b, node('c'), office] }, '- - 50/10 - - 50/10 -'],
-  ['DRBD', { nodes: mirroring }, '- 20/0 20/0 20/0 no-third-vote'],
+  ['DRBD', { nodes: mirroring }, '- 20/0 50/0 20/0 no-third-vote'],
   ['a cluster of two', { nodes: [a, b], voters: ['b'] }, '- - no-third-vote - no-third-vote'],
   [
     'a cluster of two and a witness',
