@@ -58,7 +58,7 @@ export async function start(node: Needs): Promise<Started> {
     retry: checkMs,
   })
   return {
-    runnables: [{ runsOn: 'every-node', reconciler }],
+    runnables: [{ runsOn: 'every-node', reconciler, firstDelayMs: checkMs }],
     async stop() {
       // The API closes before the log, which still has to hand over its vote.
       const arbiter = mesh.consensus.pair.wanted?.()
