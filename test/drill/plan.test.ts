@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { type Plan, pairsOf, planOf, possiblePairs, shorten } from './plan.ts'
+import { bindings, firstBoundSeed, type Plan, pairsOf, planOf, possiblePairs, shorten } from './plan.ts'
 
 const steps = [...'abcdefghijklmnop'].map((name) => ({
   name,
@@ -16,6 +16,22 @@ test('a seed decides the plan, whose rounds fit the topology and have at most on
   for (const plan of plans) {
     expect(namesOf(plan).flat().includes('p')).toBe(plan.topology !== 'one')
     expect(namesOf(plan).filter((round) => round.filter((name) => name < 'e').length > 1)).toEqual([])
+  }
+})
+
+test('steps for a bound namespace change only the plans of the higher seeds', () => {
+  const all = [
+    ...steps,
+    { name: 'alone', needs: 'binding', runsAlone: true },
+    { name: 'witness', needs: 'witness' },
+  ] as const
+  expect(planOf(3, all)).toEqual(planOf(3, steps))
+  const plans = seeds.map((seed) => planOf(firstBoundSeed + seed, all))
+  expect(new Set<string>(plans.map(({ topology }) => topology))).toEqual(new Set(Object.keys(bindings)))
+  for (const plan of plans) {
+    expect(namesOf(plan).flat().includes('witness')).toBe(plan.topology.endsWith('witness'))
+    expect(namesOf(plan).filter((round) => round.includes('alone'))).toEqual(Array(67).fill(['alone']))
+    expect(plan.features).not.toContain('last-release')
   }
 })
 

@@ -9,7 +9,29 @@ export const topologies = {
   two: [['peer', 'peer']],
   three: [['peer'], ['peer'], ['peer']],
   shops: [['peer'], ['peer', 'peer'], ['edge', 'edge']],
+  shop: [['peer'], ['peer', 'peer']],
+  'shop-router': [['peer'], ['peer', 'peer']],
+  'shop-witness': [['peer'], ['peer', 'peer']],
+  'two-witness': [['peer', 'peer']],
 } satisfies Record<string, Role[][]>
+
+export interface Binding {
+  /** The site's third vote, as `skein status` names it. */
+  arbiter: 'cluster' | 'router' | 'witness'
+  /** For `skein node voters`. */
+  voters?: number
+}
+
+/** The topologies whose applications are bound to the last site. */
+export const bindings: Partial<Record<Setup['topology'], Binding>> = {
+  shop: { arbiter: 'cluster', voters: 1 },
+  'shop-router': { arbiter: 'router', voters: 1 },
+  'shop-witness': { arbiter: 'witness' },
+  'two-witness': { arbiter: 'witness' },
+}
+
+/** Lower seeds choose the topologies without a binding. */
+export const firstBoundSeed = 1000
 
 /** The probability of each. */
 export const features = {
@@ -21,6 +43,9 @@ export const features = {
   'automatic-failover': 0.5,
   'last-release': 0.2,
 }
+
+/** A bound namespace is always autonomous, and the last release cannot bind one. */
+export const unboundFeatures: Setup['features'] = ['autonomy', 'last-release']
 
 export interface Setup {
   /** Chooses the servers of the applications, and the order in which backups are set up. */
@@ -35,6 +60,10 @@ export interface StepTraits {
   isDestructive?: boolean
   /** The number of servers that it needs. */
   minServers?: number
+  /** It needs a topology with a bound namespace, or also with a witness. */
+  needs?: 'binding' | 'witness'
+  /** It has a round to itself. Where such steps fit, they get every third round. */
+  runsAlone?: boolean
 }
 
 export interface PlannedStep {
@@ -60,17 +89,29 @@ export function pairsOf(round: readonly { name: string }[]): string[] {
 
 export function possiblePairs(steps: readonly StepTraits[]): string[] {
   const excluded = pairsOf(steps.filter(({ isDestructive }) => isDestructive))
-  return pairsOf(steps).filter((pair) => !excluded.includes(pair))
+  return pairsOf(steps.filter(({ runsAlone }) => !runsAlone)).filter((pair) => !excluded.includes(pair))
+}
+
+export function hasNeeds(topology: Setup['topology'], { needs }: StepTraits): boolean {
+  return needs === undefined || (needs === 'binding' ? topology in bindings : bindings[topology]?.arbiter === needs)
 }
 
 /** Prefers pairs of steps that are neither in `covered` nor in an earlier round. */
 export function planOf(seed: number, steps: readonly StepTraits[], covered: readonly string[] = []): Plan {
   const random = new Random(seed)
-  const topology = random.pick(Object.keys(topologies)) as Setup['topology']
-  const chosen = (Object.keys(features) as Setup['features']).filter((name) => random.chance(features[name]))
-  const usable = steps.filter(({ minServers = 1 }) => topologies[topology].flat().length >= minServers)
+  const isBound = seed >= firstBoundSeed
+  const topology = random.pick(
+    Object.keys(topologies).filter((name) => name in bindings === isBound),
+  ) as Setup['topology']
+  const chosen = (Object.keys(features) as Setup['features']).filter(
+    (name) => random.chance(features[name]) && !(isBound && unboundFeatures.includes(name)),
+  )
+  const usable = steps
+    .filter(({ minServers = 1 }) => topologies[topology].flat().length >= minServers)
+    .filter((step) => hasNeeds(topology, step))
+  const solitary = usable.filter(({ runsAlone }) => runsAlone)
   const destructive = usable.filter(({ isDestructive }) => isDestructive)
-  const others = usable.filter(({ isDestructive }) => !isDestructive)
+  const others = usable.filter(({ isDestructive, runsAlone }) => !isDestructive && !runsAlone)
   const seen = new Set(covered)
   const novelty = (round: StepTraits[]) => pairsOf(round).filter((pair) => !seen.has(pair)).length
   const candidate = (isUpgrade: boolean): StepTraits[] => {
@@ -80,7 +121,10 @@ export function planOf(seed: number, steps: readonly StepTraits[], covered: read
   }
   const rounds = Array.from({ length: roundsPerPlan }, (_, index) => {
     const isUpgrade = index === 0 && chosen.includes('last-release')
-    const candidates = Array.from({ length: candidatesPerRound }, () => candidate(isUpgrade))
+    const isSolitary = solitary.length > 0 && index % 3 === 1
+    const candidates = isSolitary
+      ? [[random.pick(solitary)]]
+      : Array.from({ length: candidatesPerRound }, () => candidate(isUpgrade))
     const round = candidates.reduce((best, other) => (novelty(other) > novelty(best) ? other : best))
     for (const pair of pairsOf(round)) seen.add(pair)
     return round.map(({ name }) => ({

@@ -1,5 +1,14 @@
 /** Reads a saved plan, which a person may have edited. Pure. */
-import { features, type Plan, type PlannedStep, type StepTraits, topologies } from './plan.ts'
+import {
+  bindings,
+  features,
+  hasNeeds,
+  type Plan,
+  type PlannedStep,
+  type StepTraits,
+  topologies,
+  unboundFeatures,
+} from './plan.ts'
 
 const manners: PlannedStep['manner'][] = ['once', 'repeated', 'interrupted']
 
@@ -21,14 +30,19 @@ export function parsePlan(text: string, steps: readonly StepTraits[]): Plan {
   checkNumber('seed', plan?.seed)
   checkChoice('topology', plan.topology, Object.keys(topologies))
   checkList('features', plan.features)
-  for (const [at, feature] of plan.features.entries()) checkChoice(`features[${at}]`, feature, Object.keys(features))
+  const offered = (Object.keys(features) as Plan['features']).filter(
+    (name) => !(plan.topology in bindings && unboundFeatures.includes(name)),
+  )
+  for (const [at, feature] of plan.features.entries()) checkChoice(`features[${at}]`, feature, offered)
   checkList('rounds', plan.rounds)
-  const names = steps.map(({ name }) => name)
+  const names = steps.filter((step) => hasNeeds(plan.topology, step)).map(({ name }) => name)
   for (const [index, round] of plan.rounds.entries()) {
     checkList(`rounds[${index}]`, round)
     for (const [at, step] of round.entries()) {
       const field = `rounds[${index}][${at}]`
       checkChoice(`${field}.name`, step?.name, names)
+      const { runsAlone } = steps.find(({ name }) => name === step.name)!
+      check(!runsAlone || round.length === 1, `${field}.name`, step.name, 'alone in its round')
       checkNumber(`${field}.seed`, step.seed)
       checkNumber(`${field}.delaySeconds`, step.delaySeconds)
       checkChoice(`${field}.manner`, step.manner, manners)

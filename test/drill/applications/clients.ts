@@ -28,7 +28,8 @@ export class Clients {
       const { present, ledgers } = this.#world
       const machine = present[turn++ % present.length]
       if (!machine?.isOn) return
-      for (const ledger of ledgers) void this.append(ledger, machine)
+      for (const ledger of ledgers)
+        if (this.#world.serversFor(ledger.pvc).includes(machine)) void this.append(ledger, machine)
       void this.getRegister(machine).then(() => this.putRegister(machine))
     }, intervalMs)
   }

@@ -6,21 +6,24 @@ import { backUp } from '../repair/backups.ts'
 import { ports, serveRecorder } from '../world/services.ts'
 import { marker } from '../world/site.ts'
 import type { World } from '../world/world.ts'
+import { bindNamespace, siteStack } from './bind.ts'
 import { copyIntervalSeconds, Ledger } from './ledger.ts'
 import { composeFile, cronJob, type Engine, ledgerObjects } from './manifests.ts'
+import { tickingCronJob } from './ticks.ts'
 
 /** Creates the applications of the setup, starts their clients, and orders their first backup. */
 export async function deploy(world: World): Promise<void> {
-  const { admin, outside, ledgers, peers, present } = world
+  const { admin, outside, ledgers, peers, present, bound } = world
+  if (bound) await bindNamespace(world, bound)
   const random = new Random(world.setup.seed)
   // Release 0.3.0 cannot back up an edge node, which also serves only Ingresses that name their class.
   const isOld = world.has('last-release')
   const ledger = (
     name: string,
     engine: Engine,
-    className: string,
+    className: string | undefined,
     owner: Ledger['owner'] = 'kubectl',
-    machine = random.pick(peers),
+    machine = random.pick(bound?.servers ?? peers),
   ) => {
     ledgers.push(new Ledger(name, `shop/${name}`, owner))
     return ledgerObjects(name, engine, className, machine, isOld ? 'skein' : undefined)
@@ -34,12 +37,13 @@ export async function deploy(world: World): Promise<void> {
   })
   const labels = world.has('autonomy') ? { 'skein.local/autonomy': 'site' } : {}
   const objects = [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
+    ...(bound ? [] : [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } }]),
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'marker' }, stringData: { MARKER: marker } },
     { ...replicated, allowVolumeExpansion: true },
     ...ledger('local', 'file', 'local-path'),
-    ...ledger('copied', 'file', 'replicated'),
+    ...ledger('copied', 'file', bound ? undefined : 'replicated'),
   ]
+  if (bound) objects.push(tickingCronJob(outside), siteStack(world, bound))
   const edge = present.find(({ role }) => role === 'edge')
   if (edge && !isOld) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
   if (world.has('postgres'))

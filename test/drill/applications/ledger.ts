@@ -1,13 +1,16 @@
 /** The account of one application's acknowledged writes, which is kept outside the cluster. Pure. */
 
 export const copyIntervalSeconds = 5
+/** Of the class `skein-protected`. */
+export const protectedIntervalSeconds = 10
 /** A current copy lacks the writes since the primary's last check, which may be late on a busy machine. */
-const copyLagMs = 3 * copyIntervalSeconds * 1000
+export const copyLagMs = (intervalSeconds: number): number => 3 * intervalSeconds * 1000
 
 export interface Write {
   id: string
   /** Identifies one start of the container that acknowledged the write. */
   writer: string
+  node?: string
   sentMs: number
   acknowledgedMs: number
 }
@@ -42,7 +45,7 @@ export class Ledger {
   record(reply: string, sentMs: number, acknowledgedMs: number): boolean {
     const [, id, writer, node] = /^ok,([\w-]+),([\w-]+),([\w-]*)/.exec(reply) ?? []
     if (!id || !writer) return false
-    this.writes.push({ id, writer, sentMs, acknowledgedMs })
+    this.writes.push({ id, writer, node, sentMs, acknowledgedMs })
     if (node) this.servedBy.add(node)
     return true
   }
@@ -62,12 +65,14 @@ export class Ledger {
   }
 
   /** The manual promises to keep every write that was acknowledged before the returned time. */
-  keptUntilMs({ lostDisks, isRewound, hasFailedOver }: Losses): number {
+  keptUntilMs({ lostDisks, isRewound, hasFailedOver }: Losses, intervalSeconds = copyIntervalSeconds): number {
     const { primary = '', copies } = this.held
     if (isRewound) return this.backedUpMs
     if (!hasFailedOver && ![primary, ...this.servedBy].some((node) => lostDisks.has(node)))
       return Number.POSITIVE_INFINITY
-    return [primary, ...copies].every((node) => lostDisks.has(node)) ? this.backedUpMs : this.copiedMs - copyLagMs
+    return [primary, ...copies].every((node) => lostDisks.has(node))
+      ? this.backedUpMs
+      : this.copiedMs - copyLagMs(intervalSeconds)
   }
 
   /** A write that its container accepted after a successor had acknowledged one. */

@@ -47,7 +47,7 @@ ${wait}`
 export function ledgerObjects(
   name: string,
   engine: Engine,
-  storageClassName: string,
+  storageClassName: string | undefined,
   machine: Machine,
   ingressClassName?: string,
 ): object[] {

@@ -5,8 +5,8 @@ import { processUse } from '../../lab/process-use.ts'
 import type { Invariant } from '../contracts.ts'
 
 /** A server's memory, files, mounts and processes stay within limits that do not grow with the rounds. */
-export const invariant: Invariant = async ({ present, ledgers, log }) => {
-  const pods = ledgers.length + 2
+export const invariant: Invariant = async ({ present, ledgers, log, bound }) => {
+  const pods = ledgers.length + (bound ? 3 : 2)
   const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n')
   const violations: string[] = []
   for (const machine of present) {

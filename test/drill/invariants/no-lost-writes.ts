@@ -1,3 +1,4 @@
+import { protectedIntervalSeconds } from '../applications/ledger.ts'
 import type { Invariant } from '../contracts.ts'
 import type { Administrator } from '../world/administrator.ts'
 
@@ -13,7 +14,7 @@ async function newEvents(admin: Administrator): Promise<string[]> {
 }
 
 /** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
-export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
+export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }) => {
   const affected = ledgers.filter(({ missing }) => missing.length > 0)
   const events = await newEvents(admin)
   return affected.flatMap((ledger) => {
@@ -23,11 +24,14 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
       new Date(acknowledgedMs).toISOString(),
     )
     const loss = `${pvc} has lost ${missing.length} writes from ${first} to ${last}`
-    const keptMs = ledger.keptUntilMs({
-      lostDisks: round.lostDisks,
-      isRewound: round.rewound.has(pvc),
-      hasFailedOver: round.hasDiverged(pvc),
-    })
+    const keptMs = ledger.keptUntilMs(
+      {
+        lostDisks: round.lostDisks,
+        isRewound: round.rewound.has(pvc),
+        hasFailedOver: round.hasDiverged(pvc),
+      },
+      bound && protectedIntervalSeconds,
+    )
     if (missing.some(({ acknowledgedMs }) => acknowledgedMs < keptMs))
       return `${loss}, which the manual promises to keep`
     const isReported = reports.some(

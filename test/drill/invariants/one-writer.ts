@@ -1,9 +1,14 @@
 import type { Invariant } from '../contracts.ts'
 
-/** Two containers never serve one volume, unless a failover of a `copied` volume reports a diverged version. */
-export const invariant: Invariant = ({ ledgers, round }) =>
-  ledgers.flatMap(({ pvc, overlap }) =>
-    overlap && !round.hasDiverged(pvc)
+/**
+ * Two containers never serve one volume, unless a failover of a `copied` volume reports a diverged version.
+ * A bound namespace has fencing, so there the exception also needs a takeover.
+ */
+export const invariant: Invariant = ({ ledgers, round, bound }) =>
+  ledgers.flatMap((ledger) => {
+    const { pvc, overlap } = ledger
+    const isFenced = bound?.ledgers.includes(ledger) && !round.isTakenOver
+    return overlap && (isFenced || !round.hasDiverged(pvc))
       ? `a replaced container of ${pvc} acknowledged a write at ${new Date(overlap.sentMs).toISOString()}`
-      : [],
-  )
+      : []
+  })

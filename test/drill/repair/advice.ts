@@ -7,6 +7,7 @@ import type { World } from '../world/world.ts'
 import { backUp, replaceWithBackup } from './backups.ts'
 import { recoverCluster } from './disaster.ts'
 import { giveUp, promoteCopies } from './membership.ts'
+import { takeOverIfOthersAreOff } from './takeover.ts'
 
 interface Advice {
   world: World
@@ -35,6 +36,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/skein lock test/, ({ world, command, machine }) => world.admin.run(command, machine)],
   [/skein time correct/, correctTime],
   [/skein node remove [\w-]+ --(?:drain|force)/, removeIfGone],
+  [/skein site takeover/, ({ world, machine }) => takeOverIfOthersAreOff(world, machine)],
   [/skein recover/, recoverIfVotersAreGone],
 ]
 
@@ -56,10 +58,10 @@ function restoreNewerBackup({ world, command }: Advice): void {
 }
 
 /** Waits for the new servers. A site that has lost its only server needs `--node`. */
-async function restoreLost({ world: { admin, tasks, peers }, command }: Advice): Promise<void> {
+async function restoreLost({ world: { admin, tasks, peers, bound }, command }: Advice): Promise<void> {
   if ([...tasks.keys()].some((name) => /^(join|replace) /.test(name))) return
   const { ok, text } = await admin.run(command)
-  if (!ok && text.includes('--node')) await admin.run(`${command} --node ${peers.at(-1)!.name}`)
+  if (!ok && text.includes('--node')) await admin.run(`${command} --node ${(bound?.servers ?? peers).at(-1)!.name}`)
 }
 
 async function purgeDiverged({ world, command }: Advice): Promise<void> {

@@ -3,6 +3,7 @@
 import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import type { ClusterHealth } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
 import type { Warning } from '../../../agent/framework/warning.ts'
+import { readTicks } from '../applications/ticks.ts'
 import type { Machine } from '../world/machine.ts'
 import type { World } from '../world/world.ts'
 import { follow } from './advice.ts'
@@ -53,19 +54,26 @@ async function readWarnings(world: World): Promise<Map<string, { warning: Warnin
   return found
 }
 
-/** Every server must serve the API and every Ingress. */
+/** Every server must serve the API and every Ingress, except those that are bound to another site. */
 async function findOutages(world: World): Promise<string[]> {
-  const { present, ledgers, clients } = world
-  const probe = async (what: string, attempt: (machine: Machine) => Promise<string | undefined>) => {
-    const problems = await Promise.all(present.map(attempt))
-    const [working, failing] = [present.filter((_, at) => !problems[at]), present.filter((_, at) => problems[at])]
+  const { present, ledgers, clients, bound, outside } = world
+  const probe = async (
+    what: string,
+    servers: Machine[],
+    attempt: (machine: Machine) => Promise<string | undefined>,
+  ) => {
+    const problems = await Promise.all(servers.map(attempt))
+    const [working, failing] = [servers.filter((_, at) => !problems[at]), servers.filter((_, at) => problems[at])]
     const where = working.length > 0 ? ` on ${failing.map(({ name }) => name)}` : ''
     return { working, outages: failing.length > 0 ? [`${what} fails${where} (${problems.find(Boolean)})`] : [] }
   }
   const isCronLate = world.has('cron') && Date.now() - (await clients.collectCronRuns()) > cronPatienceMs
-  const api = probe('the API', (machine) => clients.putRegister(machine))
+  const isTickLate = bound && Date.now() - (readTicks(outside).at(-1)?.atMs ?? 0) > cronPatienceMs
+  const api = probe('the API', present, (machine) => clients.putRegister(machine))
   const applications = ledgers.map(async (ledger) => {
-    const { working, outages } = await probe(ledger.pvc, (machine) => clients.append(ledger, machine))
+    const { working, outages } = await probe(ledger.pvc, world.serversFor(ledger.pvc), (machine) =>
+      clients.append(ledger, machine),
+    )
     ledger.read = undefined
     // A Compose project listens only on its own server.
     if (!working[0] || (outages.length > 0 && ledger.owner !== 'compose')) return outages
@@ -75,6 +83,8 @@ async function findOutages(world: World): Promise<string[]> {
     ...(await api).outages,
     ...(await Promise.all(applications)).flat(),
     ...(isCronLate ? ['the CronJob does not run'] : []),
+    ...(isTickLate ? ['the CronJob tick does not run'] : []),
+    ...((await bound?.missingVotes()) ?? []),
   ]
 }
 

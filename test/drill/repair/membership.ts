@@ -5,7 +5,10 @@ import type { Machine } from '../world/machine.ts'
 import type { Action, World } from '../world/world.ts'
 import { advance } from './tasks.ts'
 
-export const flagsOf = (world: World, { role }: Machine): string[] => (role === 'peer' ? world.peerFlags : [])
+export const flagsOf = (world: World, { role, site }: Machine): string[] => [
+  ...(role === 'peer' ? world.peerFlags : []),
+  ...(site === world.bound?.site ? ['--site', site.name] : []),
+]
 
 export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
   admin.machine !== undefined && !(await clients.putRegister(admin.machine))
@@ -60,7 +63,8 @@ export async function promoteCopies(world: World, name: string): Promise<boolean
   const volumes = await world.admin.volumes()
   let isDone = volumes !== undefined
   for (const volume of volumes ?? []) {
-    const hasCopy = volume.copies.some(({ node, state }) => world.named(node) && state !== 'incomplete')
+    const servers = world.serversFor(pvcText(volume)).map(({ name }) => name)
+    const hasCopy = volume.copies.some(({ node, state }) => servers.includes(node) && state !== 'incomplete')
     if (
       volume.primary === name &&
       hasCopy &&

@@ -10,7 +10,7 @@ export const step: Step = {
     await until('the servers are free', () => world.peers.every(({ isBusy }) => !isBusy), 600_000)
     const voters = (await world.admin.machine?.status())?.quorum?.voters ?? []
     const [first, ...others] = random
-      .sample(voters, Math.ceil(voters.length / 2))
+      .sample(voters, Math.floor(voters.length / 2) + 1)
       .flatMap((name) => world.named(name) ?? [])
     if (!first || [first, ...others].some(({ isBusy }) => isBusy)) return skipped
     await Promise.all([first, ...others].map((machine) => uninstallState(world, machine)))

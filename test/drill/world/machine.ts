@@ -87,6 +87,14 @@ export class Machine {
     await this.site.router.output(['ip', 'link', 'set', this.site.ports.get(this.name)!, state])
   }
 
+  async unplugged(during: () => Promise<void>): Promise<void> {
+    this.log(`${this.name} is unplugged`)
+    await this.setCable('down')
+    await during()
+    await this.setCable('up')
+    this.log(`${this.name} is plugged in`)
+  }
+
   /** The agent, the runtime, the ingress proxy, commands, and the client. */
   async processes(): Promise<string[]> {
     return (await output(['ip', 'netns', 'pids', this.server.host.name])).split('\n').filter(Boolean)

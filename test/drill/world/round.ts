@@ -1,13 +1,20 @@
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { Comparison } from '../prediction/observe.ts'
 
 /** What has happened since the cluster was last healthy. Invariants use it to decide what the manual allows. */
 export class Round {
+  readonly startMs: number = Date.now()
   /** Servers whose disks were destroyed, or put back to an older state. */
   readonly lostDisks = new Set<string>()
   /** PVCs that the administrator has put back to an older state. */
   readonly rewound = new Set<string>()
   /** Warnings, events, and the output of commands. */
   readonly reports = new Set<string>()
+  readonly comparisons: Comparison[] = []
+  /** Workloads that waited for `skein site takeover`, which no warning advised or which did not start them. */
+  readonly stoppedDespiteAdvice: string[] = []
+  /** The administrator has run `skein site takeover`. */
+  isTakenOver = false
   /** The cluster's state was restored or recovered. */
   isRestored = false
   /** The administrator has started a server from an older disk, and so knows that data is missing. */

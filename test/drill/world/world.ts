@@ -11,12 +11,13 @@ import type { Random } from '../../random/random.ts'
 import { Clients } from '../applications/clients.ts'
 import type { Ledger } from '../applications/ledger.ts'
 import { skipped } from '../contracts.ts'
-import { type Role, type Setup, topologies } from '../plan.ts'
+import { bindings, type Role, type Setup, topologies } from '../plan.ts'
 import { Administrator } from './administrator.ts'
+import { BoundSite } from './bound-site.ts'
 import { diskMb, Machine } from './machine.ts'
 import { Round } from './round.ts'
 import { registriesFile, serveRegistry } from './services.ts'
-import { Site } from './site.ts'
+import { dropping, Site } from './site.ts'
 
 /** One action of a procedure. It is repeated until it returns true. */
 export type Action = () => Promise<boolean>
@@ -33,6 +34,7 @@ export class World {
   /** By the name of the user, or of the stolen server. */
   readonly revoked = new Map<string, Bun.TLSOptions | undefined>()
   round = new Round()
+  bound: BoundSite | undefined
   lab!: Lab
   outside!: OutsideHost
   bucket!: Destination
@@ -66,6 +68,18 @@ export class World {
 
   named(name: string | null | undefined): Machine | undefined {
     return this.present.find((machine) => machine.name === name)
+  }
+
+  /** The servers that can run and serve the application of this PVC. */
+  serversFor(pvc: string): Machine[] {
+    return this.bound?.ledgers.some((ledger) => ledger.pvc === pvc) ? this.bound.servers : this.present
+  }
+
+  /** The site's internet connection fails while `during` runs. */
+  async cutOff({ name, router }: Site, during: () => Promise<void>): Promise<void> {
+    this.log(`the line of ${name} is cut`)
+    await dropping(router, 'forward', 'iifname "wan" drop; oifname "wan"', during)
+    this.log(`the line of ${name} is back`)
   }
 
   has(feature: Setup['features'][number]): boolean {
@@ -137,6 +151,8 @@ export class World {
       this.sites.push(new Site(`site${number}`, number, router))
       for (const role of roles) await this.addMachine(this.sites.at(-1)!, role)
     }
+    const binding = bindings[this.setup.topology]
+    this.bound = binding && new BoundSite(this, this.sites.at(-1)!, binding)
   }
 
   /** The machine is off, and its disk is empty. */
@@ -179,6 +195,7 @@ export class World {
       await machine.server.disk?.detach()
       await machine.usbStick?.detach()
     }
+    await this.bound?.stopWitness()
     for (const site of this.sites) await site.close()
     await this.outside?.close()
     await this.lab?.close()
