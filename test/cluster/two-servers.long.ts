@@ -91,7 +91,9 @@ scene('if both continue by the router, the former follower saves its state and r
       ports.map(({ ifname }) => pair.router.output(['bridge', 'link', 'set', 'dev', ifname, 'isolated', state])),
     )
   await isolate('on')
-  await Promise.all([pair.write(leader, 'kept'), pair.write(follower, 'overruled')])
+  await Promise.all([pair.write(leader, 'kept'), pair.write(follower, 'forwarded')])
+  // The first write was also queued for the leader, which may still receive it.
+  await pair.write(follower, 'overruled')
   await isolate('off')
   await warns(follower, 'newer-state-kept')
   await pair.paired('router')
