@@ -1,4 +1,5 @@
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import { GuardFiles } from './guard/files.ts'
 import { killPod, thawPod } from './guard/freezer.ts'
@@ -20,5 +21,6 @@ export async function uninstallAfterPods(directory: Pick<DataDirectory, 'worker'
   if (!existsSync(files.directory)) return
   files.writeOrder({ pods: [], confirmedMs: 0 })
   for (let tries = 0; tries < 100 && files.guardPid !== undefined; tries++) await Bun.sleep(100)
-  rmSync(files.directory, { recursive: true })
+  for (const name of readdirSync(files.directory)) rmSync(join(files.directory, name), { force: true })
+  rmdirSync(files.directory)
 }
