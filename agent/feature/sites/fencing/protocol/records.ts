@@ -1,5 +1,5 @@
 /** What fencing reads and writes in the site log. Pure. */
-import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { VolumeRecord } from '../../../../../api/object/volume-kind.ts'
 import type { Fence } from '../../../../control/object/fencing.ts'
 import type { OwnSiteLog, SiteLogClient, SiteLogStatus } from '../../../../framework/state/site-logs.ts'
 import type { Hosts } from './lease.ts'
@@ -38,8 +38,11 @@ export interface GuardedPod {
 export function isReplaced(pod: GuardedPod, self: string, records: OwnSiteLog['records']): boolean {
   const ordinal = pod.isOrdinal ? records.get<{ uid: string; node: string }>(`pods/${pod.name}`)?.value : undefined
   if (ordinal && (ordinal.uid !== pod.uid || ordinal.node !== self)) return true
-  const primaryOf = (name: string): string =>
-    records.get<{ status?: VolumeState }>(`volumes/${name}`)?.value.status?.primary ?? self
+  const primaryOf = (name: string): string => {
+    const record = records.get<VolumeRecord>(`volumes/${name}`)?.value
+    // The volume may have moved since the site gave it back to main.
+    return record && record.returnedAfter === undefined ? record.status.primary : self
+  }
   return pod.volumes.some((name) => primaryOf(name) !== self)
 }
 
