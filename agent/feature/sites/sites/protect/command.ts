@@ -22,7 +22,7 @@ export const command: CommandModule<Flags> = {
     'It binds the namespace to its site, gives each volume a replica and automatic failover, and shows what each failure will cost. ' +
     'Converting a local-path volume restarts its pods once. If the command is interrupted, run it again.',
   examples: {
-    'skein protect tills --dry-run': 'Show the plan and the cost of each failure.',
+    'skein protect tills': 'Show the plan and the cost of each failure, and ask before any change.',
     'skein protect tills --site shop': 'Protect a namespace that has no pods yet.',
   },
   declare(command) {
