@@ -40,6 +40,17 @@ export async function playDeaths(context: SceneContext, useArbiter: () => Promis
   return `primary dies: ${figures}; standby dies: longest pause ${pauseSeconds} s`
 }
 
+export async function playDeathsWithWitness(context: SceneContext): Promise<string> {
+  const { office, cluster } = context.shop
+  const { uplink, number } = cluster.sites[1]!
+  const command = [office.executable, 'witness', 'start', '--directory', `${office.directory}/witness`]
+  await using _witness = Bun.spawn(uplink.command(command), { stdout: 'ignore', stderr: 'ignore' })
+  return await playDeaths(context, async () => {
+    await office.ask('witness', 'set', `192.168.${number}.1`, '--site', 'shop')
+    await context.shop.untilPaired('witness')
+  })
+}
+
 /** With the witness at head office, the database waits for one command. */
 export async function playTakeover(context: SceneContext): Promise<string> {
   const { shop, print, rest } = context

@@ -22,7 +22,15 @@ import { playLongCut } from './long-cut.ts'
 import { playMainScene } from './main-scene.ts'
 import { playPowerCuts } from './power-cuts.ts'
 import type { SceneContext } from './scene.ts'
-import { playDeaths, playFlaps, playIdle, playReboots, playTakeover, playTicksInCut } from './selling.ts'
+import {
+  playDeaths,
+  playDeathsWithWitness,
+  playFlaps,
+  playIdle,
+  playReboots,
+  playTakeover,
+  playTicksInCut,
+} from './selling.ts'
 import { playSlowLine } from './slow-line.ts'
 
 const { values, positionals } = parseArgs({
@@ -58,6 +66,7 @@ const scenes: Record<string, { play(context: SceneContext): Promise<string> } & 
   },
   'long-cut': { play: (context) => playLongCut(context, cutSeconds) },
   router: { play: (context) => playDeaths(context, () => context.shop.useRouter()), ...withTill },
+  witness: { play: playDeathsWithWitness, ...withTill },
   takeover: { play: playTakeover, ...withTill },
   reboots: { play: playReboots, ...withTill },
   ticks: { play: (context) => playTicksInCut(context, cutSeconds), ...withTill },
