@@ -7,12 +7,26 @@ import type { CronJob, Job } from '../../../../../api/schema/generated/types/bat
 import { referenceTo } from '../../../../control/controller/cronjob/cronjob.ts'
 import { endOf } from '../../../../control/controller/cronjob/history.ts'
 import { trackingFinalizer } from '../../../../control/controller/job/pod-counter.ts'
-import { isDeleting, nameOf, uidOf, withFinalizer, withoutFinalizer } from '../../../../control/object/meta.ts'
+import {
+  isDeleting,
+  nameOf,
+  uidOf,
+  withFinalizer,
+  withMetadata,
+  withoutFinalizer,
+} from '../../../../control/object/meta.ts'
 import { isFinished, phaseOf } from '../../../../control/object/pod.ts'
 import { tickOf } from '../../../../control/object/tick.ts'
 import type { SiteRecord } from '../../../../framework/state/site-logs.ts'
 import { type Facts, fenceOf, find, ownerIn, podRecordsOf, podsOf, type Step, type Write } from './facts.ts'
 import { hasResult, type JobRecord, type PodRecord, subjectOf } from './records.ts'
+
+/** On a CronJob: the uids of the recorded Jobs that this store has adopted. It keeps a deleted Job from coming back. */
+const adoptedAnnotation = 'skein.local/adopted-jobs'
+
+export function hasAdopted(cron: CronJob, uid: string): boolean {
+  return cron.metadata?.annotations?.[adoptedAnnotation]?.split(',').includes(uid) === true
+}
 
 export function* adoptionSteps(facts: Facts): Generator<Step> {
   for (const record of facts.records.list<PodRecord>('pods/')) {
@@ -55,9 +69,9 @@ function jobWrites(facts: Facts, record: SiteRecord<JobRecord>): Write[] {
     job = copy && endOf(copy) && !endOf(before) ? { ...before, status: copy.status } : before
   } else {
     const cron = copy && ownerIn(store, cronjobs, copy)
-    if (!copy || !cron || facts.seen.has(uid)) return []
+    if (!copy || !cron || hasAdopted(cron, uid)) return []
     job = copy
-    writes.push({ ref: cronjobs, before: cron, after: withRun(cron, job) })
+    writes.push({ ref: cronjobs, before: cron, after: withRun(facts, cron, job) })
   }
   const recorded = podRecordsOf(facts, job)
   writes.push(...recorded.flatMap((pod) => podWrites(facts, pod, job)))
@@ -73,9 +87,17 @@ function jobWrites(facts: Facts, record: SiteRecord<JobRecord>): Write[] {
   ]
 }
 
-function withRun(cron: CronJob, job: Job): CronJob {
+function withRun({ records }: Facts, cron: CronJob, job: Job): CronJob {
+  const earlier = records
+    .list<JobRecord>('jobs/')
+    .map(({ value }) => value.uid)
+    .filter((uid) => hasAdopted(cron, uid))
+  const annotations = { ...cron.metadata?.annotations, [adoptedAnnotation]: [...earlier, uidOf(job)].join() }
   const others = cron.status?.active?.filter(({ name }) => name !== nameOf(job)) ?? []
   const active = endOf(job) ? others : [...others, referenceTo(job)]
   const lastScheduleTime = timestamp(Math.max(tickOf(job)! * 1000, millisOf(cron.status?.lastScheduleTime) || 0))
-  return { ...cron, status: { ...cron.status, lastScheduleTime, active: active.length > 0 ? active : undefined } }
+  return {
+    ...withMetadata(cron, { annotations }),
+    status: { ...cron.status, lastScheduleTime, active: active.length > 0 ? active : undefined },
+  }
 }

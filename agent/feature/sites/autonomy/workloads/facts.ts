@@ -31,7 +31,7 @@ export interface Facts {
   local: readonly LocalPod[] | undefined
   /** The uids of the pods that the gate lets pass. */
   granted: ReadonlySet<string>
-  /** The uids of the recorded objects that `store` has had. If it lacks one now, the object was deleted. */
+  /** The uids of the recorded pods that `store` has had. If it lacks one now, the pod was deleted. */
   seen: ReadonlySet<string>
 }
 

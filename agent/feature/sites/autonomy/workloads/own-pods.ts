@@ -6,7 +6,17 @@ import { isActive, isFinished, isReady } from '../../../../control/object/pod.ts
 import type { LocalPod } from '../../../../framework/state/pod-gates.ts'
 import type { RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
 import { claim } from './claim.ts'
-import { type Facts, find, finishedCount, isBound, needsRecord, podRecordsOf, type Step, same } from './facts.ts'
+import {
+  type Facts,
+  find,
+  finishedCount,
+  isBound,
+  isOnMain,
+  needsRecord,
+  podRecordsOf,
+  type Step,
+  same,
+} from './facts.ts'
 import { amendment, copyOf, hasResult, type JobRecord, type PodRecord, removal, subjectOf } from './records.ts'
 import { fits } from './room.ts'
 
@@ -41,14 +51,10 @@ export function* ownPodSteps(facts: Facts): Generator<Step> {
 function report(facts: Facts, record: SiteRecord<PodRecord>, local: LocalPod | undefined): Step | undefined {
   const { uid, job, copy } = record.value
   const [namespace, name] = subjectOf(record)
-  const release = (changes = [removal(record)]): Step => ({
-    id: `release ${record.key}`,
-    type: 'record',
-    changes,
-    revokes: uid,
-  })
+  const release = (changes: RecordChange[] | undefined, needsMain = false): Step | undefined =>
+    changes && { needsMain, id: `release ${record.key}`, type: 'record', changes, revokes: uid }
   if (!local) return release(countedRemoval(facts, record))
-  if (!copy && !isBound(facts, namespace)) return { ...release(), needsMain: true }
+  if (!copy && !isBound(facts, namespace)) return release([removal(record)], true)
   const { pod, isRunning } = local
   if (!find(facts.store, pods, namespace, name, uid)) {
     // On a branch, the worker removes nothing that it has not seen deleted.
@@ -73,13 +79,15 @@ function report(facts: Facts, record: SiteRecord<PodRecord>, local: LocalPod | u
 const essenceOf = (pod: Pod): string => [isReady(pod) && pod.status?.podIP, isDeleting(pod)].join()
 
 /** Removes a pod's record, and notes how many results of its Job a store must have from now on. */
-export function countedRemoval(facts: Facts, record: SiteRecord<PodRecord>): RecordChange[] {
+export function countedRemoval(facts: Facts, record: SiteRecord<PodRecord>): RecordChange[] | undefined {
   const { records, main } = facts
   const [namespace] = subjectOf(record)
   const { name = '', uid } = record.value.job ?? {}
   const run = records.get<JobRecord>(`jobs/${namespace}/${name}`)
-  const job = run && run.value.uid === uid && find(main, jobs, namespace, name, uid)
-  if (!run || !job) return [removal(record)]
+  if (!run || run.value.uid !== uid) return [removal(record)]
+  const job = find(main, jobs, namespace, name, uid)
+  // The Job is adopted or forgotten first, because nothing else would show that this pod has run.
+  if (!job) return isOnMain(facts) ? undefined : [removal(record)]
   const others = podRecordsOf(facts, job).filter(
     (other) => other.key !== record.key && find(main, pods, ...subjectOf(other)),
   )

@@ -1,10 +1,10 @@
 /** What a node does next for its site's StatefulSets and CronJobs. Pure. See DESIGN.md. */
-import { jobs, pods } from '../../../../../api/schema/generated/resources.ts'
+import { pods } from '../../../../../api/schema/generated/resources.ts'
 import { adoptionSteps } from './adoption.ts'
 import { cleanupSteps } from './cleanup.ts'
 import { type Facts, find, isOnMain, type Step } from './facts.ts'
 import { ownPodSteps } from './own-pods.ts'
-import { subjectOf } from './records.ts'
+import { type PodRecord, subjectOf } from './records.ts'
 import { retentionSteps } from './retention.ts'
 
 /** The most urgent first. Plan again after each step. */
@@ -16,12 +16,8 @@ export function* plan(facts: Facts): Generator<Step> {
 
 /** The next value of `Facts.seen`. */
 export function seenNow({ records, store, seen }: Facts): Set<string> {
-  const known = [pods, jobs].flatMap((ref) =>
-    records
-      .list<{ uid: string }>(`${ref.resource}/`)
-      .filter(
-        (record) => seen.has(record.value.uid) || find<object>(store, ref, ...subjectOf(record), record.value.uid),
-      ),
-  )
+  const known = records
+    .list<PodRecord>('pods/')
+    .filter((record) => seen.has(record.value.uid) || find(store, pods, ...subjectOf(record), record.value.uid))
   return new Set(known.map(({ value }) => value.uid))
 }

@@ -1,4 +1,5 @@
 /** Records the results of Jobs, and removes the records and copies that are no longer needed. Pure. */
+
 import { siteOf } from '../../../../../api/object/site.ts'
 import { cronjobs, jobs, nodes, pods, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import { isJobFinished } from '../../../../control/controller/job/job.ts'
@@ -6,6 +7,7 @@ import { readiness } from '../../../../control/controller/node/lifecycle.ts'
 import { isDeleting } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import type { RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
+import { hasAdopted } from './adoption.ts'
 import { type Facts, fenceOf, find, finishedCount, isBound, isOnMain, ownerIn, type Step } from './facts.ts'
 import { countedRemoval } from './own-pods.ts'
 import {
@@ -46,7 +48,8 @@ function ofPod(facts: Facts, record: SiteRecord<PodRecord>): Step[] {
   const hasOwner = job ? run?.uid === job.uid : copy && ownerIn(facts.store, statefulsets, copy)
   if (hasResult(record.value)) {
     const isNeeded = hasOwner && !(hasArrived && (!pod || isFinished(pod)))
-    return isNeeded ? [] : step('forget', countedRemoval(facts, record))
+    const changes = !isNeeded && countedRemoval(facts, record)
+    return changes ? step('forget', changes) : []
   }
   // An ordinal's record stays until its successor takes it, so that a server that returns first just continues.
   const fence = fenceOf(facts, node)
@@ -72,8 +75,9 @@ function ofJob(facts: Facts, record: SiteRecord<JobRecord>): Step[] {
   const [namespace, name] = subjectOf(record)
   const job = find(facts.store, jobs, namespace, name, uid)
   const forget = [removal(record)]
-  if (job ? isDeleting(job) : facts.seen.has(uid)) return step('forget', forget)
-  if (!job) return copy && ownerIn(facts.store, cronjobs, copy) ? [] : step('forget', forget, true)
+  const cron = copy && ownerIn(facts.store, cronjobs, copy)
+  if (job ? isDeleting(job) : cron && hasAdopted(cron, uid)) return step('forget', forget)
+  if (!job) return cron ? [] : step('forget', forget, true)
   if (isJobFinished(job)) {
     const result = [amendment(record, { copy: copyOf(job) })]
     if (isOnMain(facts)) return step('forget', forget)

@@ -1,4 +1,4 @@
-/** `bun model.ts FIRST COUNT` prints the first violation. A count of 1 prints the whole history. */
+/** `bun model.ts FIRST COUNT [TEXT]` prints the first violation that contains the text. A count of 1 prints the whole history. */
 import { cronjobs, jobs, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
 import { Random } from '../../../../../../test/random/random.ts'
 import { isJobFinished } from '../../../../../control/controller/job/job.ts'
@@ -64,12 +64,17 @@ function checkRecovery(shop: ToyShop): void {
     throw new Error('something is left')
 }
 
-export function firstViolation(first: number, count: number, print?: (line: string) => void): string | undefined {
+export function firstViolation(
+  first: number,
+  count: number,
+  print?: (line: string) => void,
+  text = '',
+): string | undefined {
   for (let seed = first; seed < first + count; seed++) {
     try {
       simulate(seed, print)
     } catch (error) {
-      return `seed ${seed}: ${(error as Error).message}`
+      if (String(error).includes(text)) return `seed ${seed}: ${(error as Error).message}`
     }
   }
   return undefined
@@ -77,5 +82,5 @@ export function firstViolation(first: number, count: number, print?: (line: stri
 
 if (import.meta.main) {
   const [first = 0, count = 1] = process.argv.slice(2).map(Number)
-  console.log(firstViolation(first, count, count === 1 ? console.log : undefined) ?? 'no violation')
+  console.log(firstViolation(first, count, count === 1 ? console.log : undefined, process.argv[4]) ?? 'no violation')
 }

@@ -26,9 +26,10 @@ export class ToyShop {
   constructor(
     readonly spec: Partial<CronJobSpec> = {},
     readonly completions = 1,
+    paddingBytes = 0,
   ) {
     const labels = { [siteLabel]: 'shop', [boundSiteLabel]: 'shop' }
-    const template = { spec: { containers: [{ name: 'main' }] } }
+    const template = { spec: { containers: [{ name: 'main', image: 'x'.repeat(paddingBytes) }] } }
     this.main.create(namespaces, { metadata: { name: namespace, labels } })
     for (const name of 'ab') this.main.create(nodes, { metadata: { name, labels } })
     this.main.create(statefulsets, { metadata: { name: 'db' } })
