@@ -98,6 +98,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/silent-edge-nodes', 'Node', 'The silent neighbours that are edge nodes, separated by commas. A full peer verifies this report.'],
     ['skein.local/silent-neighbours', 'Node', 'The neighbours that respond neither on their link nor to ARP, separated by commas.'],
     ['skein.local/site-log', 'Volume', "The site whose log decides the status, and the version that the Volume shows."],
+    ['skein.local/adopted-jobs', 'CronJob', 'The last Jobs that were taken over from a cut-off site.'],
     ['skein.local/verdict', 'Node', '`dead`, `cut-off` or `lost`, while the node is [unreachable](../tasks/failover.md).'],
     ['skein.local/verdict-time', 'Node', 'When the node got its verdict.'],
     ['skein.local/volume-support', 'Node', 'Whether the node can hold `copied` and `mirrored` volumes, and its room for them.'],

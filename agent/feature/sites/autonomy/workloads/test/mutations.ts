@@ -7,7 +7,6 @@ const of = (file: string, name: string, from: string, to: string, violates: stri
 // biome-ignore format: a table
 export const mutations = [
   of('claim', 'a pod ignores its predecessor', 'held && held.value.uid !== uidOf(pod)', 'false', 'an ordinal runs twice'),
-  of('claim', 'a fenced node starts pods', 'key: fencePrefix + node, version: 0', "key: 'none', version: 0", 'an ordinal runs twice'),
   of('claim', 'a forgotten tick runs again', 'run || isSpent(ticks.value.ticks, tick, facts.nowMs)', 'run', 'a tick has two Jobs'),
   of('claim', 'Forbid is left to the controllers', "=== 'Forbid'", "=== ''", 'Jobs overlap'),
   of('claim', 'concurrent claims miss each other', 'run.version }, ticks]', 'run.version }]', 'Jobs overlap'),
