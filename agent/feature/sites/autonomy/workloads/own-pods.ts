@@ -66,6 +66,8 @@ function report(facts: Facts, record: SiteRecord<PodRecord>, local: LocalPod | u
   }
   if (!pod) return undefined
   const update = [amendment(record, { copy: copyOf(pod) })]
+  // As after a graceful shutdown, which the successor need not wait out.
+  if (!job && isFinished(pod) && !isRunning) return release([removal(record)])
   if (job && isFinished(pod)) {
     if (isRunning || isDeleting(pod)) return undefined
     if (isFinished(same(facts.main, pods, pod) ?? {})) return release(countedRemoval(facts, record))

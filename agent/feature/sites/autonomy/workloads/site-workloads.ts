@@ -50,7 +50,8 @@ export class SiteWorkloads implements PodGate {
   #generation = 0
   #granted = new Set<string>()
   #seen = new Set<string>()
-  #holds = ''
+  /** What the worker was last told about each held pod, by uid. */
+  readonly #told = new Map<string, string>()
   /** A quorum has confirmed this node's copy of the log since the agent started. */
   #isConfirmed = false
 
@@ -72,7 +73,14 @@ export class SiteWorkloads implements PodGate {
   }
 
   hold(pod: Pod, isRunning: boolean): Hold | undefined {
-    const facts = isRunning ? undefined : this.#facts(false)
+    const hold = isRunning ? undefined : this.#holdOf(pod)
+    if (hold) this.#told.set(uidOf(pod), hold.message)
+    else this.#told.delete(uidOf(pod))
+    return hold
+  }
+
+  #holdOf(pod: Pod): Hold | undefined {
+    const facts = this.#facts(false)
     if (!facts || !needsRecord(facts, pod)) return undefined
     const uid = uidOf(pod)
     if (this.#granted.has(uid) && facts.records.get<PodRecord>(`pods/${keyOf(pod)}`)?.value.uid === uid)
@@ -173,9 +181,12 @@ export class SiteWorkloads implements PodGate {
   /** Only after a change, because each woken pod wakes the reconciler. */
   #wakeHeld(): void {
     const { worker } = this.#options.podGates
-    const waiting = worker?.localPods()?.flatMap(({ pod, isRunning }) => (pod && !isRunning ? [pod] : [])) ?? []
-    const holds = JSON.stringify(waiting.map((pod) => [uidOf(pod), this.hold(pod, false)]))
-    if (holds !== this.#holds) worker?.wakeHeld()
-    this.#holds = holds
+    const local = new Map(worker?.localPods()?.map(({ uid, pod }) => [uid, pod]))
+    const outdated = [...this.#told].filter(([uid, message]) => {
+      const pod = local.get(uid)
+      return !pod || this.#holdOf(pod)?.message !== message
+    })
+    for (const [uid] of outdated) this.#told.delete(uid)
+    if (outdated.length > 0) worker?.wakeHeld()
   }
 }

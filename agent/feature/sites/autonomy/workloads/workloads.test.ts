@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { verdictAnnotation } from '../../../../../api/object/site.ts'
 import { jobs, namespaces, nodes, pods } from '../../../../../api/schema/generated/resources.ts'
-import { Records } from '../../../../../mesh/site-log/records.ts'
+import { type RecordChange, Records } from '../../../../../mesh/site-log/records.ts'
 import stored from '../../../../../test/fixtures/site-workloads-1.json'
 import { withMetadata } from '../../../../control/object/meta.ts'
 import { claim } from './claim.ts'
@@ -114,4 +114,44 @@ test.each([
   const changes = claim(b.facts, main.all(pods)[0]!, false)
   shop.setFence(shop.nodes[index], isFenced)
   expect(typeof changes === 'string' || shop.commit(changes)).toBe(false)
+})
+
+test("of two concurrent claims for a CronJob's pods, the second fails", () => {
+  const { shop, a, main } = settled()
+  shop.nowMs += 60_000
+  main.control()
+  a.catchUp()
+  const claimOf = () => claim(a.facts, main.all(pods).at(-1)!, false) as RecordChange[]
+  shop.commit(claimOf())
+  const ofFirstJob = claimOf()
+  shop.nowMs += 60_000
+  main.control()
+  a.catchUp()
+  expect([shop.commit(claimOf()), shop.commit(ofFirstJob)]).toEqual([true, false])
+})
+
+test('an adopted Job that main deletes does not come back', () => {
+  const { shop, a, b, main } = settled()
+  a.follow()
+  b.isOn = false
+  shop.nowMs += 60_000
+  shop.settle()
+  while (!main.all(jobs)[0] && b.reconcile());
+  main.remove(jobs, main.all(jobs)[0]!)
+  b.catchUp()
+  while (b.reconcile());
+  expect([main.all(jobs), shop.records.list('jobs/')]).toEqual([[], []])
+})
+
+test("a Job's running pod takes the place of main's pod that has not started", () => {
+  const { shop, a, b, main } = settled()
+  shop.nowMs += 60_000
+  main.control()
+  for (const node of shop.nodes) node.catchUp()
+  a.follow()
+  a.finishJobs = () => {}
+  b.isOn = false
+  shop.settle()
+  while (b.reconcile());
+  expect(main.all(pods).map(({ spec }) => spec!.nodeName)).toEqual(['a', 'a'])
 })
