@@ -282,7 +282,6 @@ export class PodWorker {
     if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
       this.memory.volumes.retryAtMs = this.#refreshAtMs = 0
     }
-    this.#askGates()
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
@@ -305,14 +304,10 @@ export class PodWorker {
     if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000), plan.wakeAtMs === undefined)
   }
 
-  #askGates(): void {
-    const { podGates } = this.#parts
+  #plan() {
+    const { clock, podGates } = this.#parts
     this.memory.hold = this.claim && podGates?.hold(this.pod, this.isRunning!)
     podGates?.podsChanged()
-  }
-
-  #plan() {
-    const { clock } = this.#parts
     return planPod({
       pod: this.#resizer.sized,
       gone: this.#gone,
