@@ -1,6 +1,5 @@
 import type { Client } from '../../api/client/client.ts'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
-import type { ClusterView } from '../../api/resource/definition.ts'
 import { configmaps, deployments, jobs, pods, replicasets, secrets } from '../../api/schema/generated/resources.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
@@ -14,7 +13,7 @@ import { ttlAfterFinishedController } from './controller/job/ttl.ts'
 import { type BranchScope, branchNodeControllers, branchVerdictsWritten } from './controller/node/branch-controllers.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import { replicaSetController } from './controller/replicaset/controller.ts'
-import { statefulSetController } from './controller/statefulset/controller.ts'
+import { type PodOnMain, statefulSetController } from './controller/statefulset/controller.ts'
 import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
 import { Controller } from './controller-runtime/controller.ts'
 import { Informers } from './controller-runtime/informers.ts'
@@ -24,8 +23,7 @@ import { branchVolumeCopier } from './volume-state/copies.ts'
 export interface BranchControlOptions extends BranchScope {
   /** A client of the branch's API. */
   client: Client
-  /** The last known state of main. */
-  main?: ClusterView
+  podOnMain?: PodOnMain
   clock: Clock
   log: Logger
   siteLogs?: ControlContext['siteLogs']
@@ -80,7 +78,7 @@ export function startBranchControl(options: BranchControlOptions): Control {
     await branchVerdictsWritten(context, options, stopping.signal)
     stopping.signal.throwIfAborted()
     const controllers = workloadControllers.map((define) => new Controller(context, define(context)))
-    controllers.push(new Controller(context, statefulSetController(context, options.main)))
+    controllers.push(new Controller(context, statefulSetController(context, options.podOnMain)))
     await run([new Scheduler(context), new QuotaUsage(context, counted), ...controllers])
     stopping.signal.throwIfAborted()
     if (options.volumeControllers) await run([options.volumeControllers(context)])

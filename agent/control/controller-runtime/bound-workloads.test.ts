@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { boundSiteLabel, siteLabel } from '../../../api/object/site.ts'
 import { cronjobs, jobs, namespaces, nodes, pods, statefulsets } from '../../../api/schema/generated/resources.ts'
-import { sleep } from '../../../mesh/branch/test/sleep.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { MemorySiteLogs } from '../../framework/test/memory-site-logs.ts'
 import { startBranchControl } from '../branch-control.ts'
@@ -13,6 +12,7 @@ let cluster: SimulatedCluster
 let heardMs: number | undefined
 const labels = { [siteLabel]: 'shop', [boundSiteLabel]: 'shop' }
 const containers = [{ name: 'main', image: 'first' }]
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const jobCount = () => cluster.api.registry.view().list(jobs).length
 
 beforeEach(async () => {
@@ -55,14 +55,14 @@ test('a branch replaces a pod at its revision, does not scale down or roll out, 
   await sets.create({ metadata: { name: 'db' }, spec: { replicas: 2, selector: { matchLabels: labels }, template } })
   await sleep(10_000)
   await cluster.control.stop()
-  const onMain = view.get(pods, 'shop', 'db-0')
+  const onMain = await client.resource(pods, 'shop').get('db-0')
   await sets.patch(
     'db',
     { spec: { replicas: 1, template: { spec: { containers: [{ name: 'main', image: 'second' }] } } } },
     { type: 'merge' },
   )
   await client.resource(pods, 'shop').delete('db-0')
-  const [siteLogs, main] = [new MemorySiteLogs('shop', 'node-0'), { ...view, get: () => onMain }]
+  const siteLogs = new MemorySiteLogs('shop', 'node-0')
   cluster.control = startBranchControl({
     client,
     clock,
@@ -70,7 +70,7 @@ test('a branch replaces a pod at its revision, does not scale down or roll out, 
     site: 'shop',
     members: () => new Set(['node-0']),
     siteLogs,
-    main,
+    podOnMain: () => onMain,
   })
   await sleep(12 * 60_000)
   for (const name of ['db-0', 'db-1']) expect(view.get(pods, 'shop', name)?.object.spec).toMatchObject({ containers })

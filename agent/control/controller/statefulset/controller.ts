@@ -1,7 +1,6 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
-import type { ClusterView } from '../../../../api/resource/definition.ts'
 import {
   controllerrevisions,
   persistentvolumeclaims,
@@ -24,10 +23,12 @@ import { labelPredicate } from '../../object/selector.ts'
 import { ordinalOf, revisionNameOf } from './identity.ts'
 import { planStatefulSet, type Step } from './statefulset.ts'
 
+/** On a branch: reads the last known state of main. */
+export type PodOnMain = (namespace: string, name: string) => Pod | undefined
+
 interface Scope {
   context: ControlContext
-  /** On a branch: the last known state of main. */
-  main: ClusterView | undefined
+  podOnMain: PodOnMain | undefined
   sets: Informer<StatefulSet>
   pods: OwnedPods
   claims: Informer<PersistentVolumeClaim>
@@ -35,11 +36,11 @@ interface Scope {
 }
 
 /** Source: k8s.io/kubernetes/pkg/controller/statefulset/stateful_set.go. */
-export function statefulSetController(context: ControlContext, main?: ClusterView): ControllerDefinition {
+export function statefulSetController(context: ControlContext, podOnMain?: PodOnMain): ControllerDefinition {
   const { informers } = context
   const scope: Scope = {
     context,
-    main,
+    podOnMain,
     sets: informers.of(statefulsets),
     pods: new OwnedPods(informers),
     claims: informers.of(persistentvolumeclaims),
@@ -90,7 +91,7 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   if (!revisions) return 1
   const { currentRevision, updateRevision } = revisions
   const revisionOnMain = (name: string) => {
-    const pod = scope.main?.get(podsRef, namespace, name)?.object as Pod | undefined
+    const pod = scope.podOnMain?.(namespace, name)
     return pod && history.find((revision) => nameOf(revision) === revisionNameOf(pod))
   }
   const plan = planStatefulSet({

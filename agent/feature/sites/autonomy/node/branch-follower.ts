@@ -1,7 +1,7 @@
 import type { SiteSwitch } from '../../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { verdictOf } from '../../../../../api/object/site.ts'
-import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { nodes, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { BranchHooks, Opening } from '../../../../../mesh/branch/options.ts'
 import type { Clock } from '../../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
@@ -11,6 +11,7 @@ import type { Control } from '../../../../control/control.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import { branchGate } from '../api/gate.ts'
+import { find } from '../workloads/facts.ts'
 import { hasEndpointsOf, haveReported } from './handover.ts'
 import { pollUntil } from './poll.ts'
 
@@ -136,7 +137,7 @@ export class BranchFollower implements BranchHooks {
     if (opening.signal.aborted) return undefined
     const main = this.#options.localApi.registry.view()
     return startBranchControl({
-      main,
+      podOnMain: (namespace, name) => find(main, pods, namespace, name),
       client: api.client('system:control'),
       clock,
       log,
