@@ -65,7 +65,9 @@ export class ToyShop {
     const run = this.runs.get(name) ?? { uid, pods: 0 }
     this.runs.set(name, run)
     if (run.uid !== uid) throw new Error('a tick has two Jobs')
-    if (++run.pods > this.completions && this.isUnharmed) throw new Error('a Job repeats its work')
+    // If main replaces a Job just as a branch starts it, the Job is adopted and retries its deleted pod.
+    const isReplaced = this.spec.concurrencyPolicy === 'Replace' && !name.endsWith(`-${this.nowMs / 60_000}`)
+    if (++run.pods > this.completions && this.isUnharmed && !isReplaced) throw new Error('a Job repeats its work')
     const overlaps = this.running.some((other) => isOfJob(other) && controllerOf(other)!.uid !== uid)
     if (overlaps && this.spec.concurrencyPolicy === 'Forbid') throw new Error('Jobs overlap')
   }
