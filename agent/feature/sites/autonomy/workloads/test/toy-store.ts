@@ -47,7 +47,7 @@ export class ToyStore implements View {
   put<T extends KubernetesObject>(ref: ResourceRef<T>, object: T): T {
     this.revision++
     this.#of(ref).set(nameOf(object), object)
-    const { deletionGracePeriodSeconds, finalizers } = object.metadata!
+    const { deletionGracePeriodSeconds, finalizers } = (object as Pod).metadata!
     if (deletionGracePeriodSeconds === 0 && !finalizers?.length) this.remove(ref, object)
     return object
   }
