@@ -1,4 +1,4 @@
-import { routerArbiter } from '../pair/arbiter.ts'
+import { type Claim, routerArbiter } from '../pair/arbiter.ts'
 import { claimablePairing, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
@@ -28,6 +28,8 @@ export class VoteController {
   #contact: { atMs: number; cause: ForkCause } | undefined
   #awaitedIndex = 0
   #isClaiming = false
+  /** For the pairing that this node was last in. */
+  #lastClaim: Claim | undefined
 
   constructor(options: SiteLogOptions, replica: Replica, id: NodeId, fork: (cause: ForkCause) => void) {
     this.#options = options
@@ -60,8 +62,15 @@ export class VoteController {
     const isStuck = status.role === 'leader' && status.commit < this.#awaitedIndex
     if (!isStuck) this.#awaitedIndex = status.stable
     if (status.leader !== null && !isStuck) this.#ledMs = this.#options.clock.monotonicMs()
-    else if (!isLeaving) void this.#claim(status)
-    if (status.role === 'leader' && !status.isChangingConfiguration) this.#chooseVoters(status, isLeaving)
+    const claim = this.#claimFor(status)
+    // A node that is stopping, or whose own disk hangs, would waste the only grant.
+    if (claim && !isLeaving && status.stable === status.last.index) void this.#claim(claim)
+    this.#lastClaim = claim ?? this.#lastClaim
+    if (status.role !== 'leader' || status.isChangingConfiguration) return
+    // Uses up a pairing that has ended. Otherwise an older copy of the partner's disk could still claim it.
+    if (!claim && this.#lastClaim) void this.#ask(this.#lastClaim)
+    this.#lastClaim = claim
+    this.#chooseVoters(status, isLeaving)
   }
 
   #chooseVoters(status: RaftStatus, isLeaving: boolean): void {
@@ -97,20 +106,36 @@ export class VoteController {
     return [{ id: this.#id, silentForMs: 0, isReady: true, isLeaving, weight: weightOf(self) }, ...others]
   }
 
-  async #claim({ configuration }: RaftStatus): Promise<void> {
-    const { self, arbiter, weightOf, clock, log } = this.#options
+  #claimFor({ configuration }: RaftStatus): Claim | undefined {
     const pairing = claimablePairing(configuration, this.#id)
-    if (pairing === undefined || this.#isClaiming) return
     const partner = votersOf(configuration).find((id) => id !== this.#id)!
-    if (clock.monotonicMs() - this.#ledMs < claimAfterMs * (weightOf(self) < weightOf(nameOf(partner)) ? 2 : 1)) return
+    return pairing && { pairing, claimant: this.#id, partner, contactMs: this.#contact?.atMs }
+  }
+
+  async #claim(claim: Claim): Promise<void> {
+    const { self, weightOf, clock, log } = this.#options
+    const { pairing, partner } = claim
+    const node = nameOf(partner)
+    const waitMs = claimAfterMs * (weightOf(self) < weightOf(node) ? 2 : 1)
+    if (this.#isClaiming || clock.monotonicMs() - this.#ledMs < waitMs) return
+    const isRouter = pairing.arbiter === routerArbiter
+    // A partner that has lost its file responds to ARP, but can never vote in this pairing again.
+    const isPartnerGone = isRouter && (this.present(node)?.from ?? partner) !== partner
     this.#isClaiming = true
-    const isGranted = await arbiter(pairing.arbiter)
-      ?.claim({ pairing, claimant: this.#id, partner, contactMs: this.#contact?.atMs })
-      .catch(({ message }: Error) => log.debug('the arbiter does not respond', { error: message }))
+    const isGranted = isPartnerGone || (await this.#ask(claim))
     this.#isClaiming = false
     if (!isGranted) return
-    log.warn('continuing the site log without the other server', { node: nameOf(partner), arbiter: pairing.arbiter })
-    if (pairing.arbiter === routerArbiter) this.#fork(this.#contact?.cause ?? 'follower')
+    log.warn('continuing the site log without the other server', { node, arbiter: pairing.arbiter })
+    this.#lastClaim = undefined
+    if (isRouter) this.#fork(this.#contact?.cause ?? 'follower')
     else this.#replica.input((raft) => raft.takeOver(pairing))
+  }
+
+  async #ask(claim: Claim): Promise<boolean> {
+    const { arbiter, log } = this.#options
+    const isGranted = await arbiter(claim.pairing.arbiter)
+      ?.claim(claim)
+      .catch(({ message }: Error) => log.debug('the arbiter does not respond', { error: message }))
+    return isGranted === true
   }
 }
