@@ -33,11 +33,12 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   // Before the containers' file systems are unmounted, because that flushes the disk.
   server.disk?.shutDown()
   await unmountBelow([server.dataDirectory, state])
+  // Other mount namespaces may have inherited the containers' mounts, which hold the disk until their directories are gone.
+  for (const directory of [state, guard]) rmSync(directory, { recursive: true, force: true })
   await detachLoopsBelow(server.dataDirectory)
   if (isUnlocked) await output(['umount', '-l', server.dataDirectory])
   await server.disk?.remount()
   for (const name of new Set(podNamespaces)) await run(['ip', 'netns', 'delete', name])
-  for (const directory of [state, guard]) rmSync(directory, { recursive: true, force: true })
   // A real disk keeps the folder, with its stale sockets and the reserve for a full disk.
   if (!server.disk) rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })
   removeCgroups(cgroupRoot)
