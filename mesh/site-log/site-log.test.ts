@@ -105,6 +105,22 @@ pair('a damaged or outdated file is replaced from the other server', async (site
   }
 })
 
+pair('a server with a full disk leaves the grant to its partner, and keeps reporting the error', async (site, a, b) => {
+  site.setLine(false)
+  a.disk.isFull = true
+  await put(b, 'second')
+  for (let count = 0; count < 200; count++) {
+    await sleep(100)
+    expect(a.log!.status.error).toContain('ENOSPC')
+  }
+  site.setLine(true)
+  await sleep(10_000)
+  expect(await put(b, 'third')).toBe('stored')
+  a.disk.isFull = false
+  await site.settled()
+  expect(await read(a)).toBe('third')
+})
+
 pair('a later generation ends the log on all servers', async (_site, a, b) => {
   await a.log!.follow(2, undefined)
   await sleep(5000)

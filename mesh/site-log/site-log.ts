@@ -184,6 +184,8 @@ export class SiteLog {
       await this.#open.replica.stop()
       if (this.#isStopped) return
       const file = await openFile(this.#options)
+      // A node that still cannot write must stay out, or it could use up the grant that its partner needs.
+      if (this.#failure) await file.rewrite(file.stored)
       const isSuperseded = compareHistories(this.#latest, file.stored) > 0
       const next = isSuperseded ? emptyLog({ ...file.stored, ...this.#latest }) : replacementOf?.(file.stored)
       const opened = next ? await LogFile.create(this.#options.disk, next) : file
