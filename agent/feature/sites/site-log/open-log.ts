@@ -9,15 +9,10 @@ import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
 import { serversOf } from './site-facts.ts'
 
-/** Connects a site log to this node's disk and neighbours. */
-export async function openLog(
-  node: Needs,
-  site: string,
-  registrations: Registrations,
-  changed: () => void,
-): Promise<SiteLog> {
+/** Call it once. Neighbours keep their connections when this node opens another log. */
+export function openChannel(node: Needs): Channel {
   const streams = tunnelTransport(node.mesh.tunnels, 'site-log/1')
-  const transport = new Channel({
+  return new Channel({
     listen: streams.listen,
     async connect(name, timeoutMs) {
       const key = node.cluster.membership.nodeNamed(name)?.key
@@ -25,6 +20,16 @@ export async function openLog(
       return streams.connect(key, timeoutMs)
     },
   })
+}
+
+/** Connects a site log to this node's disk and neighbours. */
+export async function openLog(
+  node: Needs,
+  site: string,
+  transport: Channel,
+  registrations: Registrations,
+  changed: () => void,
+): Promise<SiteLog> {
   const guard = GuardFiles.of(node.directory)
   const log: SiteLog = await SiteLog.open({
     site,

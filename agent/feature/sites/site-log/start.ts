@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import type { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -34,6 +35,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
   const registrations = new Registrations(cluster.store, mesh.links.self)
   const { known } = registrations
   let own: SiteLog | undefined
+  let channel: Channel | undefined
   let openError: string | undefined
   let obstacle: string | undefined
   let workedMs = performance.now()
@@ -50,7 +52,9 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
       const isWanted =
         site !== undefined && (known.has(site) || (bound.has(site) && cluster.levels.has(siteLogUse.level)))
       if (isWanted && !own) {
-        own = await (await import('./open-log.ts')).openLog(node, site, registrations, changed)
+        const { openChannel, openLog } = await import('./open-log.ts')
+        channel ??= openChannel(node)
+        own = await openLog(node, site, channel, registrations, changed)
         changed()
       }
       openError = undefined
@@ -153,7 +157,11 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     admin: [
       handle(takeoverCall, async ({ isDryRun }) => {
         const replica = own
-        if (!replica?.status.hasLog)
+        if (replica?.status.hasLog === false)
+          throw new AdminRefusal(
+            "this server has no copy of its site's log: run the command on another server of the site. If the others are lost, remove them with skein node remove --force, and this server begins a new log",
+          )
+        if (!replica)
           throw new AdminRefusal(
             'this node has no site log: run the command on a server of the site, or name one with --node',
           )
