@@ -39,6 +39,7 @@ export class NeighbourMonitor {
   #neighbours: readonly Neighbour[] = []
   #prober: Prober | undefined
   #error: string | undefined
+  #waitsAfterBoot = true
 
   constructor(options: MonitorOptions) {
     this.#options = options
@@ -52,6 +53,11 @@ export class NeighbourMonitor {
     this.#options.report(this.#watch.silent)
     // A round that is under way gets its whole time.
     if ([...this.#unlinked.keys()].some((name) => !before.has(name))) this.#rounds.wakeAfter(this.#prober ? roundMs : 0)
+  }
+
+  /** Lets a host that has just booted report its neighbours. */
+  endBootWait(): void {
+    this.#waitsAfterBoot = false
   }
 
   hasOutlived(name: string, contactMs: number): boolean {
@@ -92,7 +98,7 @@ export class NeighbourMonitor {
     const unlinked = this.#unlinked
     const results = this.#prober?.collect().filter(({ name }) => unlinked.has(name)) ?? []
     const before = this.#watch.silent
-    const nextMs = this.#watch.round(results, performance.now(), uptime() * 1000)
+    const nextMs = this.#watch.round(results, performance.now(), this.#waitsAfterBoot ? uptime() * 1000 : Infinity)
     const { silent } = this.#watch
     for (const node of silent)
       if (!before.includes(node)) log.info('a neighbour does not respond on the local network', { node })

@@ -55,6 +55,10 @@ export class Prober {
     }))
   }
 
+  hasAddress(text: string): boolean {
+    return this.#netlink.addresses().some(({ address }) => formatAddress(address) === text)
+  }
+
   close(): void {
     for (const { fd } of this.#sockets.values()) closeDescriptor(fd)
     this.#netlink.close()

@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
 import { bindingLabels } from '../../../../api/object/site.ts'
 import { volumeDriver } from '../../../../api/object/volume-kind.ts'
+import { localPathProvisioner, provisionedByAnnotation } from '../../../control/object/volume-match.ts'
 import { guardedPod } from './guarded-pods.ts'
 
 test.each([
@@ -8,6 +9,7 @@ test.each([
   ['shop', 'ReplicaSet', 'copied', 'manual', undefined],
   ['shop', 'ReplicaSet', 'mirrored', 'auto', undefined],
   ['shop', 'StatefulSet', 'mirrored', 'auto', []],
+  ['shop', 'StatefulSet', 'local-path', '', undefined],
   ['other', 'StatefulSet', 'copied', 'auto', undefined],
 ])('the guarded volumes of a pod: site %s, %s, %s, %s', (site, kind, mode, failover, volumes) => {
   const objects: Record<string, object> = {
@@ -16,6 +18,10 @@ test.each([
     'persistentvolumes//pv': { spec: { csi: { driver: volumeDriver, volumeHandle: 'handle' } } },
     'volumes//handle': { spec: { mode, policy: { failover } } },
   }
+  if (mode === 'local-path')
+    objects['persistentvolumes//pv'] = {
+      metadata: { annotations: { [provisionedByAnnotation]: localPathProvisioner } },
+    }
   const get = ({ resource }: { resource: string }, ...key: string[]) => ({
     object: objects[[resource, ...key].join('/')],
   })

@@ -1,3 +1,4 @@
+import { formatAddress } from '../../../network/address/address.ts'
 import { RouteNetlink } from '../../../network/netlink/route.ts'
 import { planProbes } from '../failover/index.ts'
 import type { Hosts } from './protocol/lease.ts'
@@ -6,7 +7,12 @@ const recheckMs = 60_000
 
 /** Leaves out the neighbours that ARP cannot reach, such as those behind a router. They neither fence this server nor are missed by it. */
 export class OnLinkHosts {
-  #last: { all: Hosts; onLink: Hosts; atMs: number } | undefined
+  #last: { all: Hosts; onLink: Hosts; own: Hosts; atMs: number } | undefined
+
+  /** For each host of the last result, this server's address on their network. */
+  get ownAddresses(): Hosts | undefined {
+    return this.#last?.own
+  }
 
   of(all: Hosts): Hosts {
     const [last, atMs] = [this.#last, performance.now()]
@@ -14,8 +20,13 @@ export class OnLinkHosts {
     const netlink = new RouteNetlink()
     try {
       const host = { links: netlink.links(), routes: netlink.routes(), addresses: netlink.addresses() }
-      const onLink = Object.fromEntries(Object.entries(all).filter(([, address]) => planProbes(address, [], host)))
-      this.#last = { all, onLink, atMs }
+      const onLink: Record<string, string> = {}
+      const own: Record<string, string> = {}
+      for (const [name, address] of Object.entries(all)) {
+        const plan = planProbes(address, [], host)
+        if (plan) [onLink[name], own[name]] = [address, formatAddress(plan.neighbour.own.address)]
+      }
+      this.#last = { all, onLink, own, atMs }
       return onLink
     } finally {
       netlink.close()

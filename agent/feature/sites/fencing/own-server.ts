@@ -15,6 +15,7 @@ interface OwnServerOptions {
   found(): GuardedPod[]
   isBound(pod: GuardedPod): boolean
   hosts(): Hosts | undefined
+  ownAddresses(): Hosts | undefined
   log: Logger
 }
 
@@ -71,8 +72,9 @@ export class OwnServer implements GuardedServer {
       killPod(freezer)
       thawPod(freezer)
     }
-    this.#options.files.writeOrder(order)
-    this.order = order
+    const next = { ...order, ownAddresses: this.#options.ownAddresses() ?? this.order?.ownAddresses }
+    this.#options.files.writeOrder(next)
+    this.order = next
     this.keepGuard()
   }
 

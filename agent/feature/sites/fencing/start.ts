@@ -20,7 +20,7 @@ import { OnLinkHosts } from './hosts.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import { Fencer } from './protocol/fencer.ts'
-import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
+import { type FencingLog, type GuardedPod, isReplaced, isSoleVoter } from './protocol/records.ts'
 import type { FencingStatus } from './status.ts'
 import { guardFailing, podsFenced } from './warnings.ts'
 
@@ -71,6 +71,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     watchdog: hostWatchdog(node.options.worker.cgroupRoot),
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
     isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
+    ownAddresses: () => onLink.ownAddresses,
     hosts() {
       const servers = neighbours?.status.filter(({ name }) => isServer(name))
       return servers && onLink.of(Object.fromEntries(servers.map(({ name, address }) => [name, address])))
@@ -110,10 +111,15 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     retry: recheckMs,
   })
   const fencer = new Fencer(nodeName)
+  let lastFork = siteLogs.own?.status.fork
   const reporter = new Reconciler({
     async reconcile() {
       const current = fencingLog()
       if (!current) return undefined
+      const { status } = current.own
+      // Whoever takes over has declared that the other servers are off, and not still booting.
+      if (status.fork > (lastFork ?? status.fork) && isSoleVoter(status, nodeName)) neighbours?.endBootWait()
+      if (neighbours) lastFork = status.fork
       const changes = fencer.changes(current.own, (name) => neighbours?.silenceOf(name), performance.now())
       if (changes.length === 0) return recheckMs
       await current.client.commit(changes)

@@ -11,8 +11,9 @@ import { keyOf, uidOf } from '../../../../control/object/meta.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Hold, LocalPod, PodGate, PodGates } from '../../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
+import { isPinned } from '../../fencing/index.ts'
 import { claim } from './claim.ts'
-import { type Facts, find, isBound, needsRecord, type Step } from './facts.ts'
+import { type Facts, find, isBound, isOfJob, needsRecord, type Step } from './facts.ts'
 import { plan, seenNow } from './plan.ts'
 import type { PodRecord } from './records.ts'
 import { takeStoreStep } from './store-steps.ts'
@@ -83,9 +84,11 @@ export class SiteWorkloads implements PodGate {
     const facts = this.#facts(false)
     if (!facts || !needsRecord(facts, pod)) return undefined
     const uid = uidOf(pod)
-    if (this.#granted.has(uid) && facts.records.get<PodRecord>(`pods/${keyOf(pod)}`)?.value.uid === uid)
-      return undefined
-    const verdict = this.#options.siteLogs.own?.status.leader
+    const hasQuorum = this.#options.siteLogs.own?.status.leader !== undefined
+    // Even an outdated record is enough for a pod that no other server can replace.
+    const isGranted = this.#granted.has(uid) || (!hasQuorum && !isOfJob(pod) && isPinned(pod, facts.store))
+    if (isGranted && facts.records.get<PodRecord>(`pods/${keyOf(pod)}`)?.value.uid === uid) return undefined
+    const verdict = hasQuorum
       ? claim(facts, pod, false)
       : `the log of site ${facts.site} has no quorum: start the site's other servers, or see skein site takeover`
     if (typeof verdict === 'string') return { reason: 'WaitingForSiteLog', message: verdict }

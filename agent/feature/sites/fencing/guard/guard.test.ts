@@ -67,6 +67,14 @@ scene("the partner's own ARP requests prove nothing", async (host) => {
   expect(host.server.frozen).toEqual([host.pod])
 })
 
+scene('replies to a new address prove nothing, because the partner listens for the old address', async (host) => {
+  host.network.sh('ip address del 192.168.7.2/24 dev eth0')
+  host.network.sh('ip address add 192.168.7.9/24 dev eth0')
+  instruct(host, 8000)
+  await untilTick(host, uptimeMs() + 9000)
+  expect(host.server.frozen).toEqual([host.pod])
+})
+
 scene('an exempt pod runs without its partner, and a terminated guard freezes it', async (host) => {
   host.partner.sh('ip link set eth0 down')
   const thaw = await freeze([{ ...host.pod, pauseProbes: () => () => {} }], 60_000)

@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
 import { Prober } from '../../failover/index.ts'
+import type { Order } from '../protocol/confirmation.ts'
 import { expiredLease, type Hosts, type Lease, mayRun, withAnswer, withConfirmation } from '../protocol/lease.ts'
 import { GuardFiles, uptimeMs } from './files.ts'
 import { freezePod, killPod, thawPod } from './freezer.ts'
@@ -31,7 +32,7 @@ export async function runGuard(directory: string, watchdogPath?: string): Promis
     const atMs = uptimeMs()
     const { isExempt, order } = files
     const guarded = (order?.pods ?? []).map(({ freezer }) => freezer)
-    if (order) lease = probes.extend(withConfirmation(lease, isExempt ? atMs : order.confirmedMs), order.hosts, atMs)
+    if (order) lease = probes.extend(withConfirmation(lease, isExempt ? atMs : order.confirmedMs), order, atMs)
     const isLeaving = leaveMs !== undefined && (atMs >= leaveMs || !guarded.some(hasProcesses))
     const stopped = isLeaving || !mayRun(lease, order?.hosts, uptimeMs()) ? guarded : []
     if (order?.isFinal) stopped.forEach(killPod)
@@ -67,11 +68,12 @@ class HostProbes {
   #prober: Prober | undefined
   #askedMs = 0
 
-  extend(lease: Lease, hosts: Hosts | undefined, nowMs: number): Lease {
+  extend(lease: Lease, { hosts, ownAddresses = {} }: Order, nowMs: number): Lease {
     let extended = lease
     for (const { name, hasResponded } of this.#prober?.collect({ repliesOnly: true }) ?? [])
       if (hasResponded) extended = withAnswer(extended, name, this.#askedMs)
-    if (hosts && nowMs - lease.confirmedMs >= probeAfterMs && mayRun(extended, hosts, nowMs)) this.#ask(hosts, nowMs)
+    if (hosts && nowMs - lease.confirmedMs >= probeAfterMs && mayRun(extended, hosts, nowMs))
+      this.#ask(hosts, ownAddresses, nowMs)
     else {
       this.#prober?.close()
       this.#prober = undefined
@@ -79,11 +81,12 @@ class HostProbes {
     return extended
   }
 
-  #ask(hosts: Hosts, nowMs: number): void {
+  #ask(hosts: Hosts, ownAddresses: Hosts, nowMs: number): void {
     try {
       this.#askedMs = nowMs
       this.#prober ??= new Prober()
-      this.#prober.ask(new Map(Object.entries(hosts)), [])
+      const isKnownTo = (name: string): boolean => !ownAddresses[name] || this.#prober!.hasAddress(ownAddresses[name])
+      this.#prober.ask(new Map(Object.entries(hosts).filter(([name]) => isKnownTo(name))), [])
     } catch {
       // A request that cannot be sent gets no reply.
     }

@@ -8,6 +8,8 @@ export interface Order {
   pods: GuardedPod[]
   confirmedMs: number
   hosts?: Hosts | undefined
+  /** The address at which each host listens for this server. Without it, a host that replies can still report silence. */
+  ownAddresses?: Hosts | undefined
   /** No agent will confirm the pods again, so they are killed instead of frozen. */
   isFinal?: boolean
 }

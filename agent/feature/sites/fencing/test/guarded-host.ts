@@ -7,6 +7,7 @@ import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { join as connect, Namespace } from '../../../../network/test/namespace.ts'
 import { GuardFiles } from '../guard/files.ts'
 import { killPod, thawPod } from '../guard/freezer.ts'
+import { OnLinkHosts } from '../hosts.ts'
 import { OwnServer } from '../own-server.ts'
 import type { GuardedPod } from '../protocol/records.ts'
 import { uninstallAfterPods } from '../uninstall.ts'
@@ -38,7 +39,14 @@ export class GuardedHost {
     const freezer = join(this.#cgroup, hierarchy.endsWith('freezer') ? 'freezer.state' : 'cgroup.freeze')
     this.pod = { uid: 'first', name: 'shop/db-0', freezer, isOrdinal: true, volumes: [] }
     const { files, watchdog } = this
-    const sources = { found: () => [this.pod], isBound: () => true, hosts: () => hosts }
+    const onLink = new OnLinkHosts()
+    this.network.enter(() => onLink.of(hosts))
+    const sources = {
+      found: () => [this.pod],
+      isBound: () => true,
+      hosts: () => hosts,
+      ownAddresses: () => onLink.ownAddresses,
+    }
     this.server = new OwnServer({ name: 'a', files, watchdog, ...sources, log: silentLogger })
     const ensure = this.server.launcher.ensure.bind(this.server.launcher)
     this.server.launcher.ensure = () => this.network.enter(ensure)

@@ -6,6 +6,7 @@ import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
+import { isLocalPath } from '../../../../control/object/volume-match.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
@@ -17,10 +18,11 @@ export function survivorOutcome(pod: Pod, scenario: Scenario): Outcome {
   const { facts, failure } = scenario
   const namespace = namespaceOf(pod)
   const volumes = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
+  const isPinned = storageOf(pod, facts).some(({ bound }) => bound && isLocalPath(bound))
   const isGuarded =
     usesSiteLog(namespace, scenario) &&
     !isEdgeNode(nodeNamed(facts, pod.spec?.nodeName)) &&
-    (controllerOf(pod)?.kind === 'StatefulSet' ||
+    ((controllerOf(pod)?.kind === 'StatefulSet' && !isPinned) ||
       volumes.some(({ spec }) => spec.mode === 'copied' && spec.policy.failover === 'auto'))
   const frozen = isGuarded && quorumObstacle(namespace, scenario, 'its pods are frozen')
   if (frozen) return frozen
