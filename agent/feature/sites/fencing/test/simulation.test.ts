@@ -3,6 +3,7 @@ import { failureOf } from '../../../../../test/lab/failure.ts'
 import { NeighbourWatch } from '../../failover/neighbour-watch.ts'
 import * as lease from '../protocol/lease.ts'
 import * as records from '../protocol/records.ts'
+import { ModelSite } from './model-site.ts'
 import { type Omission, simulate } from './simulation.ts'
 
 afterEach(() => void mock.restore())
@@ -10,7 +11,7 @@ afterEach(() => void mock.restore())
 /** Each case starts at a seed that is known to fail, and searches on from there. */
 async function expectTwoWriters(firstSeed: number, omits?: Omission) {
   const run = async () => {
-    for (let seed = firstSeed; seed < firstSeed + 1000; seed++) await simulate(seed, omits)
+    for (let seed = firstSeed; seed < firstSeed + 1000; seed++) await simulate(seed, omits, ModelSite)
   }
   const failure = String(await failureOf(run()))
   expect(failure).toContain('writes after it was replaced')
@@ -23,18 +24,18 @@ test('a replaced pod never writes, the site recovers, and stopping the agents fr
 }, 120_000)
 
 test.each<[Omission, number]>([
-  ['precondition', 54],
-  ['withdrawal', 15],
-  ['replies only', 57],
-  ['barrier', 3],
-  ['early time', 69],
-  ['clock rate', 14],
+  ['precondition', 86],
+  ['withdrawal', 51],
+  ['replies only', 63],
+  ['barrier', 6],
+  ['early time', 94],
+  ['clock rate', 23],
 ])('the simulation notices the lack of a safeguard: %s', (omits, seed) => expectTwoWriters(seed, omits), 300_000)
 
 const { silenceOf } = NeighbourWatch.prototype
 test.each<[string, number, () => unknown]>([
   ['a replaced pod is thawed', 4, () => spyOn(records, 'isReplaced').mockReturnValue(false)],
-  ['one report fences one of three servers', 6, () => spyOn(lease, 'reportsNeeded').mockReturnValue(1)],
+  ['one report fences one of three servers', 91, () => spyOn(lease, 'reportsNeeded').mockReturnValue(1)],
   [
     'an ARP reply revives an expired lease',
     43,
@@ -46,7 +47,7 @@ test.each<[string, number, () => unknown]>([
   ],
   [
     'a stalled agent takes its own pause for silence',
-    19,
+    35,
     () =>
       spyOn(NeighbourWatch.prototype, 'silenceOf').mockImplementation(function (this: NeighbourWatch, name) {
         const silence = silenceOf.call(this, name)

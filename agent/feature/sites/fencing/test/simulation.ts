@@ -1,8 +1,7 @@
 /** Real site logs, confirmations, fencers and leases in simulated time, with one ordinal that every server wants to run. */
 import { inFakeTime } from '../../../../../mesh/branch/test/fake-time.ts'
 import { sleep, until } from '../../../../../mesh/branch/test/sleep.ts'
-import type { SiteLog } from '../../../../../mesh/site-log/site-log.ts'
-import { type ToyNode, ToySite } from '../../../../../mesh/site-log/test/toy-site.ts'
+import { ToySite } from '../../../../../mesh/site-log/test/toy-site.ts'
 import { fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
 import { StoreError } from '../../../../framework/state/site-logs.ts'
 import { NeighbourWatch } from '../../failover/neighbour-watch.ts'
@@ -10,9 +9,12 @@ import { confirm, type GuardedServer, type Order } from '../protocol/confirmatio
 import { Fencer } from '../protocol/fencer.ts'
 import { expiredLease, mayRun, withAnswer, withConfirmation } from '../protocol/lease.ts'
 import { type FencingLog, type GuardedPod, isSoleVoter } from '../protocol/records.ts'
+import type { Log, ModelSite, SiteNode } from './model-site.ts'
 
 /** Safeguards outside the pure functions. */
 export type Omission = 'precondition' | 'withdrawal' | 'replies only' | 'barrier' | 'early time' | 'clock rate'
+
+type Site = Pick<ModelSite, keyof ModelSite>
 
 const key = 'pods/shop/db-0'
 const pick = <T>(items: readonly T[]) => items[Math.floor(Math.random() * items.length)]!
@@ -32,7 +34,7 @@ class Host implements GuardedServer {
 
   constructor(
     readonly world: World,
-    readonly node: ToyNode,
+    readonly node: SiteNode,
   ) {
     this.name = node.name
     this.rate = pick(world.omits === 'clock rate' ? [0.2, 1.3] : [0.9, 1, 1.1])
@@ -88,7 +90,7 @@ class Host implements GuardedServer {
     this.runAgent(this.node.log!)
   }
 
-  runAgent(log: SiteLog) {
+  runAgent(log: Log) {
     const { world, name } = this
     const hang = async () => {
       if (world.hasFaults && Math.random() < 0.04) await pause(90_000)
@@ -106,8 +108,14 @@ class Host implements GuardedServer {
       },
       client: { commit: (changes) => hang().then(() => log.commit(changes).finally(hang)) },
     }
+    // One timer for the steps that wait from the same moment, because timers take most of the simulation's time.
+    let rest = { fromMs: 0, ended: Promise.resolve() }
+    const rested = () => {
+      if (rest.fromMs !== Date.now()) rest = { fromMs: Date.now(), ended: sleep(2000) }
+      return rest.ended
+    }
     const repeat = async (step: () => Promise<unknown>) => {
-      for (; this.node.log === log; await sleep(2000))
+      for (; this.node.log === log; await rested())
         await step().catch((error) => {
           if (!(error instanceof StoreError)) world.violation ??= String(error)
         })
@@ -141,18 +149,21 @@ class Host implements GuardedServer {
 }
 
 class World {
-  readonly site = new ToySite(pick([2, 2, 3, 4]))
   readonly hosts: Host[]
   readonly cuts = new Set<string>()
   hasFaults = true
   takeovers = 0
   violation: string | undefined
 
-  constructor(readonly omits: Omission | undefined) {
+  constructor(
+    readonly site: Site,
+    readonly omits: Omission | undefined,
+  ) {
     this.hosts = this.site.nodes.map((node) => new Host(this, node))
     this.site.reaches = (from, to) => {
       const host = this.hosts.find(({ name }) => name === from)!
-      if (omits !== 'withdrawal' && host.node.log && !isSoleVoter(host.node.log.status, from)) host.isExempt = false
+      if (host.isExempt && omits !== 'withdrawal' && host.node.log && !isSoleVoter(host.node.log.status, from))
+        host.isExempt = false
       return !this.cuts.has(from + to)
     }
   }
@@ -162,7 +173,7 @@ class World {
   }
 
   carries(from: Host, to: Host) {
-    return from.isOn && to.isOn && !this.cuts.has(from.name + to.name)
+    return from.isOn && to.isOn && (this.cuts.size === 0 || !this.cuts.has(from.name + to.name))
   }
 
   async heal() {
@@ -195,10 +206,14 @@ class World {
 }
 
 /** Returns the number of takeovers. */
-export async function simulate(seed: number, omits?: Omission): Promise<number> {
+export async function simulate(
+  seed: number,
+  omits?: Omission,
+  Logs: new (size: number) => Site = ToySite,
+): Promise<number> {
   let takeovers = 0
   await inFakeTime(seed, async () => {
-    const world = new World(omits)
+    const world = new World(new Logs(pick([2, 2, 3, 4])), omits)
     const { site, hosts } = world
     await site.found()
     await site.nodes[0]!.log!.commit([{ key, version: 0, value: { node: 'a', uid: 'a' } }])
