@@ -23,7 +23,7 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
       log: silentLogger,
     } as never)
     const endBootWait = mock()
-    gives.shareNeighbours({ endBootWait } as never)
+    gives!.shareNeighbours({ endBootWait } as never)
     const { reconciler: reporter } = runnables!.at(-1) as { reconciler: Reconciler }
     await reporter.runNow()
     expect(endBootWait).not.toHaveBeenCalled()
