@@ -16,7 +16,7 @@ const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file 
 
 /** Names of things other than ConfigMaps and Secrets that a node stores or reads. */
 const otherNames =
-  /^skein-(addresses|boards|check|digest|feature-views|forward-|monitoring|page|proxy|rules|sign-in|sites|stack-?|support-|connect-?|command|session)$/
+  /^skein-(addresses|boards|check|digest|feature-views|forward-|guard|ingress-|witness|monitoring|page|proxy|rules|sign-in|sites|stack-?|support-|connect-?|command|session)$/
 
 test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
   const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))
@@ -56,7 +56,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'BGPPeer 1 533f33e8',
     'HelmChart 2 0aa7fd31',
     'IPAddressPool 1 08fb58ca',
-    'Site 1 6b38a0b6',
+    'Site 2 2eb7a9dc',
     'SiteDeployment 2 0b5018d3',
     'SiteStack 1 58a53bf9',
     'Upgrade 2 d5b84bbd',

@@ -84,6 +84,7 @@ describe('the commands of README and docs', () => {
       'skein node admit server-2': 'is already a member',
       'skein node rejoin ./skein.token': 'token',
       'skein site lost shop': 'there is no site',
+      'skein site takeover': 'no site log',
       'skein protect tills --dry-run': 'there is no namespace',
       'skein lock enable neighbour': 'the recovery key is required',
       'skein lock add tpm': 'not encrypted',

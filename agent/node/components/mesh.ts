@@ -1,7 +1,6 @@
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { anyRole, peersOnly } from '../../../mesh/link/links.ts'
 import type { Witnesses } from '../../../mesh/pair/witnesses.ts'
-import { connectArbiters } from '../../cluster/arbiters.ts'
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
@@ -13,6 +12,7 @@ import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { refusedAddress } from '../status/refused-address.ts'
 import { damageWarnings } from '../status/stored-data.ts'
 import { logMissing, nodeCloned, nodeRolledBack } from '../status/warnings.ts'
+import { connectArbiters } from './arbiters.ts'
 
 interface Needs extends MeshSources {
   /** Stops the node. The error says why, and what to do. */

@@ -1,8 +1,24 @@
-import { test } from 'bun:test'
+import { expect, spyOn, test } from 'bun:test'
+import { failureOf } from '../../../test/lab/failure.ts'
+import * as configuration from '../../raft/configuration.ts'
 import { simulate } from './simulation.ts'
 
 const { SEED, SEEDS = 10_000 } = process.env
 
-test('the log is linearizable and recovers, with many seeds', async () => {
-  for (let seed = Number(SEED ?? 1); seed <= Number(SEED ?? SEEDS); seed++) await simulate(seed)
+async function runSeeds(first: number, last: number) {
+  for (let seed = first; seed <= last; seed++) await simulate(seed)
+}
+
+test(
+  'the log is linearizable and recovers, with many seeds',
+  () => runSeeds(Number(SEED ?? 1), Number(SEED ?? SEEDS)),
+  7_200_000,
+)
+
+test('the simulation notices a takeover by a server that was giving up its vote', async () => {
+  const spy = spyOn(configuration, 'claimablePairing').mockImplementation((current, id) =>
+    configuration.isVoter(current, id) ? current.pairing : undefined,
+  )
+  const failure = await failureOf(runSeeds(1, 10_000)).finally(() => spy.mockRestore())
+  expect(String(failure)).toMatch(/read \d+ after|incremented twice/)
 }, 7_200_000)

@@ -1,4 +1,4 @@
-import { formatWitness, siteArbiter } from '../../../../api/object/site-arbiter.ts'
+import { formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type Arbiter, grantAfter, routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { nameOf } from '../../../../mesh/site-log/message.ts'

@@ -1,6 +1,5 @@
 import { siteNamePattern } from '../../../../api/object/site.ts'
-import { witnessPattern } from '../../../../api/object/site-arbiter.ts'
-import { defaultLostAfter, sites } from '../../../../api/object/site-kind.ts'
+import { defaultLostAfter, sites, witnessPattern } from '../../../../api/object/site-kind.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
 

@@ -1,5 +1,4 @@
-import { formatWitness, parseWitness } from '../../../../api/object/site-arbiter.ts'
-import { type Site, sites } from '../../../../api/object/site-kind.ts'
+import { formatWitness, parseWitness, type Site, sites } from '../../../../api/object/site-kind.ts'
 import { defaultWitnessPort } from '../../../../mesh/pair/witness-protocol.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../../framework/admin-rpc.ts'

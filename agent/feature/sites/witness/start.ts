@@ -1,4 +1,4 @@
-import { type ArbiterChoice, clusterArbiter, formatWitness, siteArbiter } from '../../../../api/object/site-arbiter.ts'
+import { type ArbiterChoice, clusterArbiter, formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'

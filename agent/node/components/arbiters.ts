@@ -1,6 +1,6 @@
-import { type Arbiter, routerArbiter } from '../../mesh/pair/arbiter.ts'
-import { Witnesses } from '../../mesh/pair/witnesses.ts'
-import { logIdentity, type Mesh, type MeshSources } from './mesh.ts'
+import { type Arbiter, routerArbiter } from '../../../mesh/pair/arbiter.ts'
+import { Witnesses } from '../../../mesh/pair/witnesses.ts'
+import { logIdentity, type Mesh, type MeshSources } from '../../cluster/mesh.ts'
 
 /** Lets the cluster's log claim a pairing from its arbiter. Call it before the log opens. */
 export function connectArbiters(mesh: Mesh, { nodeKey, keyring }: MeshSources): Witnesses {
