@@ -52,6 +52,10 @@ pair('a server that has missed writes does not continue alone', async (site, a, 
   await sleep(120_000)
   expect(await read(a)).toBe('NoQuorum')
   expect(a.log!.records.get('key')?.value).toBe('first')
+  expect(a.log!.hasOnlyCopy).toBe(false)
+  b.disk.files.clear()
+  await site.start(b)
+  expect([await read(a), a.log!.hasOnlyCopy, b.log!.hasOnlyCopy]).toEqual(['NoQuorum', true, false])
 })
 
 pair("without the witness the holder gets the vote, and a person's takeover overrules it", async (site, a, b) => {

@@ -68,6 +68,11 @@ export class SiteLog {
     return [this.id, ...others.map((other) => other!.from)]
   }
 
+  /** Whether all other servers respond and have no log, so that waiting for them brings no quorum back. */
+  get hasOnlyCopy(): boolean {
+    return this.status.hasLog && this.#others.every((node) => this.#open.votes.present(node)?.hasLog === false)
+  }
+
   /** Resolves when this node has everything that was committed before the call. Throws StoreError. */
   barrier(): Promise<void> {
     return this.#open.replica.barrier()

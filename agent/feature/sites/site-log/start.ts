@@ -125,7 +125,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     if (obstacle !== undefined) return [siteLogWaiting(obstacle)]
     if (!status || status.leader || performance.now() - workedMs < warnAfterMs || !boundSites(node).has(status.site))
       return []
-    if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site)]
+    if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site, own!.hasOnlyCopy)]
     return [
       siteLogWaiting(
         `the log of site ${status.site} begins once ${serversOf(node, status.site).join(', ')} are all connected`,

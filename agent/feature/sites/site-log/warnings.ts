@@ -10,9 +10,11 @@ export const siteLogNoQuorum = defineWarning(
     remedy:
       "Start the site's other servers, or restore its connection. If they are certainly off, run skein site takeover.",
   },
-  (site: string) => ({
+  (site: string, hasOnlyCopy: boolean = false) => ({
     text: `site ${site} has no quorum of its own, so its databases cannot fail over`,
-    remedy: 'start its other servers; if they are certainly off, run skein site takeover',
+    remedy: hasOnlyCopy
+      ? "only this server still has the site's log, so run skein site takeover on it"
+      : 'start its other servers; if they are certainly off, run skein site takeover',
   }),
 )
 
