@@ -9,7 +9,6 @@ import { Facts, type FeatureView, type Subject } from '../../../operations/dashb
 function Access({ object }: Subject) {
   const { metadata, spec } = object as unknown as Node
   const isTainted = spec?.taints?.some(({ key }) => key === edgeLabel)
-  const namespaces = (annotation: string) => metadata?.annotations?.[annotation] || 'No namespace'
   return (
     <>
       <p>
@@ -17,9 +16,19 @@ function Access({ object }: Subject) {
       </p>
       <Facts
         facts={[
-          ['Pods', isTainted ? `Only pods that tolerate ${edgeLabel}` : 'Any pod, because its taint was removed'],
-          ['Ingresses and TLS keys', namespaces(ingressNamespacesAnnotation)],
-          ['Mirror pods', namespaces(mirrorNamespacesAnnotation)],
+          [
+            'Pods',
+            isTainted
+              ? `Only pods that tolerate ${edgeLabel}, as those of bound namespaces do`
+              : 'Any pod, because its taint was removed',
+          ],
+          [
+            'Ingresses and TLS keys',
+            ['Namespaces bound to its site', metadata?.annotations?.[ingressNamespacesAnnotation]]
+              .filter(Boolean)
+              .join(', '),
+          ],
+          ['Mirror pods', metadata?.annotations?.[mirrorNamespacesAnnotation] || 'No namespace'],
         ]}
       />
     </>
