@@ -33,6 +33,7 @@ test('skein protect converts a running application, which is backed up and fails
     const plan = await remote('protect', 'retail', '--dry-run')
     console.log(plan)
     expect(plan).toContain('convert the PVC data')
+    expect(plan).toContain('prevents renaming the site')
     expect(await office.kubectl(['get', 'namespace', 'retail', '--show-labels'])).not.toContain('site=shop')
     console.log(await remote('protect', 'retail', '--yes'))
     const again: { steps: string[]; report: SiteReport } = JSON.parse(await remote('protect', 'retail', '-o', 'json'))

@@ -1,6 +1,7 @@
 import type { Client } from '../../../api/client/client.ts'
 import type { Informer, InformerHandler } from '../../../api/client/informer.ts'
 import { createInformer, keyOf } from '../../../api/client/reflector.ts'
+import { boundSiteOf } from '../../../api/object/site.ts'
 import { endpointslices, namespaces, nodes, pods, services } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
@@ -51,7 +52,9 @@ export class ClusterView {
       added: (namespace) => handlers.namespaceAdded(namespace.metadata!.name!),
       deleted: (namespace) => handlers.namespaceRemoved(namespace.metadata!.name!),
     })
-    this.#namespaces.addHandler(onEvery(() => handlers.grantsChanged()))
+    this.#namespaces.addHandler(
+      onEvery((one) => (one.metadata?.annotations || boundSiteOf(one)) && handlers.grantsChanged()),
+    )
   }
 
   async synced(): Promise<void> {

@@ -1,34 +1,21 @@
+import { missingPermission } from '../../../../api/admission/permissions/object-permission.ts'
 import type { Authorizer } from '../../../../api/auth/authorizer.ts'
-import { boundSiteOf } from '../../../../api/object/site.ts'
+import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
-import { pods } from '../../../../api/schema/generated/resources.ts'
+import { ingresses, pods, services } from '../../../../api/schema/generated/resources.ts'
+import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
-import { bindingRefusal, unbindingRefusal } from './binding-rules.ts'
+import { addressChange, bindingRefusal, isExposed, unbindingRefusal } from './binding-rules.ts'
 import { bindingUse } from './state.ts'
 
 /** Checks each change of a namespace's site, also by an undo, an import or a controller. */
 export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): AdmissionPlugin {
   /** A binding sends Secrets to the site's edge nodes and takes its addresses, so editing the Namespace is not enough. */
-  function permissionRefusal({ context: { user, isTrusted } }: AdmissionRequest, name: string): string | undefined {
-    const { group, version, resource } = sites
-    const use = {
-      user,
-      verb: 'use',
-      isResource: true,
-      group,
-      version,
-      resource,
-      subresource: '',
-      namespace: '',
-      name,
-      path: '',
-    }
-    if (isTrusted || authorizer.authorize(use).allowed) return undefined
-    return `that needs the verb "use" on ${resource}.${group}/${name}: ask a cluster administrator`
-  }
+  const permissionRefusal = (request: AdmissionRequest, site: string): string | undefined =>
+    missingPermission(authorizer, request, 'use', sites, site)
 
   async function levelRefusal(): Promise<string | undefined> {
     try {
@@ -50,7 +37,14 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     if (to !== undefined) {
       const why = permissionRefusal(request, to) ?? (await levelRefusal()) ?? bindingRefusal(view, name, to)
       if (why) throw forbidden(definition, name, `cannot bind it to site ${JSON.stringify(to)}: ${why}`)
-    } else if (view.list(pods, name).length > 0)
+      if (isExposed(view.list(ingresses, name), view.list(services, name) as Service[])) context.warn(addressChange(to))
+      return
+    }
+    // kubectl replace, or an apply of an older manifest, drops the label without naming it.
+    context.warn(
+      `the namespace is no longer bound to site ${from}, so its volumes, StatefulSets and CronJobs now need the cluster's quorum: to bind it again, label it ${siteLabel}=${from}`,
+    )
+    if (view.list(pods, name).length > 0)
       context.warn(`existing pods keep their nodeSelector for site ${from}: delete them to let them run elsewhere`)
   }
 

@@ -5,7 +5,7 @@ import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import type { ClusterView } from '../../../../api/resource/definition.ts'
 import { nodes, persistentvolumes, pods } from '../../../../api/schema/generated/resources.ts'
-import type { Node, PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Node, PersistentVolume, Pod, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { matchesNodeSelector } from '../../../control/object/node-selector.ts'
 import { phaseOf } from '../../../control/object/pod.ts'
@@ -43,6 +43,13 @@ export function unbindingRefusal(view: View, site: string): string | undefined {
   if (!isCutOff || (view.get(sites, '', site)?.object as Site | undefined)?.spec?.lost) return undefined
   return `the site is cut off, and may still run its pods: wait until it is back, or give it up with skein site lost ${site}`
 }
+
+export const isExposed = (ingresses: readonly object[], services: readonly Service[]): boolean =>
+  ingresses.length > 0 || services.some(({ spec }) => spec?.type === 'LoadBalancer')
+
+/** What a binding means for the clients of an exposed namespace. */
+export const addressChange = (site: string): string =>
+  `only the nodes of the site ${site} will serve the namespace's Ingresses and LoadBalancer Services, and their addresses may change: check DNS records and port forwarding`
 
 function* podsElsewhere(view: View, namespace: string, site: string, own: Node[]): Generator<string> {
   for (const pod of view.list(pods, namespace) as Pod[]) {

@@ -7,7 +7,7 @@ import {
   verdictAnnotation,
 } from '../../../../api/object/site.ts'
 import { objectKey } from '../../../../api/resource/cache/key.ts'
-import { createObject } from '../../../../api/resource/write/write.ts'
+import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
   clusterroles,
@@ -15,6 +15,7 @@ import {
   namespaces,
   nodes,
   pods,
+  services,
 } from '../../../../api/schema/generated/resources.ts'
 import {
   unboundReplicasAnnotation,
@@ -89,6 +90,29 @@ test('a user needs the permission to use the site', async () => {
     }))
   await expect(create('site-a')).rejects.toThrow('needs the verb "use"')
   await create('site-c')
+}, 30_000)
+
+test('a binding warns that addresses may change, and a replacement without the label warns that it unbinds', async () => {
+  await using lab = await guardedLab()
+  const { client, registry } = lab
+  await client
+    .resource(services, 'till')
+    .create({ metadata: { name: 'web' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } })
+  const warnings: string[] = []
+  const context = {
+    user: { name: 'admin', groups: ['system:masters'] },
+    warn: (text: string) => void warnings.push(text),
+  }
+  const target = { definition: registry.definitionOf(namespaces), namespace: '', name: 'till', context }
+  for (const labels of [bindingLabels('site-c'), {}])
+    await updateObject(registry, target, {
+      verb: 'update',
+      compute: (one) => ({ ...structuredClone(one), metadata: { ...one.metadata, labels } }),
+    })
+  expect(warnings).toEqual([
+    expect.stringContaining('addresses may change'),
+    expect.stringContaining('no longer bound'),
+  ])
 }, 30_000)
 
 test('a label from an earlier release binds nothing until it is confirmed', async () => {

@@ -1,12 +1,13 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
-import { boundSiteLabel, boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
+import { bindingLabels, boundSiteOf } from '../../../../api/object/site.ts'
 import { protectedClassName, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
-import { namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
+import { ingresses, namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { AdminRefusal, type AdminRegistry, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import { announcedStores, volumeScheduleCall } from '../../data/backup/index.ts'
 import { siteNamed } from './admin.ts'
+import { addressChange, isExposed } from './binding-rules.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import { checkSite } from './check/report.ts'
 import { planProtection, siteFor } from './protect/plan.ts'
@@ -39,7 +40,10 @@ export async function protect(
     await withResponses(sources, facts, site),
   )
   if (!boundSiteOf(facts.namespaces.get(namespace))) {
-    const labels = { [siteLabel]: site, [boundSiteLabel]: site }
+    plan.notes.push('A binding prevents renaming the site, and a downgrade to release 0.3.')
+    const { items } = await client.resource(ingresses, namespace).list({ resourceVersion: '0' })
+    if (isExposed(items, facts.services)) plan.notes.push(`After the binding, ${addressChange(site)}.`)
+    const labels = bindingLabels(site)
     await client
       .resource(namespaces)
       .patch(namespace, { metadata: { labels } }, { type: 'merge', dryRun })
