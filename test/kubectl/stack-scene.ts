@@ -1,7 +1,7 @@
 import '../lab/needs-root.ts'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { admissionPlugins } from '../../agent/feature/sites/site-deployment/stack-data-guard.ts'
+import { admissionPlugins } from '../../agent/feature/sites/site-deployment/admission.ts'
 import { StackCluster } from '../../agent/feature/sites/site-deployment/test/stack-cluster.ts'
 import { openClients, requireClients } from '../../agent/payload/client-programs.ts'
 import { isReason } from '../../api/object/api-error.ts'
@@ -22,7 +22,7 @@ export async function startStackScene(siteCount: number) {
     },
   })
   const server = await startTestServer({}, t.cluster.store)
-  for (const plugin of admissionPlugins()) server.api.registry.admission.add(plugin)
+  for (const plugin of admissionPlugins(server.api.registry)) server.api.registry.admission.add(plugin)
   const programs = await openClients(requireClients(), [join(server.directory, 'programs')])
 
   async function runHelm(pod: Pod): Promise<void> {

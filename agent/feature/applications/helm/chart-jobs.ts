@@ -32,6 +32,7 @@ import {
   type HelmChart,
   helmChartConfigs,
   helmCharts,
+  stackOfChart,
   trustedNamespace,
 } from './shared/kind.ts'
 import { problemsOf } from './validation.ts'
@@ -153,6 +154,8 @@ export class ChartJobs {
     const account = accountName(this.#name)
     if (!this.#get(serviceaccounts, account))
       await writer.create(serviceaccounts, { metadata: ownedMetadata(chart, account) })
+    // The Secrets of all sites are beside a stack's Job, and Helm acts on a release that one site's users can edit.
+    if (stackOfChart(chart)) return
     const { ref, object } = bindingOf(this.#namespace, this.#name)
     if (!this.#own(ref, object)) await writer.create(ref, object)
   }

@@ -12,7 +12,7 @@ export const siteDeployment = defineFeature({
     },
   ],
   warnings: () => [import('./warnings.ts')],
-  admission: () => import('./stack-data-guard.ts'),
+  admission: () => import('./admission.ts'),
   controllers: () => import('./controllers.ts'),
   load: () => import('./start.ts'),
   edge: servedByPeers,

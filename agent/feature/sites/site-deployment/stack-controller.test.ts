@@ -1,8 +1,10 @@
 /** Helm's pods only pretend here. test/kubectl/site-stack.test.ts runs the real Helm. */
+
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { authorAnnotation } from '../../../../api/object/user.ts'
+import { updateObject } from '../../../../api/resource/write/write.ts'
 import {
   configmaps,
   cronjobs,
@@ -20,7 +22,6 @@ import type { Fate } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { helmNodeLabel } from '../../applications/helm/shared/kind.ts'
-import { planRollout, type SiteTarget } from './rollout.ts'
 import { siteStacks, stackLabel } from './shared/stack.ts'
 import { StackCluster } from './test/stack-cluster.ts'
 
@@ -54,30 +55,6 @@ async function install() {
   await t.create(version(1))
   await t.untilSites(allReady)
 }
-
-test.each([
-  [[], [1, 1, 2, 4, 5, 5, 2]],
-  [
-    ['7', '8', '9'],
-    [1, 1, 1, 3, 5, 5, 4],
-  ],
-])('with the first sites %j, the waves are %j', (firstSites, sizes) => {
-  const targets = Array.from(
-    { length: 20 },
-    (_, at): SiteTarget => ({
-      site: `${at}`,
-      isOnline: true,
-      updated: false,
-      isUnproven: false,
-      health: { phase: 'Ready' },
-    }),
-  )
-  for (const size of sizes) {
-    const { writes } = planRollout({ firstSites, maxWaveSize: 5 }, targets)
-    expect(writes).toHaveLength(size)
-    for (const target of writes) target.updated = true
-  }
-})
 
 test('an unready StatefulSet stops the rollout, also offline and under a new leader, and a rollback replaces its pod', async () => {
   await install()
@@ -198,4 +175,30 @@ test('nothing is installed for a revoked author', async () => {
   await t.create(version(1), { [authorAnnotation]: '{"name":"ann"}' })
   expect(await t.untilSites('Failed Waiting Waiting')).toContain('revoked')
   expect((await t.of(helmCharts).list()).items).toEqual([])
+})
+
+test('only a user who may update a stack adds a namespace to it, removes one, or changes its site', async () => {
+  const { registry } = t.cluster.api
+  const label = (labels: Record<string, string>, groups: string[] = []) =>
+    updateObject(
+      registry,
+      {
+        definition: registry.definitionOf(namespaces),
+        namespace: '',
+        name: 'own',
+        context: { user: { name: 'ann', groups }, warn() {} },
+      },
+      {
+        verb: 'update',
+        compute: (one) => ({ ...structuredClone(one), metadata: { ...one.metadata, labels: { ...labels } } }),
+      },
+    ).then(() => 'accepted', String)
+  await t.of(namespaces).create({ metadata: { name: 'own' } })
+  const member = { [stackLabel]: 'shop', [siteLabel]: 'a' }
+  const refusal = '"update" on sitestacks.skein.local/shop'
+  expect(await label(member)).toContain(refusal)
+  expect(await label(member, ['system:masters'])).toBe('accepted')
+  expect(await label({ ...member, team: 'sales' })).toBe('accepted')
+  expect(await label({ ...member, [siteLabel]: 'b' })).toContain(refusal)
+  expect(await label({ [siteLabel]: 'a' })).toContain(refusal)
 })

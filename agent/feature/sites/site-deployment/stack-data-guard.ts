@@ -16,7 +16,7 @@ function guardingStack(
 }
 
 /** Keeps the PVCs of a SiteStack when a new version drops them or their owner, and when a site is stopped. */
-const stackDataGuard: AdmissionPlugin = {
+export const stackDataGuard: AdmissionPlugin = {
   name: 'SiteStackData',
   mutate(request) {
     const { object } = request
@@ -43,5 +43,3 @@ const stackDataGuard: AdmissionPlugin = {
       )
   },
 }
-
-export const admissionPlugins = (): AdmissionPlugin[] => [stackDataGuard]

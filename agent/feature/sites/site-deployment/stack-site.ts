@@ -22,6 +22,7 @@ import {
   readyConditionOf,
   stackChartAnnotations,
 } from '../../applications/helm/index.ts'
+import { withAdvice } from './helm-advice.ts'
 import { stopProgress } from './rollout.ts'
 import type { SiteProgress } from './shared/kind.ts'
 import { controlNamespace, stackLabel, stackOf } from './shared/stack.ts'
@@ -80,7 +81,8 @@ export class StackSite {
     const chart = this.#chart
     const isObserved = chart && chart.status?.observedGeneration === chart.metadata.generation
     const { reason, message } = (isObserved && readyConditionOf(chart)) || {}
-    if (reason === 'Failed') return { phase: 'Failed', message }
+    const retry = `kubectl -n ${controlNamespace(this.stack)} delete job ${chart?.status?.jobName}`
+    if (reason === 'Failed') return { phase: 'Failed', message: message && withAdvice(message, retry) }
     if (reason !== 'Deployed') return { phase: 'Updating', message: 'Helm has not finished' }
     for (const { ref, isReady } of workloadKinds) {
       const unready = this.#list(ref).find((one) => !isReady(one))

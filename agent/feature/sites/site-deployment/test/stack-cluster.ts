@@ -11,11 +11,11 @@ import { controllers as helmControllers } from '../../../applications/helm/contr
 import { helmCrds } from '../../../applications/helm/settings.ts'
 import { helmNodeLabel } from '../../../applications/helm/shared/kind.ts'
 import { siteCrd } from '../../sites/crd.ts'
+import { admissionPlugins } from '../admission.ts'
 import { controllers } from '../controllers.ts'
 import { siteStackCrds } from '../settings.ts'
 import type { SiteDeploymentStatus } from '../shared/kind.ts'
 import { type SiteStackSpec, siteStacks } from '../shared/stack.ts'
-import { admissionPlugins } from '../stack-data-guard.ts'
 
 /** The SiteStack `shop` in simulated sites of one node each. As with edge nodes, only a node elsewhere can run Helm. */
 export class StackCluster {
@@ -32,7 +32,7 @@ export class StackCluster {
           factory({ ...context, ...more }),
     )
     const t = new StackCluster(await SimulatedCluster.start({ ...options, nodes: 0, featureControllers }))
-    for (const plugin of admissionPlugins()) t.cluster.api.registry.admission.add(plugin)
+    for (const plugin of admissionPlugins(t.cluster.api.registry)) t.cluster.api.registry.admission.add(plugin)
     await t.of(customresourcedefinitions).create(siteCrd)
     await t.until(async () => (await t.of(sites).list()) && t.of(siteStacks).list())
     await t.#addNode('office', { [helmNodeLabel]: 'true' })

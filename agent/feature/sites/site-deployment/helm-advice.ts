@@ -1,0 +1,8 @@
+/** Helm's errors do not say that a stack is limited to its namespaces. */
+export function withAdvice(message: string, retryCommand: string): string {
+  const advice = /no matches for kind|resource "customresourcedefinitions"/.test(message)
+    ? 'a SiteStack installs no CRDs: apply them once (helm show crds prints them), and leave them out of the templates'
+    : /cannot \w+ resource "/.test(message) &&
+      "a SiteStack has only the role admin in the site's namespace: create other objects outside the stack, or grant their kind in a ClusterRole with the label rbac.authorization.k8s.io/aggregate-to-admin=true"
+  return advice ? `${advice}. To try again, run ${retryCommand}. Helm reported: ${message}` : message
+}
