@@ -15,7 +15,7 @@ import type { Objects } from './plan-input.ts'
 import { shareAnnotation } from './setting-names.ts'
 import { ingressRouteKinds } from './traefik-kinds.ts'
 
-export type ClaimingObjects = Pick<Objects, 'list' | 'get'>
+export type ClaimingObjects = Pick<Objects, 'list' | 'get' | 'hiddenRefusal'>
 
 interface Claim extends ClaimTime {
   host: string
@@ -72,7 +72,8 @@ export class HostOwners {
   refusal(host: string, object: KubernetesObject): string | undefined {
     const name = canonicalHost(host)
     const holding = this.#holdingOf(name)
-    if (!holding || this.#mayServe(holding, { host: name, object, ...claimTime(object, name) })) return undefined
+    if (!holding || this.#mayServe(holding, { host: name, object, ...claimTime(object, name) }))
+      return this.#objects.hiddenRefusal?.(host, object)
     return `the host ${name} belongs to the older ${claimantOf(holding, name)}: ${advice(object)}`
   }
 

@@ -9,6 +9,8 @@ export interface Objects {
   list<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string): T[]
   get<T extends KubernetesObject>(ref: ResourceRef<T>, key: string): T | undefined
   slicesOf(serviceKey: string): EndpointSlice[]
+  /** In the view of one site: why a claim that `list` leaves out denies the host to this object. */
+  hiddenRefusal?(host: string, object: KubernetesObject): string | undefined
 }
 
 export interface PlanInput {

@@ -29,6 +29,15 @@ const site = (name: string, address: string) => [
   gateway(name, 'till.test'),
 ]
 
+const facts = {
+  nodeName: 'south',
+  serviceCidr: '10.43.0.0/16',
+  hostAddresses: [],
+  reservedPorts: [],
+  unloadable: new Set<string>(),
+  nowMs: 0,
+}
+
 test('a node serves its own site and unbound namespaces, and reports each Gateway once, with the addresses of its site', () => {
   const objects = storedObjects([
     { kind: 'GatewayClass', metadata: { name: 'skein' }, spec: { controllerName } },
@@ -36,19 +45,39 @@ test('a node serves its own site and unbound namespaces, and reports each Gatewa
     ...site('north', '192.168.1.2'),
     ...site('south', '192.168.2.2'),
   ] as KubernetesObject[])
-  const facts = {
-    nodeName: 'south',
-    serviceCidr: '10.43.0.0/16',
-    hostAddresses: [],
-    reservedPorts: [],
-    unloadable: new Set<string>(),
-    nowMs: 0,
-  }
   const plans = new SitePlans(objects, facts)
   expect(plans.own.gateways.map((one) => one.gateway.metadata!.namespace)).toEqual(['all', 'south'])
   expect([...plans].flatMap((one) => overviewOf(one, objects))).toMatchObject([
     { name: 'all/web', addresses: ['192.168.1.2', '192.168.2.2'], problems: [] },
     { name: 'north/web', addresses: ['192.168.1.2'], problems: [] },
     { name: 'south/web', addresses: ['192.168.2.2'], problems: [] },
+  ])
+})
+
+test("an unbound namespace does not get a bound namespace's host in the other sites", () => {
+  const ingress = (namespace: string, year: number) => ({
+    kind: 'Ingress',
+    metadata: { namespace, name: 'web', uid: namespace, creationTimestamp: `${year}-01-01T00:00:00Z` },
+    spec: {
+      ingressClassName: 'skein',
+      rules: [
+        {
+          host: 'pay.test',
+          http: {
+            paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }],
+          },
+        },
+      ],
+    },
+  })
+  const objects = storedObjects([
+    { kind: 'IngressClass', metadata: { name: 'skein' }, spec: { controller: controllerName } },
+    ...site('north', '192.168.1.2'),
+    ...site('south', '192.168.2.2'),
+    ...['north', 'south', 'tenant'].map((namespace, at) => ingress(namespace, 2020 + at)),
+  ] as KubernetesObject[])
+  const rows = [...new SitePlans(objects, facts)].flatMap((one) => overviewOf(one, objects))
+  expect(rows.filter(({ problems }) => problems.join().includes('belongs to')).map(({ name }) => name)).toEqual([
+    'tenant/web',
   ])
 })

@@ -1,6 +1,7 @@
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { HostOwners } from '../model/host-owners.ts'
 import type { Objects, PlanInput } from '../model/plan-input.ts'
 import { routeSiteOf, seenFrom, sitesWithRoutes } from '../model/site-view.ts'
 import { createPlan, type Plan } from './plan.ts'
@@ -20,6 +21,7 @@ export class SitePlans {
   readonly #sites: Set<string | undefined>
   readonly #objects: Objects
   readonly #facts: PlanInput
+  #clusterOwners: HostOwners | undefined
   /** `Plan.used` of all plans so far. */
   readonly used = new Set<string>()
 
@@ -36,9 +38,16 @@ export class SitePlans {
       yield { site, plan: this.#planOf(site), covers: (object) => routeSiteOf(this.#objects, object) === site }
   }
 
+  /** Sites may share a host, but a binding does not free the host for unbound namespaces. */
+  readonly #hiddenRefusal = (host: string, object: KubernetesObject): string | undefined => {
+    if (this.#sites.size === 1 || routeSiteOf(this.#objects, object) !== undefined) return undefined
+    this.#clusterOwners ??= new HostOwners(this.#objects)
+    return this.#clusterOwners.refusal(host, object)
+  }
+
   #planOf(site: string | undefined): Plan {
     return this.#plans.getOrInsertComputed(site, () => {
-      const plan = createPlan(seenFrom(site, this.#objects), this.#facts)
+      const plan = createPlan({ ...seenFrom(site, this.#objects), hiddenRefusal: this.#hiddenRefusal }, this.#facts)
       for (const key of plan.used) this.used.add(key)
       return plan
     })
