@@ -190,6 +190,7 @@ test('only a user who may update a stack adds a namespace to it, removes one, or
       },
       {
         verb: 'update',
+        subresource: '',
         compute: (one) => ({ ...structuredClone(one), metadata: { ...one.metadata, labels: { ...labels } } }),
       },
     ).then(() => 'accepted', String)

@@ -107,6 +107,7 @@ test('a binding warns that addresses may change, and a replacement without the l
   for (const labels of [bindingLabels('site-c'), {}])
     await updateObject(registry, target, {
       verb: 'update',
+      subresource: '',
       compute: (one) => ({ ...structuredClone(one), metadata: { ...one.metadata, labels } }),
     })
   expect(warnings).toEqual([

@@ -133,6 +133,7 @@ test('a repeated plan has only what remains', () => {
 
 test.each<[string, Partial<ClusterFacts>]>([
   ['needs two full peers', { nodes: [b, office] }],
+  ['not ready: a', { nodes: [{ ...a, status: {} }, b], storage: new Map() }],
   ['PVC data: a second server', { nodes: [node('a', 'shop', ['copied'], 9), b] }],
   ['PVC log: b must be ready', { storage: new Map([folder('data'), folder('log')]) }],
   ['in the sites office, shop', { storage: new Map([folder('data', 'o')]) }],

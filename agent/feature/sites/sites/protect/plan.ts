@@ -1,4 +1,5 @@
 /** What `skein protect` has to change. It follows from the present state alone, so the command can be repeated. Pure. */
+
 import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../../api/object/site.ts'
 import { type CopyPolicy, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
@@ -9,6 +10,7 @@ import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
 import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { type ClusterFacts, nodeNamed, type Storage } from '../check/facts.ts'
+import { isReady } from '../check/readiness.ts'
 import { serversOf } from '../check/scenario.ts'
 import type { Protection } from './rpc.ts'
 
@@ -52,6 +54,11 @@ export function planProtection(namespace: string, site: string, storageClass: St
   const servers = serversOf(site, facts)
   if (servers.length < 2)
     throw new AdminRefusal(`a replica needs two full peers, and the site ${site} has ${servers.length}: add a server`)
+  const absent = servers.filter((node) => !isReady(node)).map(nameOf)
+  if (servers.length - absent.length < 2)
+    throw new AdminRefusal(
+      `a replica needs two ready servers in the site ${site} (not ready: ${absent.join(', ')}): see skein health, and run this command again`,
+    )
   const planner = new ProtectionPlanner(servers, storageClass, facts.nowMs)
   const [namespaces, storage, siteLogs] = [new Map(facts.namespaces), new Map(facts.storage), new Map(facts.siteLogs)]
   const plan: Plan = {
