@@ -4,9 +4,9 @@ import type { World } from '../world/world.ts'
 
 export async function takeOverIfOthersAreOff(world: World, machine: Machine): Promise<void> {
   const { admin, round } = world
-  const { hasLog, voters = [] } = (await machine.status())?.siteLog ?? {}
+  const { hasLog, leader, voters = [] } = (await machine.status())?.siteLog ?? {}
   const isOff = (name: string): boolean => !world.named(name)?.isOn || round.lostDisks.has(name)
-  if (!hasLog || !voters.every((name) => name === machine.name || isOff(name))) return
+  if (!hasLog || leader || !voters.every((name) => name === machine.name || isOff(name))) return
   const { text } = await admin.run('skein site takeover --yes', machine)
   round.isTakenOver ||= !text.includes('nothing was changed')
 }
