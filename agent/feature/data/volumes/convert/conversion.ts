@@ -3,7 +3,7 @@ import { realpath, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import { replaceVolumeSource } from '../../../../../api/kind/persistent-volume-source.ts'
-import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumes, type VolumeSpec } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { flushFilesystem } from '../../../../../mesh/program/program.ts'
@@ -106,11 +106,14 @@ export class Conversion {
     progress('switching to the new volume')
   }
 
-  async #removeFence(): Promise<void> {
-    if (!existsSync(fenceOf(this.#folder))) return
-    await rm(fenceOf(this.#folder), { force: true })
-    await syncDirectory(dirname(this.#folder))
-    const { namespace, name } = this.held.volume.spec.claim
-    this.context.node.volumeUsers.retryMounts(namespace, name)
+  #removeFence(): Promise<void> {
+    return removeFence(this.context, this.#folder, this.held.volume.spec.claim)
   }
+}
+
+export async function removeFence({ node }: HolderContext, folder: string, claim: VolumeSpec['claim']): Promise<void> {
+  if (!existsSync(fenceOf(folder))) return
+  await rm(fenceOf(folder), { force: true })
+  await syncDirectory(dirname(folder))
+  node.volumeUsers.retryMounts(claim.namespace, claim.name)
 }

@@ -1,5 +1,6 @@
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { Conversion } from '../convert/conversion.ts'
+import { releaseForgottenFolders } from '../convert/forgotten.ts'
 import type { HeldVolume, HolderContext, StartPlugin, VolumeHooks } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from './fill/fills.ts'
 import { temporaryPrefix } from './fill/temporary-snapshot.ts'
@@ -16,7 +17,10 @@ export const startSources: StartPlugin = (context) => {
   )
   fills.holder = context
   fills.holderStarted.resolve()
-  return { hold: (held) => hooksOf(context, held, fills) }
+  return {
+    ...releaseForgottenFolders(context, context.node.localApi.client('system:skein:volume-sources')),
+    hold: (held) => hooksOf(context, held, fills),
+  }
 }
 
 function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills): VolumeHooks {
