@@ -49,6 +49,8 @@ function podWrites(facts: Facts, record: SiteRecord<PodRecord>, job?: Job): Writ
     return lacksResult ? [{ ref: pods, before, after: { ...before, status: copy.status } as typeof copy }] : []
   }
   if (facts.seen.has(uid)) return []
+  // Its node may still release it and start the other pod, which a late write would then replace.
+  if (before && !job && node !== facts.node && phaseOf(copy) === 'Pending') return []
   // A failover has deleted the pod, or would delete it again.
   const isDead =
     fenceOf(facts, node) || (node !== facts.node && verdictOf(find(facts.store, nodes, '', node)) === 'dead')

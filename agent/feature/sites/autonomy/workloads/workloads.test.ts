@@ -155,3 +155,7 @@ test("a Job's running pod takes the place of main's pod that has not started", (
   while (b.reconcile());
   expect(main.all(pods).map(({ spec }) => spec!.nodeName)).toEqual(['a', 'a'])
 })
+
+test('a late adoption of a pod that never started does not replace the running pod', () => {
+  expect([firstViolation(3856, 1), firstViolation(9920, 1)]).toEqual([undefined, undefined])
+})
