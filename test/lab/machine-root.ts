@@ -29,11 +29,19 @@ const systems = {
 
 export type System = keyof typeof systems
 
+/** Several machines may be created at once. */
+const builds = new Map<string, Promise<string>>()
+
 /** Debian's root directory as a tar file; made once. */
 export async function rootArchive(system: System, services?: readonly string[]): Promise<string> {
   const packages = services ? [...basePackages, ...services] : systems[system]
   const file = join(cacheDirectory('machine'), `${system}-${Bun.hash(packages.join()).toString(36)}.tar`)
   if (existsSync(file)) return file
+  if (!builds.has(file)) builds.set(file, build(file, system, packages))
+  return builds.get(file)!
+}
+
+async function build(file: string, system: System, packages: readonly string[]): Promise<string> {
   mkdirSync(cacheDirectory('machine'), { recursive: true })
   const mirror = machineMirrors().main
   const fresh = `${file}.${process.pid}.tar`
