@@ -101,6 +101,7 @@ const reversible: string[] = [
   'token remove',
   'upgrade trust',
   'user revoke',
+  'witness remove',
 ]
 
 test('a command that destroys something has a preview, unless it is listed as reversible', () => {

@@ -179,6 +179,7 @@ describe('the commands of README and docs', () => {
     await copyFile(image!, join(home(server), 'app.tar'))
     const scripts = {
       skein: `
+case "$1 $2" in 'witness install' | 'witness start') exec ${server.executable} "$@" ;; esac
 case $1 in
   version | help | completion) exec ${server.executable} "$@" ;;
   uninstall) exec ${server.executable} "$@" --data-dir ${server.dataDirectory} --cgroup-root /${server.host.name} ;;

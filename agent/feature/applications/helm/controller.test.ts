@@ -51,6 +51,8 @@ const settle = (ms = 20_000) => new Promise((resolve) => setTimeout(resolve, ms)
 const ready = () => settle().then(async () => readyConditionOf(await of(helmCharts).get('till')))
 
 beforeEach(async () => {
+  // Virtual time does not wait for an import.
+  await helmCrds.load()
   time = new VirtualTime(1)
   fate = 'succeed'
   revokedId = ''

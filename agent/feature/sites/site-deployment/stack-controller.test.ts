@@ -21,7 +21,9 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Fate } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
+import { helmCrds } from '../../applications/helm/settings.ts'
 import { helmNodeLabel } from '../../applications/helm/shared/kind.ts'
+import { siteStackCrds } from './settings.ts'
 import { siteStacks, stackLabel } from './shared/stack.ts'
 import { StackCluster } from './test/stack-cluster.ts'
 
@@ -39,6 +41,8 @@ function workload(name: string, image = 'good', more = {}) {
 }
 
 beforeEach(async () => {
+  // Virtual time does not wait for an import.
+  await Promise.all([siteStackCrds.load(), helmCrds.load()])
   time = new VirtualTime(1)
   const fates: Record<string, Fate> = { good: 'run', bad: 'pend' }
   const fateOf = ({ spec }: Pod) => fates[spec!.containers[0]!.image!] ?? 'succeed'

@@ -119,7 +119,12 @@ export class Faults {
   #loseLog(node = this.#node()): void {
     const { nodes, openConfigurations, schedule, random } = this.#cluster
     if (node === undefined || nodes.some((other) => other.hasLostLog && other !== node)) return
-    if (!openConfigurations.every((configuration) => hasMajority(configuration, (id) => id !== node.id))) return
+    // A leader may have appended a configuration that has not left its core yet.
+    const proposed = nodes.flatMap(({ raft }) => (raft?.status.role === 'leader' ? [raft.status.configuration] : []))
+    if (
+      ![...openConfigurations, ...proposed].every((configuration) => hasMajority(configuration, (id) => id !== node.id))
+    )
+      return
     node.crash()
     node.hasLostLog = true
     schedule.after(random.integer(1, this.#maxDownMs), () => node.start())

@@ -21,7 +21,7 @@ export const mutations: Mutation[] = [
   { name: 'a host that responds to ARP is reported', violates: 'a cut starts and stops no container', seed: 0,
     file: watch, from: 'hasResponded || ', to: '' },
   { name: 'a node judges without a witness', violates: 'a node without a cable changes nothing', seed: 5,
-    file: watch, from: 'if (hasWitness)', to: 'if (true)' },
+    file: watch, from: 'if (hasWitness)\n', to: 'if (true)\n' },
   { name: 'a node judges right after its boot', violates: 'a blackout moves no pod', seed: 4,
     file: watch, from: 'uptimeMs < bootMs', to: 'false' },
   { name: 'unconfirmed evictions count', violates: 'an unconfirmed eviction does not count', seed: 6,
