@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from 'bun:test'
 import type { ClusterView } from '../../../../api/resource/definition.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { until } from '../../../../test/lab/until.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import { linkedPeers } from '../../../framework/test/peers.ts'
 import type { ImageSharing } from '../../../worker/image/sharing/image-sharing.ts'
@@ -53,7 +54,7 @@ beforeAll(async () => {
       yield Buffer.from(JSON.stringify(digest))
     },
   })
-  while (linkedMembers(edge).length < 2) await Bun.sleep(1)
+  await until('the edge node is linked', () => linkedMembers(edge).length >= 2)
 })
 
 test.each<[string, Pod, string[]]>([

@@ -1,3 +1,4 @@
+import { type VolumeRecord, volumeRecordPrefix } from '../../../../api/object/volume-kind.ts'
 import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
 import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transport.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
@@ -37,9 +38,7 @@ export async function openLog(
     members: () => serversOf(node, site),
     arbiter: arbitersOf(node, site, registrations, () => log.status.generation),
     weightOf: (name) =>
-      log.records
-        .list<{ status?: { primary: string } }>('volumes/')
-        .filter(({ value }) => value.status?.primary === name).length,
+      log.records.list<VolumeRecord>(volumeRecordPrefix).filter(({ value }) => value.status.primary === name).length,
     changed,
     disk: fileDisk(node.directory.siteLog),
     transport: {

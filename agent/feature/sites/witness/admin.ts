@@ -2,9 +2,10 @@ import { formatWitness, parseWitness, type Site, sites } from '../../../../api/o
 import { defaultWitnessPort } from '../../../../mesh/pair/witness-protocol.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
+import { specOf } from '../site-log/index.ts'
 import { type Probe, type ProbeRequest, probeWitnessCall } from './peer-rpc.ts'
 import { removeWitnessCall, type SiteWitness, setWitnessCall, witnessStatusCall } from './rpc.ts'
-import { type Needs, probe, type Server, serversOf, specOf } from './servers.ts'
+import { type Needs, probe, type Server, serversOf } from './servers.ts'
 import { pairUse } from './state.ts'
 
 export function witnessHandlers(node: Needs): AdminHandler[] {
@@ -33,7 +34,7 @@ export function witnessHandlers(node: Needs): AdminHandler[] {
     }),
     handle(removeWitnessCall, async (request) => {
       const site = chooseSite(node, request.site)
-      if (specOf(node, site)?.witness === undefined)
+      if (specOf(node, site).witness === undefined)
         throw new AdminRefusal(`the site ${site} has no witness: see skein witness status`)
       await assertWritable(node)
       await store(site, null)
@@ -57,7 +58,7 @@ function chooseSite(node: Needs, given: string | undefined): string {
   const names = siteNames(node)
   if (given === undefined && names.length > 1 && serversOf(node).length > 2)
     throw new AdminRefusal('the cluster has several sites: choose one with --site')
-  const site = given ?? names.find((name) => specOf(node, name)?.witness) ?? names[0]
+  const site = given ?? names.find((name) => specOf(node, name).witness) ?? names[0]
   if (site === undefined || !names.includes(site) || !node.localApi.registry.view().get(sites, '', site))
     throw new AdminRefusal(
       `there is no site ${site === undefined ? 'yet' : `${site} with a full peer`}: see skein site list`,
@@ -79,7 +80,7 @@ function probeFrom(node: Needs, site: string, request: ProbeRequest): Promise<(P
 }
 
 function statusOf(node: Needs, site: string): Promise<SiteWitness> | undefined {
-  const address = parseWitness(specOf(node, site)?.witness)
+  const address = parseWitness(specOf(node, site).witness)
   if (address === undefined) return undefined
   return probeFrom(node, site, address).then((probes) => ({
     site,

@@ -1,15 +1,13 @@
 /** The cluster's full peers and their witnesses, by this node's copy of the state. */
 
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import { siteOf } from '../../../../api/object/site.ts'
-import { type Site, type SiteSpec, sites } from '../../../../api/object/site-kind.ts'
-import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { WitnessClient } from '../../../../mesh/pair/witness-client.ts'
 import type { Witnesses } from '../../../../mesh/pair/witnesses.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
+import { siteOfNode } from '../site-log/index.ts'
 import type { Probe, ProbeRequest } from './peer-rpc.ts'
 
 export interface Needs {
@@ -26,16 +24,8 @@ export interface Server {
   site: string | undefined
 }
 
-export function siteOfNode({ localApi }: Needs, name: string): string | undefined {
-  return siteOf(localApi.registry.view().get(nodes, '', name)?.object)
-}
-
 export function serversOf(node: Needs): Server[] {
   return node.cluster.membership.admitted.map(({ key, name }) => ({ key, name, site: siteOfNode(node, name) }))
-}
-
-export function specOf({ localApi }: Needs, site: string | undefined): SiteSpec | undefined {
-  return (localApi.registry.view().get(sites, '', site ?? '')?.object as Site | undefined)?.spec
 }
 
 /** Tests a witness from this node. */

@@ -4,13 +4,14 @@ import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import { siteOfNode, specOf } from '../site-log/index.ts'
 import { witnessHandlers } from './admin.ts'
 import { probeWitnessCall } from './peer-rpc.ts'
-import { type Needs, probe, serversOf, siteOfNode, specOf } from './servers.ts'
+import { type Needs, probe, serversOf } from './servers.ts'
 import { pairUse } from './state.ts'
 import { pairWaiting, witnessUnusable } from './warnings.ts'
 
-/** Reads only memory, on a tick that the node has anyway. */
+/** Aligned with the node's other timers. Only a probe that is due sends anything. */
 const checkMs = 10_000
 /** A leader polls more often. This finds a path that is broken only from the other server. */
 const probeMs = 300_000
@@ -25,7 +26,7 @@ export async function start(node: Needs): Promise<Started> {
         )
       : undefined
   const ofNode = (): ArbiterChoice =>
-    ofCluster() ?? siteArbiter(specOf(node, siteOfNode(node, mesh.nameOf(mesh.links.self) ?? '')))
+    ofCluster() ?? siteArbiter(specOf(node, siteOfNode(node, mesh.nameOf(mesh.links.self) ?? '') ?? ''))
   mesh.consensus.pair.wanted = () => {
     const choice = ofCluster()
     if (choice?.kind !== 'witness') return choice && mesh.consensus.pair.named(routerArbiter)

@@ -1,6 +1,6 @@
 /** What `skein protect` has to change. It follows from the present state alone, so the command can be repeated. Pure. */
 
-import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../../api/object/site.ts'
+import { bindingLabels, boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import { type CopyPolicy, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, withMetadata } from '../../../../control/object/meta.ts'
@@ -71,10 +71,7 @@ export function planProtection(namespace: string, site: string, storageClass: St
   }
   const object = namespaces.get(namespace)!
   if (!boundSiteOf(object)) plan.steps.push(`bind the namespace ${namespace} to the site ${site}`)
-  namespaces.set(
-    namespace,
-    withMetadata(object, { labels: { ...object.metadata?.labels, [siteLabel]: site, [boundSiteLabel]: site } }),
-  )
+  namespaces.set(namespace, withMetadata(object, { labels: { ...object.metadata?.labels, ...bindingLabels(site) } }))
   const log = siteLogs.get(site)
   if (typeof log !== 'object' || log.voters.length < 2) {
     plan.awaited.push('the site log')

@@ -1,0 +1,1 @@
+export { siteOfNode, specOf } from './site-facts.ts'
