@@ -106,8 +106,15 @@ export class MirrorCluster {
   }
 
   /** A failed request counts as not yet. */
-  until(what: string, holds: () => Promise<boolean>): Promise<void> {
-    return until(what, async () => (await holds().catch(() => false)) || Bun.sleep(2000).then(() => false), 900_000)
+  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
+    try {
+      await until(what, async () => (await holds().catch(() => false)) || Bun.sleep(2000).then(() => false), 900_000)
+    } catch (error) {
+      console.error(await this.server.kubectl(['get', 'nodes,pvc,pods,events', '-A']).catch(String))
+      for (const [name, machine] of Object.entries(this.machines))
+        console.error(name, await machine.output('cat /proc/drbd; tail -30 /root/agent.log', 30_000).catch(String))
+      throw error
+    }
   }
 
   async close(): Promise<void> {

@@ -19,9 +19,12 @@ export async function logOn(cluster: MirrorCluster, node: string): Promise<strin
 
 export const lastCommitIn = (log: string): number => Number([...log.matchAll(/committed (\d+)/g)].at(-1)?.[1] ?? 0)
 
+const podFields = ({ server }: MirrorCluster, fields: string): Promise<string> =>
+  server.kubectl(['get', 'pods', '-l', 'app=db', '-o', `jsonpath={range .items[*]}${fields}{end}`])
+
 /** Follows the pod's log into a file that outlasts the pod. Returns the log once the pod has committed. */
 export async function untilStarted(cluster: MirrorCluster, node: string): Promise<string> {
-  const uid = await cluster.server.kubectl(['get', 'pod', 'db-0', '-o', 'jsonpath={.metadata.uid}'])
+  const uid = await podFields(cluster, '{.metadata.uid}')
   const log = `$(find /var/lib/skein /var/log -xdev -name containerd -prune -o -path '*${uid}/main/*.log' -print | sort | tail -1)`
   await cluster.machines[node]!.output(`ln -f ${log} /root/db.log`)
   await untilCommits(cluster, node)
@@ -34,7 +37,7 @@ export async function untilCommits(cluster: MirrorCluster, node: string): Promis
 }
 
 export function untilRunning(cluster: MirrorCluster, node: string): Promise<void> {
-  const place = () => cluster.server.kubectl(['get', 'pod', 'db-0', '-o', 'jsonpath={.spec.nodeName} {.status.phase}'])
+  const place = () => podFields(cluster, '{.spec.nodeName} {.status.phase}')
   return cluster.until(`the pod runs on ${node}`, async () => (await place()) === `${node} Running`)
 }
 

@@ -16,7 +16,7 @@ import {
 const hour = 3600_000
 const cluster = new MirrorCluster(true)
 const kubectl = (...args: string[]) => cluster.server.kubectl(args)
-const podLog = `$(find /var/lib/skein /var/log -xdev -name containerd -prune -o -path '*db-0*/main/*.log' -print)`
+const podLog = `$(find /var/lib/skein /var/log -xdev -name containerd -prune -o -path '*db-*/main/*.log' -newer /root/cut -print)`
 
 beforeAll(async () => {
   await cluster.open()
@@ -24,28 +24,33 @@ beforeAll(async () => {
   await kubectl('config', 'set-context', '--current', '--namespace', 'retail')
   await kubectl('patch', 'site', 'shop', '--type=merge', '-p', '{"spec":{"tieBreaker":"router"}}')
   await kubectl('label', 'namespace', 'retail', 'skein.local/site=shop')
-  await create(
-    cluster.server,
-    claim('db', { resources: { requests: { storage: '256Mi' } } }),
-    await countingDatabase(cluster),
-  )
+  await create(cluster.server, claim('db', { resources: { requests: { storage: '256Mi' } } }))
+}, hour)
+afterAll(() => cluster.close(), 600_000)
+
+async function startDatabase(kind: string): Promise<void> {
+  await cluster.server.kubectl(['delete', 'statefulsets', '--all', '--cascade=foreground'], { timeoutMs: 600_000 })
+  await create(cluster.server, { ...(await countingDatabase(cluster)), kind })
   const { primary } = await cluster.untilCurrent('db')
   await untilRunning(cluster, primary)
   await untilStarted(cluster, primary)
-}, hour)
-afterAll(() => cluster.close(), 600_000)
+}
 
 async function cutLine(): Promise<{ primary: string; peer: string }> {
   const roles = await cluster.untilCurrent('db')
   await cluster.setLine('cut')
   for (const machine of Object.values(cluster.machines))
-    await machine.until('sleep 5; skein status || true', /^(?=.*tie-breaker: router)(?=.*open on m1, m2)/s)
+    await machine.until(
+      'touch /root/cut; sleep 5; skein status || true',
+      /^(?=.*tie-breaker: router)(?=.*open on m1, m2)/s,
+    )
   return roles
 }
 
-test(
-  'the primary dies during a cut, and no commit is lost',
-  async () => {
+test.each(['StatefulSet', 'Deployment'])(
+  'the primary of a %s dies during a cut, and no commit is lost',
+  async (kind) => {
+    await startDatabase(kind)
     const { primary, peer } = await cutLine()
     const survivor = cluster.machines[peer]!
     // With the cable pulled, its log shows the last commit that it could acknowledge.

@@ -88,6 +88,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/storage/kubernetes': 45,
   'test/storage/mirror-engine': scaled(45, { SKEIN_CUTS: '5' }),
   'test/storage/mirrored': scaled(45, { SKEIN_PATTERN: 'should store data' }),
+  'test/storage/mirrored-shop': 45,
   'test/storage/nfs': 45,
   'test/storage/servers': 20,
   'test/storage/volume-sources': 20,

@@ -1,6 +1,4 @@
 /** The built-in StorageClasses, and the choice of a mode for a class that prefers a mirror. Pure. */
-import { hasCapability } from '../../../../../api/object/capabilities.ts'
-import { siteOf } from '../../../../../api/object/site.ts'
 import {
   preferMirrorAnnotation,
   protectedClassName,
@@ -11,6 +9,7 @@ import {
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { type Nodes, shareNetwork } from '../decision/node-facts.ts'
+import { factsOf } from './node-view.ts'
 
 const common = {
   provisioner: volumeDriver,
@@ -28,20 +27,19 @@ export const builtInClasses: StorageClass[] = [
   },
 ]
 
-/** How long a new volume waits for the nodes of its site to publish their support. */
-export const supportWaitMs = 30_000
-
 export const prefersMirror = ({ metadata }: StorageClass): boolean =>
   metadata?.annotations?.[preferMirrorAnnotation] === 'true'
 
-/** Nodes publish their support only once the cluster uses replicated volumes, so the first volume can be ahead of them. */
-export function isSupportPending(nodes: readonly Node[], site: string | undefined): boolean {
-  return nodes.some(
-    (node) =>
-      siteOf(node) === site &&
-      hasCapability(node, 'volume-holder') &&
-      !node.metadata?.annotations?.[volumeSupportAnnotation],
-  )
+/**
+ * The ready nodes of the site that have yet to publish their support. They do so only once the cluster uses replicated volumes, so the
+ * first volume can be ahead of them.
+ */
+export function pendingSupport(nodes: readonly Node[], site: string | undefined): string[] {
+  return nodes
+    .filter((node) => !node.metadata?.annotations?.[volumeSupportAnnotation])
+    .map((node) => factsOf(node, 0))
+    .filter((node) => node.site === site && node.health === 'ready' && !node.isHolderDown)
+    .map(({ name }) => name)
 }
 
 /** A class with a fixed mode is returned unchanged. */

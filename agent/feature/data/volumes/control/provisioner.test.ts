@@ -89,10 +89,13 @@ test.each([
     scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
   await publish(null)
   await scene.run('skein-protected')
+  await scene.pass(90)
+  expect(await scene.events()).toContain('Waiting for node-1 to report')
   await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
   await scene.pass(10)
   expect(await scene.volume()).toMatchObject(expected)
   expect((await scene.volume()).spec.policy.failover).toBe('auto')
+  expect((await scene.events()).includes('NotMirrored')).toBe(!modes.includes('mirrored'))
 })
 
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {

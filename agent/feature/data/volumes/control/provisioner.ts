@@ -26,13 +26,15 @@ import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import { classOn, isSupportPending, prefersMirror, supportWaitMs } from './classes.ts'
+import { classOn, pendingSupport, prefersMirror } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
 import type { VolumeServices } from './services.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
+const notMirrored =
+  'No second server on this network has reported DRBD support, so a failover loses the writes since the last copy. For a mirror, run skein check on the other servers, and create the PVC with the class mirrored'
 
 interface Request {
   view: VolumeView
@@ -93,9 +95,11 @@ function fail({ writer, claim }: Request, message: string): undefined {
   return undefined
 }
 
-function awaitsSupport({ view: { context }, claim }: Request, site: string | undefined): boolean {
-  const ageMs = context.clock.nowMs() - Date.parse(claim.metadata?.creationTimestamp ?? '')
-  return Math.abs(ageMs) < supportWaitMs && isSupportPending(context.informers.of(nodes).list(), site)
+/** There is no deadline, because the mode that would be chosen without these nodes is permanent. */
+function awaitsSupport({ view, writer, claim }: Request, site: string | undefined): boolean {
+  const names = pendingSupport(view.context.informers.of(nodes).list(), site).join(', ')
+  if (names) writer.event(claim, 'Normal', 'Provisioning', `Waiting for ${names} to report the supported volume modes`)
+  return names !== ''
 }
 
 /** A chart's default size often exceeds a small disk. Its user chose no class, and the scheduler's message has no sizes. */
@@ -125,6 +129,8 @@ async function create(request: Request, name: string): Promise<number | undefine
   const volume = volumeFor(claim, classOn(storageClass, primary, view.nodes()), name, primary, resolved.source)
   await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, provisioning: true } })
   writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
+  const canMirror = prefersMirror(storageClass) && view.nodes().get(primary)?.modes.includes('mirrored')
+  if (canMirror && volume.spec.mode === 'copied') writer.event(claim, 'Warning', 'NotMirrored', notMirrored)
   if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')
   return undefined

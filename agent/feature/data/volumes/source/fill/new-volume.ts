@@ -20,7 +20,7 @@ import { modeOfClass, volumeSupportOf } from '../../../../../control/object/repl
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
-import { classOn, isSupportPending, prefersMirror, supportWaitMs } from '../../control/classes.ts'
+import { classOn, pendingSupport, prefersMirror } from '../../control/classes.ts'
 import { nodesOf } from '../../control/node-view.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from '../../control/objects.ts'
 import { readClass } from '../../control/parameters.ts'
@@ -36,6 +36,8 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
   return storageClass
 }
 
+const supportWaitMs = 30_000
+
 /** Prepares the cluster for volumes of the class, and returns the class as it applies on this node. */
 export async function preparedClass(
   { client, nodeName }: SourceContext,
@@ -47,8 +49,12 @@ export async function preparedClass(
   for (;;) {
     const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
     const facts = nodesOf(items, Date.now())
-    if (!isSupportPending(items, facts.get(nodeName)?.site) || performance.now() > deadlineMs)
-      return classOn(storageClass, nodeName, facts)
+    const pending = pendingSupport(items, facts.get(nodeName)?.site).join(', ')
+    if (!pending) return classOn(storageClass, nodeName, facts)
+    if (performance.now() > deadlineMs)
+      throw new Error(
+        `still waiting for ${pending} to report the supported volume modes: check skein health, and try again`,
+      )
     await Bun.sleep(500)
   }
 }
