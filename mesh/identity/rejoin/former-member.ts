@@ -71,7 +71,8 @@ export class FormerMembers {
   rewrite(ownName: string, kept: ReadonlySet<string> = new Set()) {
     return {
       drops: (key: string, value: Uint8Array): boolean => {
-        if (!key.startsWith(stateKeys.all) || kept.has(key)) return false
+        // The number of voters is a setting, and names no member.
+        if (!key.startsWith(stateKeys.all) || key === stateKeys.voters || kept.has(key)) return false
         this.#note(key, value)
         return true
       },

@@ -166,3 +166,9 @@ test("a join with a token takes over an awaited name and its number, and leaves 
   expect(await join('stolen')).toMatchObject({ member: { number: 2 } })
   expect(awaited()).toEqual(['shop', 'till', 'suspect'])
 })
+
+test('a restore keeps the desired number of voters, but no join token', () => {
+  const { drops } = new FormerMembers().rewrite('office')
+  expect(drops(stateKeys.voters, encodeRecord({ format: 1, wanted: 5 }))).toBe(false)
+  expect(drops(stateKeys.token('a'), Buffer.from('{}'))).toBe(true)
+})
