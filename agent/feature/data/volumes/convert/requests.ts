@@ -143,12 +143,16 @@ async function adopt(
 }
 
 async function* forward(
-  { peers }: SourceContext,
+  { peers, isKnown }: SourceContext,
   node: string,
   request: ConvertRequest,
   signal: AbortSignal,
 ): AsyncGenerator<FillUpdate> {
   const member = peers.members().find(({ name }) => name === node)
+  if (!member && isKnown(node))
+    throw new Error(
+      `the volume's node ${node} is awaited since the restore or recovery: start it, let it rejoin, and try again`,
+    )
   if (!member) throw new Error(`the volume's node ${node} has left the cluster: see skein volumes restore`)
   try {
     yield* convertStream.ask(peers.tunnels, member.key, request, signal)
