@@ -4,6 +4,7 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.ts'
 import { recordName } from '../../cluster/node-record.ts'
 import { type DataDirectory, lockNames, volumeImagesName } from '../../framework/data-directory.ts'
+import { fenceOf } from '../../worker/volume/local-path/conversion.ts'
 import { trashName } from '../../worker/volume/local-path/trash-directory.ts'
 import { keepKeyring, keptKeyringName } from './kept-keyring.ts'
 
@@ -11,6 +12,12 @@ import { keepKeyring, keptKeyringName } from './kept-keyring.ts'
 const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 const holdsVolumeData = (name: string): boolean =>
   volumeName.test(name) || name === trashName || name === volumeImagesName
+
+/** The name of the volume, if this is the file that blocks its folder during a conversion. */
+function fencedBy(name: string): string | undefined {
+  const volume = name.slice(name.indexOf('pvc-'))
+  return volumeName.test(volume) && fenceOf(volume) === name ? volume : undefined
+}
 
 /** Whether a node has used this directory. If not, nothing in it may be removed. */
 export function hasNode(directory: DataDirectory): boolean {
@@ -77,6 +84,11 @@ async function removeFrom(
   if (volumes.length > 0) {
     const own = new OwnDirectory(directory.volumes)
     for (const path of volumes) await remove(own, path)
+    // A folder that could not be removed may be out of date, so it stays blocked.
+    for (const name of namesIn(directory.volumes)) {
+      const volume = fencedBy(name)
+      if (volume && !existsSync(join(directory.volumes, volume))) await remove(own, join(directory.volumes, name))
+    }
   }
   const own = new OwnDirectory(directory.root)
   const { worker, volumes: storage, registries, nodeKey, snapshots } = directory
@@ -115,7 +127,7 @@ async function removeFrom(
   )
   return [
     ...stays,
-    ...othersIn(storage, holdsVolumeData),
+    ...othersIn(storage, (name) => holdsVolumeData(name) || fencedBy(name) !== undefined),
     ...othersIn(registries, () => false),
     ...othersIn(directory.root, (name) => ownNames.has(name) || isKeptByReset(name)),
   ]

@@ -71,7 +71,8 @@ test("of a node's directory only what is the node's goes; volumes go when it is 
   const certificate = 'worker/certs.d/registry.test/ca.crt'
   fill(data, ...own, 'images/image.tar', `${volume}/people/file`, 'worker/storage/by-hand/file', certificate)
   const trashed = 'worker/storage/.trash/pvc-1/data/file'
-  fill(data, trashed)
+  const fence = volume.replace('pvc-', '.converting-pvc-')
+  fill(data, trashed, fence)
   fill(root, 'share/image.tar', 'elsewhere/file')
   mkdirSync(join(data, 'images/share'))
   mkdirSync(join(data, 'network'))
@@ -90,7 +91,7 @@ test("of a node's directory only what is the node's goes; volumes go when it is 
   expect(first.out).toContain(`${data} is kept: notes, photos in it are not Skein's`)
   expect(first.out).toContain(`${data}/worker/certs.d is kept: registry.test in it is not Skein's`)
   const others = ['network/plan.txt', 'notes', 'photos/one.jpg', certificate, 'worker/storage/by-hand/file']
-  expect(files(data)).toEqual([...others, trashed, `${volume}/people/file`].sort())
+  expect(files(data)).toEqual([...others, trashed, fence, `${volume}/people/file`].sort())
   expect(files(root)).toContain('share/image.tar')
   expect(files(root)).toContain('elsewhere/file')
   const second = uninstall(['--data', '--volumes', '--data-dir', data])
