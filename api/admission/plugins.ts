@@ -57,7 +57,7 @@ export function admissionPlugins(
     permissions(authorizer),
     policies(registry, authorizer, log),
     webhooks(registry, authorizer, log),
-    chartAuthor,
+    chartAuthor(authorizer),
     portClaims(authorizer),
     resourceQuota(registry),
   ]

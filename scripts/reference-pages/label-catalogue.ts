@@ -44,7 +44,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/helm-request', 'Job', 'A hash that also covers the credentials and the settings of the Job.'],
     ['skein.local/edge', 'Node', '`true` on an [edge node](node-authorization.md). Its `NoSchedule` taint has the same key.'],
     ['skein.local/served-by-nodes', 'Service in `kube-system`', 'Each node delivers the traffic of this Service to its own ingress proxy.'],
-    ['skein.local/site-stack', 'Namespace, HelmChart, RoleBinding, Secret', 'The [SiteStack](../tasks/site-stacks.md) that it belongs to.'],
+    ['skein.local/site-stack', 'Namespace, HelmChart, RoleBinding, Secret, CRD, ClusterRole', 'The [SiteStack](../tasks/site-stacks.md) that it belongs to.'],
     ['skein.local/site-deployment', 'Deployment, Pod', 'The [SiteDeployment](../tasks/site-deployments.md) that it belongs to.'],
   ],
   'Annotations that Skein sets': [

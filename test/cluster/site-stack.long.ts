@@ -1,6 +1,6 @@
 /** A SiteStack on a real node, with Helm in its pod and a real volume. */
 import { afterAll, expect, test } from 'bun:test'
-import { chartArchive } from '../fixtures/helm-chart.ts'
+import { chartArchive, sampleCrd } from '../fixtures/helm-chart.ts'
 import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
@@ -23,6 +23,10 @@ spec:
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 16Mi } } }
+---
+apiVersion: example.com/v1
+kind: Till
+metadata: { name: first }
 `
 
 const lab = await Lab.forTest('stack')
@@ -38,7 +42,10 @@ test("a site's data survives a bad version, its rollback, and the deletion of th
       JSON.stringify({ apiVersion: 'skein.local/v1', kind: 'SiteStack', metadata: { name: 'shop' }, spec: { chart } }),
     )
   const chartOf = (text: string) => ({
-    content: chartArchive('1.0.0', 'shop', { 'templates/db.yaml': text }).toString('base64'),
+    content: chartArchive('1.0.0', 'shop', {
+      'templates/db.yaml': text,
+      'crds/till.yaml': JSON.stringify(sampleCrd('Till')),
+    }).toString('base64'),
   })
   const shown = async () => JSON.stringify(await server.ask('rollouts', 'shop'))
   const untilSite = (phase: string) =>
@@ -70,6 +77,7 @@ test("a site's data survives a bad version, its rollback, and the deletion of th
 
   await kubectl('delete sitestack shop')
   await untilSite('Stopped')
+  expect(await kubectl('-n shop-lyon get tills -o name')).toContain('first')
   await apply(chartOf(database))
   await untilSite('Ready')
   expect(await kubectl('-n shop-lyon exec db-0 -- ls /data')).toContain('order')
@@ -77,4 +85,5 @@ test("a site's data survives a bad version, its rollback, and the deletion of th
   await kubectl('delete sitestack shop')
   await kubectl('delete namespace shop-lyon skein-stack-shop')
   expect(await kubectl('get pvc -A -o name')).toBe('')
+  expect(await kubectl('get crd -l skein.local/site-stack=shop -o name')).toContain('tills.example.com')
 }, 600_000)

@@ -1,4 +1,4 @@
-import { type FileHandle, open } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 
 /** An image archive that cannot be used; the message says which file and why. */
 export class ArchiveError extends Error {
@@ -42,6 +42,22 @@ export async function readTarIndex(file: string): Promise<Map<string, TarEntry>>
   }
 }
 
+/** As `readTarIndex`, for an archive in memory. `name` is for errors. */
+export async function readTarFiles(name: string, tar: Buffer): Promise<Map<string, Buffer>> {
+  const index = await new TarIndex(name, {
+    stat: async () => ({ size: tar.length }),
+    read: async (target, at, length, from) => ({ bytesRead: tar.subarray(from, from + length).copy(target, at) }),
+  }).read()
+  return new Map(
+    index.entries().map(([path, { offset, sizeBytes }]) => [path, tar.subarray(offset, offset + sizeBytes)]),
+  )
+}
+
+interface TarSource {
+  stat(): Promise<{ size: number }>
+  read(target: Buffer, offset: number, length: number, position: number): Promise<{ bytesRead: number }>
+}
+
 /** Values from extended headers that apply to the next entry. */
 interface Overrides {
   name?: string
@@ -51,12 +67,12 @@ interface Overrides {
 
 class TarIndex {
   readonly #file: string
-  readonly #handle: FileHandle
+  readonly #handle: TarSource
   readonly #entries = new Map<string, TarEntry>()
   readonly #links = new Map<string, string>()
   #namesLength = 0
 
-  constructor(file: string, handle: FileHandle) {
+  constructor(file: string, handle: TarSource) {
     this.#file = file
     this.#handle = handle
   }

@@ -67,7 +67,9 @@ beforeEach(async () => {
         factory({ ...context, checkCredential: async ({ id }) => (id === revokedId ? 'revoked' : undefined) }),
   )
   cluster = await SimulatedCluster.start({ nodes: 0, clock: time, fateOf, featureControllers })
-  cluster.api.registry.admission.add(chartAuthor)
+  cluster.api.registry.admission.add(
+    chartAuthor({ authorize: () => ({ allowed: true, reason: '' }), rulesFor: () => [] }),
+  )
   const node = fakeNode('one')
   node.metadata!.labels![helmNodeLabel] = 'true'
   await addNodes(cluster.client, [node])

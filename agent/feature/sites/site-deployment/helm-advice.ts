@@ -1,7 +1,9 @@
+import { approvalAdvice } from './crds/install.ts'
+
 /** Helm's errors do not say that a stack is limited to its namespaces. */
-export function withAdvice(message: string, retryCommand: string): string {
+export function withAdvice(message: string, stack: string, retryCommand: string): string {
   const advice = /no matches for kind|resource "customresourcedefinitions"/.test(message)
-    ? 'a SiteStack installs no CRDs: apply them once (helm show crds prints them), and leave them out of the templates'
+    ? `a SiteStack installs no CRDs from templates: apply them once, or move them to the chart's crds folder. If they are there, ${approvalAdvice(stack)}`
     : /cannot \w+ resource "/.test(message) &&
       "a SiteStack has only the role admin in the site's namespace: create other objects outside the stack, or grant their kind in a ClusterRole with the label rbac.authorization.k8s.io/aggregate-to-admin=true"
   return advice ? `${advice}. To try again, run ${retryCommand}. Helm reported: ${message}` : message

@@ -1,7 +1,16 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { boundSiteOf } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
-import { jobs, namespaces, nodes, pods, rolebindings, secrets } from '../../../../api/schema/generated/resources.ts'
+import {
+  clusterroles,
+  customresourcedefinitions,
+  jobs,
+  namespaces,
+  nodes,
+  pods,
+  rolebindings,
+  secrets,
+} from '../../../../api/schema/generated/resources.ts'
 import { readiness } from '../../../control/controller/node/lifecycle.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import {
@@ -24,10 +33,11 @@ import { isFinished } from '../../../control/object/pod.ts'
 import { SetAside } from '../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../framework/object-work/quarantine.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
+import { StackCrds } from './crds/install.ts'
 import { heldStatus, report, retryMs, watchNodePlaces } from './rollout-control.ts'
-import { controlNamespace, type SiteStack, siteStacks, stackLabel, stackOf } from './shared/stack.ts'
-import { StackError, StackRenderer } from './stack-render.ts'
-import { obstacleOf, StackRollout } from './stack-rollout.ts'
+import { controlNamespace, type SiteStack, StackError, siteStacks, stackLabel, stackOf } from './shared/stack.ts'
+import { StackRenderer } from './stack-render.ts'
+import { obstacleOf, StackRollout, type StackSources } from './stack-rollout.ts'
 import { StackSite } from './stack-site.ts'
 import { stackErrors } from './stack-validation.ts'
 import { workloadKinds } from './stack-workloads.ts'
@@ -41,18 +51,18 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
   const spaces = informers.indexed(namespaces, stackLabel, stackKeys)
   const all = (): string[] => stacks.list().map(keyOf)
   const byNamespace = (object: KubernetesObject): string[] => stackKeys(spaces.get(namespaceOf(object)))
-  const renderers = new Map<string, StackRenderer>()
+  const sources = new Map<string, StackSources>()
 
-  function rendererOf(stack: SiteStack): StackRenderer {
-    const known = renderers.get(nameOf(stack))
-    const { uid, generation } = known?.stack.metadata ?? {}
+  function sourcesOf(stack: SiteStack): StackSources {
+    const known = sources.get(nameOf(stack))
+    const { uid, generation } = known?.renderer.stack.metadata ?? {}
     if (known && uid === stack.metadata.uid && generation === stack.metadata.generation) return known
     const errors = quarantine.run(stack, () => stackErrors(stack))
     if (errors instanceof SetAside) throw new StackError(errors.message)
     if (errors[0]) throw new StackError(`${errors[0].field}: ${errors[0].message}`)
-    const renderer = new StackRenderer(stack)
-    renderers.set(nameOf(stack), renderer)
-    return renderer
+    const created = { renderer: new StackRenderer(stack), crds: new StackCrds(context) }
+    sources.set(nameOf(stack), created)
+    return created
   }
 
   return {
@@ -62,6 +72,8 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
       watch(sites, all),
       watchNodePlaces(all),
       watch(namespaces, stackKeys),
+      watchMetadata(customresourcedefinitions, all),
+      watch(clusterroles, stackKeys),
       reads(rolebindings),
       ...[helmCharts, secrets, pods, ...workloadKinds.map(({ ref }) => ref)].map((ref) =>
         watchMetadata(ref, byNamespace),
@@ -75,12 +87,12 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
         .sort(byCreation)
         .map((one) => new StackSite(context, writer, name, boundSiteOf(one)!, nameOf(one)))
       if (!stack || isDeleting(stack)) {
-        renderers.delete(name)
+        sources.delete(name)
         for (const site of installed) await site.stop()
         return undefined
       }
       await restartStrandedJobs(context, writer, controlNamespace(name))
-      const advance = async () => new StackRollout(context, writer, stack, rendererOf(stack), installed).advance()
+      const advance = async () => new StackRollout(context, writer, stack, sourcesOf(stack), installed).advance()
       const { status, recheckMs } = await advance().catch((error: unknown) => ({
         status: heldStatus(stack.status, obstacleOf(error)),
         recheckMs: retryMs,

@@ -3,11 +3,9 @@ import { weightOf } from '../../../framework/object-work/budget.ts'
 import { writeTar } from '../../../payload/tar.ts'
 import type { HelmChartSpec } from '../../applications/helm/index.ts'
 import { digestOf, isMapping, parseManifest } from '../../applications/manifests/index.ts'
+import { isCrd } from './crds/read.ts'
 import { variablesOf } from './render.ts'
-import type { SiteStack } from './shared/stack.ts'
-
-/** The stack cannot be installed until the user changes something. */
-export class StackError extends Error {}
+import { type SiteStack, StackError } from './shared/stack.ts'
 
 export interface Release {
   spec: HelmChartSpec
@@ -58,7 +56,11 @@ export class StackRenderer {
     const { chart, manifests = '' } = stack.spec
     this.#values = chart
       ? (chart.values ?? {})
-      : { objects: parseManifest(Buffer.from(manifests)).objects.map(({ body }) => body) }
+      : {
+          objects: parseManifest(Buffer.from(manifests))
+            .objects.filter((one) => !isCrd(one))
+            .map(({ body }) => body),
+        }
   }
 
   /** Throws StackError if the release is too large. */

@@ -9,14 +9,21 @@ import { labelPredicate } from '../../../control/object/selector.ts'
 import { weightOf } from '../../../framework/object-work/budget.ts'
 import { authorRefusal } from '../../applications/helm/index.ts'
 import { digestOf } from '../../applications/manifests/index.ts'
+import type { StackCrds } from './crds/install.ts'
 import { siteVariable } from './render.ts'
 import { planRollout, type SiteTarget } from './rollout.ts'
 import { refusalOf, retryMs } from './rollout-control.ts'
 import type { SiteDeploymentStatus } from './shared/kind.ts'
-import { controlNamespace, type SiteStack, stackLabel, stackOf } from './shared/stack.ts'
-import { fitName, maxStackBytes, StackError, type StackRenderer, sizeAdvice } from './stack-render.ts'
+import { controlNamespace, type SiteStack, StackError, stackLabel, stackOf } from './shared/stack.ts'
+import { fitName, maxStackBytes, type StackRenderer, sizeAdvice } from './stack-render.ts'
 import { type SiteVersion, StackSite } from './stack-site.ts'
 import { needsHelm } from './stack-validation.ts'
+
+/** Kept for as long as a stack's spec is unchanged. */
+export interface StackSources {
+  renderer: StackRenderer
+  crds: StackCrds
+}
 
 interface StackTarget extends SiteTarget {
   place: StackSite
@@ -46,7 +53,7 @@ export class StackRollout {
     private readonly context: ControlContext,
     private readonly writer: Writer,
     private readonly stack: SiteStack,
-    private readonly renderer: StackRenderer,
+    private readonly sources: StackSources,
     private readonly installed: readonly StackSite[],
   ) {}
 
@@ -55,16 +62,20 @@ export class StackRollout {
     const { spec } = this.stack
     const targets = this.#targets()
     await this.#prepare()
+    const crds = spec.paused || targets.length === 0 ? {} : await this.sources.crds.install(this.stack, this.writer)
     for (const { place, isOnline, updated } of targets) if (isOnline && updated) await place.followUpdate()
-    for (const target of planRollout(spec, targets).writes) {
+    for (const target of crds.isWaiting ? [] : planRollout(spec, targets).writes) {
       target.obstacle = await this.#install(target).catch(obstacleOf)
       if (target.obstacle) break
     }
     const { status } = planRollout(spec, targets)
+    if (crds.note) status.message += `; ${crds.note}`
     const deselected = this.installed.filter((one) => !targets.some(({ place }) => place === one))
     for (const place of spec.paused ? [] : deselected) await place.stop()
     status.sites.push(...deselected.map((place) => place.stopProgress()))
-    const waitMs = Math.min(...targets.map(({ obstacle, remainingMs }) => (obstacle ? retryMs : remainingMs)))
+    const waitMs = Math.min(
+      ...targets.map(({ obstacle, remainingMs }) => Math.min(obstacle || crds.note ? retryMs : Infinity, remainingMs)),
+    )
     return { status, recheckMs: Number.isFinite(waitMs) ? waitMs : undefined }
   }
 
@@ -141,7 +152,7 @@ export class StackRollout {
   #versionFor(site: Site): Pick<StackTarget, 'version' | 'obstacle'> {
     const { secrets: wanted = [], progressDeadlineSeconds } = this.stack.spec
     try {
-      const { spec, digest, sizeBytes } = this.renderer.render(nameOf(site), site.spec?.values)
+      const { spec, digest, sizeBytes } = this.sources.renderer.render(nameOf(site), site.spec?.values)
       this.#sizeBytes += sizeBytes
       const originals = wanted.map(({ name, from = name }) => [name, this.#secret(from, nameOf(site))] as const)
       // The UID salts the digest, which more users can read than the Secret.

@@ -1,7 +1,14 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
-import { namespaces, pods, rolebindings, secrets, statefulsets } from '../../../../api/schema/generated/resources.ts'
+import {
+  clusterroles,
+  namespaces,
+  pods,
+  rolebindings,
+  secrets,
+  statefulsets,
+} from '../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
@@ -25,8 +32,8 @@ import {
 import { withAdvice } from './helm-advice.ts'
 import { stopProgress } from './rollout.ts'
 import type { SiteProgress } from './shared/kind.ts'
-import { controlNamespace, stackLabel, stackOf } from './shared/stack.ts'
-import { fitName, StackError } from './stack-render.ts'
+import { controlNamespace, crdRole, StackError, stackLabel, stackOf } from './shared/stack.ts'
+import { fitName } from './stack-render.ts'
 import { blocksUpdate, resumed, stopped, workloadKinds } from './stack-workloads.ts'
 
 const versionAnnotation = 'skein.local/site-stack-version'
@@ -82,7 +89,7 @@ export class StackSite {
     const isObserved = chart && chart.status?.observedGeneration === chart.metadata.generation
     const { reason, message } = (isObserved && readyConditionOf(chart)) || {}
     const retry = `kubectl -n ${controlNamespace(this.stack)} delete job ${chart?.status?.jobName}`
-    if (reason === 'Failed') return { phase: 'Failed', message: message && withAdvice(message, retry) }
+    if (reason === 'Failed') return { phase: 'Failed', message: message && withAdvice(message, this.stack, retry) }
     if (reason !== 'Deployed') return { phase: 'Updating', message: 'Helm has not finished' }
     for (const { ref, isReady } of workloadKinds) {
       const unready = this.#list(ref).find((one) => !isReady(one))
@@ -106,11 +113,8 @@ export class StackSite {
       )
     for (const [name, { type, data }] of version.secrets)
       await this.#put(secrets, { metadata: { namespace, name, labels }, type, data })
-    await this.#put(rolebindings, {
-      metadata: { namespace, name: bindingName, labels },
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' },
-      subjects: [{ kind: 'ServiceAccount', namespace: controlNamespace(stack), name: accountName(this.#chartName) }],
-    })
+    await this.#bind(bindingName, 'admin')
+    await this.#bindCrdRole()
     await this.#changeWorkloads(resumed)
     const annotations = {
       ...stackChartAnnotations(stack),
@@ -130,6 +134,8 @@ export class StackSite {
   async followUpdate(): Promise<void> {
     const { startedMs, writer } = this
     if (startedMs === undefined) return
+    // The CRDs may have been approved after Helm first failed.
+    await this.#bindCrdRole()
     if (this.health().phase === 'Ready') {
       const { [startedAnnotation]: _, ...annotations } = this.#chart!.metadata.annotations!
       await writer.update(helmCharts, withMetadata(this.#chart!, { annotations }))
@@ -143,13 +149,30 @@ export class StackSite {
   /** The release stays installed: a database is useless without the password that its chart generated. */
   async stop(): Promise<void> {
     if (this.#chart && !isDeleting(this.#chart)) await this.writer.delete(helmCharts, this.#chart)
-    const binding = this.#get(rolebindings, this.namespace, bindingName)
-    if (binding) await this.writer.delete(rolebindings, binding)
+    for (const name of [bindingName, crdRole(this.stack)]) {
+      const binding = this.#get(rolebindings, this.namespace, name)
+      if (binding) await this.writer.delete(rolebindings, binding)
+    }
     await this.#changeWorkloads(stopped)
   }
 
   stopProgress(): SiteProgress {
     return stopProgress(this.site, this.namespace, this.#list(pods))
+  }
+
+  async #bindCrdRole(): Promise<void> {
+    const name = crdRole(this.stack)
+    if (stackOf(this.#get(clusterroles, '', name)) === this.stack && !this.#get(rolebindings, this.namespace, name))
+      await this.#bind(name, name)
+  }
+
+  async #bind(name: string, role: string): Promise<void> {
+    const { namespace, stack } = this
+    await this.#put(rolebindings, {
+      metadata: { namespace, name, labels: { [stackLabel]: stack } },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: role },
+      subjects: [{ kind: 'ServiceAccount', namespace: controlNamespace(stack), name: accountName(this.#chartName) }],
+    })
   }
 
   async #changeWorkloads(change: typeof stopped): Promise<void> {

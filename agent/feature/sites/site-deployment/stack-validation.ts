@@ -6,6 +6,7 @@ import { messageOf } from '../../../control/controller-runtime/writer.ts'
 import { apiVersionOf, nameOf } from '../../../control/object/meta.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { objectText, parseManifest } from '../../applications/manifests/index.ts'
+import { isCrd } from './crds/read.ts'
 import type { SiteStack } from './shared/stack.ts'
 import { maxSiteBytes, StackRenderer, sizeAdvice } from './stack-render.ts'
 import { error, selectorFindings, unknownSites, valueFindings } from './validation.ts'
@@ -73,8 +74,8 @@ export function stackErrors(stack: SiteStack): Finding[] {
 
 function checkManifests(text: string): void {
   if (text.length > maxSiteBytes) throw new Error(`it has more than ${maxSiteBytes} bytes: ${sizeAdvice}`)
-  const { objects } = parseManifest(Buffer.from(text))
-  if (objects.length === 0) throw new Error('it has no objects: to stop all sites, delete the SiteStack')
+  const objects = parseManifest(Buffer.from(text)).objects.filter((one) => !isCrd(one))
+  if (objects.length === 0) throw new Error('it has no objects for the sites: to stop all sites, delete the SiteStack')
   for (const object of objects) {
     if (clusterScoped.has(`${object.apiVersion} ${object.kind}`))
       throw new Error(

@@ -42,3 +42,9 @@ export const stackOf = (object: KubernetesObject | undefined): string | undefine
 
 /** Holds a stack's HelmCharts, their Jobs, and the Secrets that it may copy. It is not bound to a site. */
 export const controlNamespace = (stack: string): string => `skein-stack-${stack}`
+
+/** The ClusterRole for the objects of the CRDs that a stack has created. */
+export const crdRole = (stack: string): string => `skein:site-stack:${stack}`
+
+/** The stack cannot be installed until the user changes something. */
+export class StackError extends Error {}
