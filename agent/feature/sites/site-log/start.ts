@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
-import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import type { LeaderTask } from '../../../framework/runnable.ts'
 import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import { followKeys } from '../../../framework/state/store-keys.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -20,7 +21,7 @@ import { boundSites, isGivenUp, serversOf, siteOfNode } from './site-facts.ts'
 import { siteLogKeys, siteLogUse } from './state.ts'
 import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
 
-/** The checks read only this node's memory, and run only in a cluster that has had a bound namespace. */
+/** The checks read only this node's memory, and repeat only on the cluster's leader and in sites that have or need a log. */
 const recheckMs = 2000
 /** Longer than a takeover takes. */
 const warnAfterMs = 30_000
@@ -52,6 +53,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
       const isWanted =
         site !== undefined && (known.has(site) || (bound.has(site) && cluster.levels.has(siteLogUse.level)))
       if (isWanted && !own) {
+        workedMs = performance.now()
         const { openChannel, openLog } = await import('./open-log.ts')
         channel ??= openChannel(node)
         own = await openLog(node, site, channel, registrations, changed)
@@ -60,10 +62,10 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
       openError = undefined
       const registration = known.get(site ?? '')
       if (registration) await own?.follow(registration.generation, registration.founder)
-      if (!own || own.status.leader) workedMs = performance.now()
+      if (own?.status.leader) workedMs = performance.now()
       if (bound.size + known.size === 0) return undefined
       registrar.wake()
-      return recheckMs
+      return own || bound.has(site ?? '') || mesh.consensus.leadership.role === 'leader' ? recheckMs : undefined
     },
     failed({ message }) {
       openError = message
@@ -94,11 +96,16 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     wake()
     changed()
   })
-  const bound = createInformer(node.localApi.client('system:skein:site-log'), namespaces, {
-    labelSelector: siteLabel,
-    log,
-  })
-  bound.addHandler({ added: wake, updated: wake })
+  const client = node.localApi.client('system:skein:site-log')
+  const informers = [
+    createInformer(client, namespaces, { labelSelector: siteLabel, log }),
+    createInformer(client, nodes, { fieldSelector: `metadata.name=${node.assignment.nodeName}`, log }),
+  ]
+  for (const informer of informers) informer.addHandler({ added: wake, updated: wake })
+  const lead = (): LeaderTask => {
+    wake()
+    return { stop: async () => {} }
+  }
   if (existsSync(node.directory.siteLog)) await opener.runNow()
 
   const clientOf = connectSiteLogs(node, () => own)
@@ -137,9 +144,10 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     runnables: [
       { runsOn: 'every-node', reconciler: opener },
       { runsOn: 'one-node', reconciler: registrar },
+      { runsOn: 'leader', client, log, start: lead },
     ],
     async stop() {
-      bound.stop()
+      for (const informer of informers) informer.stop()
       await Promise.all([keys.stop(), own?.leave()])
     },
     status: () => ({ siteLog: own?.status }),
