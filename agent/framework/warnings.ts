@@ -65,3 +65,15 @@ export const reportFailed = defineWarning(
     text: `the feature ${feature} cannot report its ${report}: ${message}`,
   }),
 )
+
+export const siteStepFailing = defineWarning(
+  {
+    code: 'site-step-failing',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      'Work on the pods, volumes or fences of a site has failed for a minute, so pods may not start or fail over.',
+    remedy: 'Correct the cause that the warning names. The node keeps trying.',
+  },
+  (task: string, cause: string) => ({ subject: task.replaceAll(' ', '-'), text: `this node cannot ${task}: ${cause}` }),
+)

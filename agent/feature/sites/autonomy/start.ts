@@ -73,6 +73,7 @@ export async function start(node: Needs): Promise<Started> {
     status: () => ({ autonomy: { state: state(), port: node.options.sitePort, branch: branch?.report } }),
     warnings: () => [
       ...level.warnings,
+      ...workloads.failure.warnings,
       ...(startError === undefined ? (branch?.warnings ?? []) : [branchFailing(startError)]),
       ...informer
         .list()

@@ -4,6 +4,8 @@ import { uidOf } from '../../../control/object/meta.ts'
 import type { Hold, PodGate } from '../../../framework/state/pod-gates.ts'
 import { quorumRemedy } from './warnings.ts'
 
+type Verdict = GateFacts | 'banned' | undefined
+
 interface GateFacts {
   /** See `OwnServer.isRunnable`. */
   isRunnable: boolean
@@ -19,7 +21,7 @@ export class FencingGate implements PodGate {
   /** @param factsOf returns undefined for a pod that needs no guard */
   constructor(
     readonly onHold: () => void,
-    readonly factsOf: (pod: Pod) => GateFacts | undefined,
+    readonly factsOf: (pod: Pod) => Verdict,
   ) {}
 
   hold(pod: Pod, isRunning: boolean): Hold | undefined {
@@ -40,9 +42,11 @@ export class FencingGate implements PodGate {
   }
 }
 
-function holdOf(facts: GateFacts | undefined, isRunning: boolean): Hold | undefined {
+function holdOf(facts: Verdict, isRunning: boolean): Hold | undefined {
   if (facts === undefined) return undefined
   const hold = (message: string): Hold => ({ reason: 'WaitingForSite', message })
+  if (facts === 'banned')
+    return hold('this pod may have been replaced while its node was fenced: waiting until the cluster confirms it')
   if (isRunning && !existsSync(facts.freezer))
     return { reason: 'CannotFence', message: 'the kernel has no cgroup freezer: enable it, or upgrade the kernel' }
   if (facts.isRunnable) return undefined

@@ -30,3 +30,16 @@ test.each([
   const pod = { metadata: { namespace: 'retail', name: 'db-0', ownerReferences }, spec }
   expect<unknown>(guardedPod(pod, '', 'shop', { get } as never)?.volumes).toEqual(volumes)
 })
+
+test.each([
+  ['Forbid', true],
+  ['Allow', undefined],
+])('whether the pod of a Job that main lacks is guarded: %s', (concurrencyPolicy, isGuarded) => {
+  const view = {
+    get: () => ({ object: { metadata: { labels: bindingLabels('shop') } } }),
+    list: () => [{ metadata: { uid: 'cron' }, spec: { concurrencyPolicy } }],
+  }
+  const records = new Map([['pods/retail/report', { value: { job: { cronUid: 'cron' } } }]])
+  const pod = { metadata: { namespace: 'retail', name: 'report' } }
+  expect<unknown>(guardedPod(pod, '', 'shop', view as never, records as never)?.isExclusiveJob).toBe(isGuarded)
+})

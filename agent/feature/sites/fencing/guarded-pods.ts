@@ -1,47 +1,77 @@
 import { boundSiteOf } from '../../../../api/object/site.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
-import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import {
+  cronjobs,
+  namespaces,
+  persistentvolumeclaims,
+  persistentvolumes,
+} from '../../../../api/schema/generated/resources.ts'
+import type { CronJob } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
 import { isLocalPath } from '../../../control/object/volume-match.ts'
+import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
 import type { GuardedPod } from './protocol/records.ts'
 
-type View = Pick<ReturnType<Registry['view']>, 'get'>
+type View = Pick<ReturnType<Registry['view']>, 'get' | 'list'>
 
 export const isBound = (view: View, namespace: string, site: string): boolean =>
   boundSiteOf(view.get(namespaces, '', namespace)?.object) === site
 
-function volumesOf(pod: Pod, view: View): PersistentVolume[] {
-  return claimNamesOf(pod).flatMap((name) => {
+/** Looks up the volume of a PVC in the pod's namespace. */
+type Storage = (claimName: string) => { bound?: PersistentVolume; volume?: Pick<ReplicatedVolume, 'spec'> }
+
+function storageIn(view: View, pod: Pod): Storage {
+  return (name) => {
     const claim = view.get(persistentvolumeclaims, namespaceOf(pod), name)?.object as PersistentVolumeClaim | undefined
-    return (
-      (view.get(persistentvolumes, '', claim?.spec?.volumeName ?? '')?.object as PersistentVolume | undefined) ?? []
-    )
-  })
+    const bound = view.get(persistentvolumes, '', claim?.spec?.volumeName ?? '')?.object as PersistentVolume | undefined
+    const volume = bound && view.get(replicatedVolumes, '', volumeHandleOf(bound) ?? '')?.object
+    return { bound, volume: volume as ReplicatedVolume | undefined }
+  }
+}
+
+function hasLocalPath(pod: Pod, storage: Storage): boolean {
+  // A successor would get a new ephemeral volume.
+  const claimNames =
+    pod.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
+  return claimNames.map(storage).some(({ bound }) => bound && isLocalPath(bound))
 }
 
 /** Whether a volume on one server's disk keeps the pod, and any successor of the same name, on that server. */
-export function isPinned(pod: Pod, view: View): boolean {
-  // A successor would get a new ephemeral volume.
-  const volumes = pod.spec?.volumes?.filter(({ ephemeral }) => !ephemeral)
-  return volumesOf({ ...pod, spec: { containers: [], volumes } }, view).some(isLocalPath)
+export const isPinned = (pod: Pod, view: View): boolean => hasLocalPath(pod, storageIn(view, pod))
+
+/** Why a pod of a bound namespace needs a guard, if it does. A `mirrored` volume needs none, because it stops its own writes. */
+export function guardReasons(
+  pod: Pod,
+  storage: Storage,
+  cronJob: CronJob | undefined,
+): Omit<GuardedPod, 'uid' | 'name' | 'freezer'> | undefined {
+  const owner = controllerOf(pod)
+  const isOrdinal = owner?.kind === 'StatefulSet' && owner.apiVersion === 'apps/v1' && !hasLocalPath(pod, storage)
+  const isExclusiveJob = cronJob?.spec?.concurrencyPolicy === 'Forbid'
+  const volumes = claimNamesOf(pod)
+    .map(storage)
+    .filter(({ volume }) => volume?.spec.mode === 'copied' && volume.spec.policy.failover === 'auto')
+    .map(({ bound = {} }) => volumeHandleOf(bound) ?? '')
+  return isOrdinal || isExclusiveJob || volumes.length > 0 ? { isOrdinal, isExclusiveJob, volumes } : undefined
 }
 
-/** Undefined if the pod needs no guard. A `mirrored` volume needs none, because it stops its own writes. */
-export function guardedPod(pod: Pod, freezer: string, site: string, view: View): GuardedPod | undefined {
+/** Undefined if the pod needs no guard. */
+export function guardedPod(
+  pod: Pod,
+  freezer: string,
+  site: string,
+  view: View,
+  records?: OwnSiteLog['records'],
+): GuardedPod | undefined {
   const namespace = namespaceOf(pod)
   if (!isBound(view, namespace, site)) return undefined
-  const owner = controllerOf(pod)
-  const isOrdinal = owner?.kind === 'StatefulSet' && owner.apiVersion === 'apps/v1' && !isPinned(pod, view)
-  const volumes = volumesOf(pod, view).flatMap((bound) => {
-    const name = volumeHandleOf(bound) ?? ''
-    const volume = view.get(replicatedVolumes, '', name)?.object as ReplicatedVolume | undefined
-    return volume?.spec.mode === 'copied' && volume.spec.policy.failover === 'auto' ? [name] : []
-  })
-  return isOrdinal || volumes.length > 0
-    ? { uid: uidOf(pod), name: keyOf(pod), freezer, isOrdinal, volumes }
-    : undefined
+  // Main lacks the Jobs of a branch, but no pod of a CronJob starts without this record.
+  const job = records?.get<{ job?: { cronUid: string } }>(`pods/${keyOf(pod)}`)?.value.job
+  const cronJob = job && view.list(cronjobs, namespace).find((one) => uidOf(one) === job.cronUid)
+  const reasons = guardReasons(pod, storageIn(view, pod), cronJob as CronJob | undefined)
+  return reasons && { uid: uidOf(pod), name: keyOf(pod), freezer, ...reasons }
 }

@@ -1,3 +1,3 @@
 export { GuardFiles } from './guard/files.ts'
-export { isPinned } from './guarded-pods.ts'
+export { guardReasons, isPinned } from './guarded-pods.ts'
 export { isSoleVoter } from './protocol/records.ts'

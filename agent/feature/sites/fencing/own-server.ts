@@ -65,6 +65,29 @@ export class OwnServer implements GuardedServer {
     killPod(freezer)
   }
 
+  get banned(): GuardedPod[] {
+    return this.order?.banned ?? []
+  }
+
+  isBanned(uid: string): boolean {
+    return this.banned.some((pod) => pod.uid === uid)
+  }
+
+  ban(pod: GuardedPod): void {
+    // A pod that has not started may still be waiting for its first record.
+    if (existsSync(pod.freezer) && !this.isBanned(pod.uid))
+      this.#write({ ...this.order!, banned: [...this.banned, pod] })
+  }
+
+  unban({ uid }: GuardedPod): void {
+    this.#write({ ...this.order!, banned: this.banned.filter((pod) => pod.uid !== uid) })
+  }
+
+  #write(order: Order): void {
+    this.#options.files.writeOrder(order)
+    this.order = order
+  }
+
   instruct(order: Order): void {
     // Nothing will confirm these, as after `skein site lost`. The worker starts them again if they are still wanted.
     for (const { uid, freezer } of this.frozen) {
@@ -72,9 +95,8 @@ export class OwnServer implements GuardedServer {
       killPod(freezer)
       thawPod(freezer)
     }
-    const next = { ...order, ownAddresses: this.#options.ownAddresses() ?? this.order?.ownAddresses }
-    this.#options.files.writeOrder(next)
-    this.order = next
+    const ownAddresses = this.#options.ownAddresses() ?? this.order?.ownAddresses
+    this.#write({ ...order, ownAddresses, banned: this.banned })
     this.keepGuard()
   }
 

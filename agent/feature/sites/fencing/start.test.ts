@@ -1,10 +1,19 @@
-import { expect, mock, test } from 'bun:test'
+import { expect, mock, spyOn, test } from 'bun:test'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { inFakeTime } from '../../../../mesh/branch/test/fake-time.ts'
 import { sleep } from '../../../../mesh/branch/test/sleep.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { ToySite } from '../../../../mesh/site-log/test/toy-site.ts'
 import type { Reconciler } from '../../../framework/reconciler.ts'
+import { startRunnables } from '../../../framework/runnable.ts'
 import { PodGates } from '../../../framework/state/pod-gates.ts'
+import { StoreError } from '../../../framework/state/site-logs.ts'
+import { MemorySiteLogs } from '../../../framework/test/memory-site-logs.ts'
+import { GuardFiles } from './guard/files.ts'
+import { confirm } from './protocol/confirmation.ts'
+import { Fencer } from './protocol/fencer.ts'
 import { start } from './start.ts'
 
 test('a takeover ends the wait for booting neighbours, but a takeover before the boot does not', () =>
@@ -30,4 +39,113 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
     await own.takeOver()
     await sleep(5000)
     expect(endBootWait).toHaveBeenCalled()
+  }))
+
+/** Runs the feature on the site's leader `a`, with main's objects by `RESOURCE/NAME`. Its guard is never started. */
+async function startOn(records: object, banned: object[] = []) {
+  const cleanUp = new AsyncDisposableStack()
+  const [siteLogs, podGates] = [new MemorySiteLogs('shop', 'a'), new PodGates()]
+  await siteLogs.of('shop')!.commit(Object.entries(records).map(([key, value]) => ({ key, value, version: 0 })))
+  const files = new GuardFiles(mkdtempSync(join(tmpdir(), 'skein-fencing-')))
+  cleanUp.defer(() => rmSync(files.directory, { recursive: true }))
+  files.writeOrder({ pods: [], confirmedMs: 0, banned: banned as never })
+  cleanUp.use(spyOn(GuardFiles, 'of').mockReturnValue(files))
+  const [objects, members, refresh] = [
+    new Map<string, object>(),
+    new Set<string>(),
+    mock(async (): Promise<unknown> => 0),
+  ]
+  const get = ({ resource }: { resource: string }, _: string, name: string) => {
+    const object = objects.get(`${resource}/${name}`)
+    return object && { object }
+  }
+  const started = await start({
+    options: { worker: { cgroupRoot: '/lab' } },
+    assignment: { nodeName: 'a' },
+    localApi: { registry: { view: () => ({ get }), refresh } },
+    mesh: { membership: { nodeNamed: (name: string) => members.has(name) } },
+    siteLogs,
+    podGates,
+    log: silentLogger,
+  } as never)
+  cleanUp.defer(await startRunnables(started.runnables!, undefined, started.stop))
+  return Object.assign(cleanUp, { started, siteLogs, podGates, objects, members, refresh })
+}
+
+const fenced = { 'guards/b': { hosts: { a: '192.168.7.2' } }, 'fences/b': { isComplete: true } }
+const silence = () => ({ fromMs: 0, toMs: 0 })
+
+test.each<string>(['pod', 'volume', 'member', 'newer Node'])(
+  'a server keeps its guard and fence while it has a %s',
+  (reason) =>
+    inFakeTime(1, async () => {
+      const held =
+        { pod: { 'pods/retail/db-0': { node: 'b' } }, volume: { 'volumes/data': { status: { primary: 'b' } } } }[
+          reason
+        ] ?? {}
+      await using node = await startOn({ ...fenced, ...held })
+      const { siteLogs, members, objects, refresh } = node
+      const { own, records } = siteLogs
+      const client = siteLogs.of('shop')!
+      if (reason === 'member') members.add('b')
+      if (reason === 'newer Node') refresh.mockImplementationOnce(async () => objects.set('nodes/b', {}))
+      await sleep(5000)
+      expect(Object.keys(fenced).every((key) => records.get(key))).toBe(true)
+      members.clear()
+      objects.clear()
+      await client.commit(Object.keys(held).map((key) => ({ key, version: 1, value: null })))
+      await sleep(5000)
+      expect(records.list()).toEqual([])
+
+      // A new server of the same name can be fenced, but only after the whole wait.
+      members.add('b')
+      const successor = {
+        name: 'b',
+        frozen: [],
+        uptimeMs: () => 0,
+        pods: () => [],
+        hosts: () => fenced['guards/b'].hosts,
+        instruct() {},
+      }
+      await confirm(successor as never, { own, client })
+      expect(new Fencer('a').changes(own, silence, 0)).toMatchObject([
+        { key: 'fences/b', value: { isComplete: false } },
+      ])
+    }),
+)
+
+test.each(['is wanted', 'was replaced', 'is of a Job'])('a banned pod of an unbound namespace that %s', (fate) =>
+  inFakeTime(1, async () => {
+    await using node = await startOn({}, [{ uid: 'first', name: 'retail/db', isExclusiveJob: fate === 'is of a Job' }])
+    const { podGates, objects, refresh } = node
+    const pod = { metadata: { namespace: 'retail', name: 'db', uid: 'first' } }
+    const [local, kill, wakeHeld] = [{ ...pod.metadata, pod, isRunning: true }, mock(), mock()]
+    podGates.worker = { localPods: () => [local], freezerOf: () => '', kill, wakeHeld }
+    objects.set('pods/db', pod)
+    refresh.mockImplementation(() => Promise.reject(new StoreError('NoQuorum', 'cut off')))
+    await sleep(90_000)
+    expect([podGates.hold(pod, true)?.reason, await node.started.warnings!()]).toEqual(['WaitingForSite', []])
+    if (fate === 'is of a Job') local.isRunning = kill.mock.calls.length === 0
+    else refresh.mockImplementation(async () => fate === 'was replaced' && objects.clear())
+    await sleep(20_000)
+    expect(podGates.hold(pod, false) !== undefined).toBe(fate === 'was replaced')
+    expect(wakeHeld).toHaveBeenCalledTimes(fate === 'was replaced' ? 0 : 1)
+  }),
+)
+
+test('a fence that keeps failing is a warning, unless the site log has no leader', () =>
+  inFakeTime(1, async () => {
+    await using node = await startOn({ 'guards/b': fenced['guards/b'] })
+    const { started, siteLogs } = node
+    node.members.add('b')
+    started.gives!.shareNeighbours({ silenceOf: silence, status: [] } as never)
+    const apply = spyOn(siteLogs.records, 'apply').mockReturnValue(new StoreError('TooLarge', 'the log is full'))
+    const after = (ms: number) => sleep(ms).then(async () => (await started.warnings!()).map(({ text }) => text))
+    siteLogs.hasQuorum = false
+    expect(await after(90_000)).toEqual([])
+    siteLogs.hasQuorum = true
+    expect(await after(30_000)).toEqual([])
+    expect(await after(40_000)).toEqual(['this node cannot fence a silent server: the log is full'])
+    apply.mockRestore()
+    expect(await after(5000)).toEqual([])
   }))

@@ -4,14 +4,17 @@ import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { splitKey } from '../../../control/object/meta.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
+import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodGates } from '../../../framework/state/pod-gates.ts'
 import { type SiteLogs, StoreError } from '../../../framework/state/site-logs.ts'
+import { lacksQuorum, SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
+import { forgetRemovedServers, reviewBans } from './cleanup.ts'
 import { FencingGate } from './gate.ts'
 import { GuardFiles } from './guard/files.ts'
 import { hostWatchdog } from './guard/launcher.ts'
@@ -19,16 +22,16 @@ import { guardedPod, isBound } from './guarded-pods.ts'
 import { OnLinkHosts } from './hosts.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
-import { Fencer } from './protocol/fencer.ts'
-import { type FencingLog, type GuardedPod, isReplaced, isSoleVoter } from './protocol/records.ts'
-import type { FencingStatus } from './status.ts'
-import { guardFailing, podsFenced } from './warnings.ts'
+import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
+import { fenceReporter } from './reporter.ts'
+import { type FencingStatus, warningsOf } from './status.ts'
 
 interface Needs {
   options: { worker: { cgroupRoot: string } }
   assignment: { nodeName: string }
   directory: Pick<DataDirectory, 'worker'>
   localApi: Pick<LocalApi, 'registry'>
+  mesh: Pick<Mesh, 'membership'>
   siteLogs: SiteLogs
   podGates: PodGates
   log: Logger
@@ -46,7 +49,8 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const { siteLogs, podGates } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
-  const view = node.localApi.registry.view()
+  const { registry } = node.localApi
+  const view = registry.view()
   const files = GuardFiles.of(node.directory)
   const site = (): string => siteLogs.own?.status.site ?? siteOf(view.get(nodes, '', nodeName)?.object) ?? ''
   const fencingLog = (): FencingLog | undefined => {
@@ -59,7 +63,9 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   }
   const asGuarded = (pod: Pod | undefined): GuardedPod | undefined => {
     const isLive = pod !== undefined && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
-    return isLive && podGates.worker ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view) : undefined
+    return isLive && podGates.worker
+      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
+      : undefined
   }
   const onLink = new OnLinkHosts()
   let neighbours: NeighbourMonitor | undefined
@@ -105,37 +111,51 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       if (pods && !wasFrozen) log.warn('pods are frozen, because this server is isolated from its site', { pods })
       wasFrozen = pods !== ''
       if (gate.hasChanged()) podGates.worker?.wakeHeld()
-      return siteLogs.of(site()) && recheckMs / 2
+      cleaner.wake()
+      return siteLogs.of(site()) || server.banned.length > 0 ? recheckMs / 2 : undefined
     },
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
     retry: recheckMs,
   })
-  const fencer = new Fencer(nodeName)
-  let lastFork = siteLogs.own?.status.fork
+  const isMember = (name: string): boolean => {
+    const { membership } = node.mesh
+    return !membership || Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
+  }
+  const cleanupFailure = new SiteStepFailure('clean up after fencing', siteLogs)
+  const cleaner: Reconciler = new Reconciler({
+    async reconcile() {
+      await reviewBans(server, podGates.worker, registry)
+      const current = fencingLog()
+      if (current?.own.status.leader === nodeName) await forgetRemovedServers(current, registry, isMember)
+      cleanupFailure.note(undefined)
+    },
+    failed: (error) => cleanupFailure.note(lacksQuorum(error) ? undefined : error.message),
+    retry: { firstMs: 1000, maxMs: 10_000 },
+    delaysWakeAfterFailure: true,
+  })
+  const report = fenceReporter(nodeName, siteLogs.own?.status.fork, log)
+  const reportFailure = new SiteStepFailure('fence a silent server', siteLogs)
   const reporter = new Reconciler({
     async reconcile() {
       const current = fencingLog()
-      if (!current) return undefined
-      const { status } = current.own
-      // Whoever takes over has declared that the other servers are off, and not still booting.
-      if (status.fork > (lastFork ?? status.fork) && isSoleVoter(status, nodeName)) neighbours?.endBootWait()
-      if (neighbours) lastFork = status.fork
-      const changes = fencer.changes(current.own, (name) => neighbours?.silenceOf(name), performance.now())
-      if (changes.length === 0) return recheckMs
-      await current.client.commit(changes)
-      log.info('fencing a silent server', { changes: JSON.stringify(changes) })
-      return 0
+      const hasChanged = current && (await report(current, neighbours))
+      reportFailure.note(undefined)
+      return hasChanged ? 0 : current && recheckMs
     },
-    failed: ({ message }) => log.debug('a fence was not recorded', { error: message }),
+    failed({ message }) {
+      log.debug('a fence was not recorded', { error: message })
+      reportFailure.note(message)
+    },
     retry: recheckMs,
   })
-  const reconcilers = [confirmer, keeper, reporter]
+  const reconcilers = [confirmer, keeper, cleaner, reporter]
   const wake = (): void => {
     for (const reconciler of reconcilers) reconciler.wake()
   }
   const unsubscribe = siteLogs.onChange(wake)
 
   const gate: FencingGate = new FencingGate(wake, (object) => {
+    if (server.isBanned(uidOf(object))) return 'banned'
     const pod = siteLogs.of(site()) && asGuarded(object)
     return (
       pod && {
@@ -172,12 +192,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
     stop: async () => unsubscribe(),
     status: () => ({ fencing: status() }),
-    warnings() {
-      const { frozen = [], waiting = [], error } = status() ?? {}
-      if (error !== undefined) return [guardFailing(error)]
-      if (frozen.length > 0) return [podsFenced(frozen, true)]
-      return waiting.length > 0 ? [podsFenced(waiting, false)] : []
-    },
+    warnings: () => [...warningsOf(status()), ...reportFailure.warnings, ...cleanupFailure.warnings],
     metrics: () => [
       gauge('skein_fencing_frozen_pods', 'Pods that are frozen because this node is isolated.', server.frozen.length),
     ],

@@ -1,4 +1,6 @@
 import type { NodeStatus } from '../../../framework/status.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { guardFailing, podsFenced } from './warnings.ts'
 
 /** Pods are given as NAMESPACE/NAME. */
 export interface FencingStatus {
@@ -26,4 +28,10 @@ export function statusRows({ fencing }: NodeStatus): string[][] {
   if (held) return [['fencing', frozen.length > 0 ? 'frozen' : 'waiting', `until the site has a quorum: ${held}`]]
   const exemption = isExempt ? '; exempt as the only voter' : ''
   return [['fencing', 'ready', `guarded pods: ${guarded.length}; watchdog: ${hasWatchdog ? 'yes' : 'no'}${exemption}`]]
+}
+
+export function warningsOf({ frozen = [], waiting = [], error }: Partial<FencingStatus> = {}): Warning[] {
+  if (error !== undefined) return [guardFailing(error)]
+  if (frozen.length > 0) return [podsFenced(frozen, true)]
+  return waiting.length > 0 ? [podsFenced(waiting, false)] : []
 }

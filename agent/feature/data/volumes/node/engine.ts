@@ -19,7 +19,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
-import { startKeeper } from '../site/keeper.ts'
+import { type Keeper, startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { supportPublisher } from './support.ts'
@@ -27,6 +27,7 @@ import { supportPublisher } from './support.ts'
 export interface Engine {
   context: HolderContext
   own: NodeHolders
+  keeper: Keeper
   volumes(): ReplicatedVolume[]
   stop(): Promise<void>
 }
@@ -94,11 +95,12 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     for (const { key } of siteLogs.own?.records.list(volumeRecordPrefix) ?? [])
       own.changed(key.slice(volumeRecordPrefix.length))
   })
-  const stopKeeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, log })
+  const keeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, log })
   support.wake()
   const engine: Engine = {
     context,
     own,
+    keeper,
     volumes,
     async stop() {
       const waitFor = (work: Promise<unknown>, patienceMs: number) =>
@@ -107,7 +109,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
         )
       await waitFor(Promise.all(plugins.map((one) => one.beforeStop?.())), beforeStopPatienceMs)
       unsubscribe()
-      stopKeeper()
+      keeper.stop()
       informer.stop()
       const stopped = Promise.all([
         support.stop(),

@@ -2,6 +2,7 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import type { Informer } from '../../../../../api/client/informer.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
+import { isReason } from '../../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import {
@@ -18,6 +19,7 @@ import { uidOf } from '../../../../control/object/meta.ts'
 import { recordKeyOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { OwnSiteLog, SiteLogs } from '../../../../framework/state/site-logs.ts'
+import { SiteStepFailure } from '../../../../framework/state/site-step-failure.ts'
 import { nextStep, reclaimed, type Step } from './transfer.ts'
 
 export interface KeeperOptions {
@@ -34,8 +36,15 @@ type Work = () => Promise<unknown>
 /** Other nodes leave the work to the site's leader for this long. */
 const standbyMs = 3000
 
-/** Returns the function that stops it. */
-export function startKeeper({ nodeName, client, volumes, siteLogs, log }: KeeperOptions): () => void {
+/** Main has no quorum, which has its own warning. */
+const isCutOff = (error: Error): boolean => isReason(error, 'ServiceUnavailable')
+
+export interface Keeper {
+  failure: SiteStepFailure
+  stop(): void
+}
+
+export function startKeeper({ nodeName, client, volumes, siteLogs, log }: KeeperOptions): Keeper {
   const stored = client.as(siteOwnerUser).resource(replicatedVolumes)
   const [allNamespaces, allNodes] = [
     createInformer(client, namespaces, { log }),
@@ -69,6 +78,7 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
       }
   }
 
+  const failure = new SiteStepFailure('update site volumes', siteLogs)
   let dueSinceMs: number | undefined
   const reconciler = new Reconciler({
     async reconcile() {
@@ -84,15 +94,18 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
         )
       const work = [...reclaims, ...(own ? siteWork(own) : [])]
       dueSinceMs = work.length > 0 ? (dueSinceMs ?? performance.now()) : undefined
-      if (dueSinceMs === undefined) return undefined
+      if (dueSinceMs === undefined) return failure.note(undefined)
       const waitMs = own?.status.leader === nodeName ? 0 : dueSinceMs + standbyMs - performance.now()
       if (waitMs > 0) return waitMs
-      for (const result of await Promise.allSettled(work.map((one) => one())))
-        if (result.status === 'rejected') throw result.reason
-      return undefined
+      const results = await Promise.allSettled(work.map((one) => one()))
+      const errors: Error[] = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
+      if (errors.length > 0) throw errors.find((error) => !isCutOff(error)) ?? errors[0]
+      return failure.note(undefined)
     },
-    // This is normal while the site is cut off.
-    failed: ({ message }) => log.debug("a Volume differs from its site's log; trying again", { error: message }),
+    failed(error) {
+      log.debug("a Volume differs from its site's log; trying again", { error: error.message })
+      failure.note(isCutOff(error) ? undefined : error.message)
+    },
     retry: { firstMs: 500, maxMs: 10_000 },
   })
   const wake = (): void => reconciler.wake()
@@ -101,11 +114,12 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
   volumes.addHandler({ added: wake, updated: wake, deleted: wake })
   for (const informer of [allNamespaces, allNodes]) informer.addHandler({ added: wake, updated: moved, deleted: wake })
   const unsubscribe = siteLogs.onChange(wake)
-  return () => {
+  const stop = (): void => {
     unsubscribe()
     // A run may be waiting for a quorum.
     void reconciler.stop()
     allNamespaces.stop()
     allNodes.stop()
   }
+  return { failure, stop }
 }

@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'bun:test'
+import { afterEach, expect, spyOn, test } from 'bun:test'
 import { replicatedVolumeRules } from '../../../../../api/admission/replicated-volumes.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../../api/object/site.ts'
@@ -12,10 +12,12 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
+import { until } from '../../../../../test/lab/until.ts'
 import { startBranchControl } from '../../../../control/branch-control.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { copyVolumeStates } from '../../../../control/volume-state/copies.ts'
 import { withOwner } from '../../../../control/volume-state/ownership.ts'
+import { StoreError } from '../../../../framework/state/site-logs.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { createControllers } from '../control/controllers.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
@@ -23,11 +25,12 @@ import { VolumeScene } from '../control/test/scene.ts'
 import { purgeVolume } from '../control/trash.ts'
 import { promote } from '../overview/promotion.ts'
 import type { Sources } from '../overview/sources.ts'
-import { startKeeper } from './keeper.ts'
+import { type Keeper, startKeeper } from './keeper.ts'
 
 let scene: VolumeScene
 let logs: MemorySiteLogs
 let name: string
+let keeper: Keeper
 let stopKeeper: () => void
 
 afterEach(() => {
@@ -52,9 +55,9 @@ async function start(parameters: Record<string, string> = {}): Promise<void> {
   await scene.run('auto')
   name = nameOf(await scene.volume())
   const volumes = createInformer(client, replicatedVolumes, { log })
-  const stop = startKeeper({ nodeName: 'node-1', client, volumes, siteLogs: logs, log })
+  keeper = startKeeper({ nodeName: 'node-1', client, volumes, siteLogs: logs, log })
   stopKeeper = () => {
-    stop()
+    keeper.stop()
     volumes.stop()
   }
   await bind('a')
@@ -174,4 +177,14 @@ test('a copy outside the site is promoted only after the site is given up, and s
   await scene.pass(4)
   await promoteByCommand(outside)
   expect((await scene.volume()).status).toMatchObject({ primary: 'node-2', epoch: 1 + 2 ** 20 })
+})
+
+test('the keeper reports why a step fails, until it succeeds', async () => {
+  await start()
+  const { calls } = spyOn(keeper.failure, 'note').mock
+  const apply = spyOn(logs.records, 'apply').mockReturnValue(new StoreError('TooLarge', 'the log is full'))
+  await bind(null)
+  await until('the failure is noted', () => calls.at(-1)?.[0] === 'the log is full')
+  apply.mockRestore()
+  await until('the failure is cleared', () => calls.at(-1)?.[0] === undefined)
 })

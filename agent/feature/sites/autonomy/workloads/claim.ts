@@ -50,7 +50,7 @@ export function claim(facts: Facts, pod: Pod, isRunning: boolean): RecordChange[
   if (isOfJob(pod)) {
     const job = ownerIn(store, jobs, pod)
     if (!job || isDeleting(job) || isJobFinished(job)) return 'its Job has finished or was deleted'
-    const ofTick = (isRunning ? undefined : obstacleOf(facts, job)) ?? claimTick(facts, job)
+    const ofTick = overlapOf(facts, job) ?? (isRunning ? undefined : obstacleOf(facts, job)) ?? claimTick(facts, job)
     if (typeof ofTick === 'string') return ofTick
     changes.push(...ofTick)
     value.job = { name: nameOf(job), uid: uidOf(job), cronUid: controllerOf(job)!.uid }
@@ -74,7 +74,8 @@ function claimTick(facts: Facts, job: Job): RecordChange[] | string {
   ]
 }
 
-function obstacleOf(facts: Facts, job: Job): string | undefined {
+/** It also applies to a running pod, which may be only the sandbox of a pod that fencing has killed. */
+function overlapOf(facts: Facts, job: Job): string | undefined {
   const { store, records } = facts
   const cron = ownerIn(store, cronjobs, job)
   const rival = records
@@ -84,9 +85,13 @@ function obstacleOf(facts: Facts, job: Job): string | undefined {
     )
   if (rival && cron?.spec?.concurrencyPolicy === 'Forbid')
     return `Job ${rival.value.job!.name} may still run on node ${rival.value.node}, and the concurrency policy is Forbid`
+  return undefined
+}
+
+function obstacleOf(facts: Facts, job: Job): string | undefined {
   if (isBehind(facts, job)) return 'its Job has run other pods, whose state has not reached this node yet'
   // A controller may have created the pod before it knew of those others.
-  const { withdraw, remove } = planJob(job, podsOf(store, job), undefined, facts.nowMs)
+  const { withdraw, remove } = planJob(job, podsOf(facts.store, job), undefined, facts.nowMs)
   return withdraw.length + remove.length > 0 ? `Job ${nameOf(job)} has more pods than it needs` : undefined
 }
 

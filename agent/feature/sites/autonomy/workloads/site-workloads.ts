@@ -11,6 +11,7 @@ import { keyOf, uidOf } from '../../../../control/object/meta.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Hold, LocalPod, PodGate, PodGates } from '../../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
+import { lacksQuorum, SiteStepFailure } from '../../../../framework/state/site-step-failure.ts'
 import { isPinned } from '../../fencing/index.ts'
 import { claim } from './claim.ts'
 import { type Facts, find, isBound, isOfJob, needsRecord, type Step } from './facts.ts'
@@ -37,10 +38,14 @@ const patiently = <T>(request: Promise<T>): Promise<T> =>
 
 /** Takes the steps of `plan`, and holds the pods that have no record yet. It is idle while the site has no log. */
 export class SiteWorkloads implements PodGate {
+  readonly failure: SiteStepFailure
   readonly #options: SiteWorkloadsOptions
   readonly #reconciler = new Reconciler({
     reconcile: () => this.#reconcile().finally(() => this.#wakeHeld()),
-    failed: ({ message }) => this.#options.log.debug('the site log is not available', { error: message }),
+    failed: ({ message }) => {
+      this.#options.log.debug('the site log is not available', { error: message })
+      this.failure.note(message)
+    },
     retry: retryMs,
     delaysWakeAfterFailure: true,
     cooldownMs: () => 100,
@@ -58,6 +63,7 @@ export class SiteWorkloads implements PodGate {
 
   constructor(options: SiteWorkloadsOptions) {
     this.#options = options
+    this.failure = new SiteStepFailure('manage site workloads', options.siteLogs)
     options.podGates.gates.add(this)
     this.#subscriptions = [options.siteLogs.onChange(this.podsChanged), options.siteSwitch.onSwitch(this.podsChanged)]
     this.podsChanged()
@@ -149,6 +155,7 @@ export class SiteWorkloads implements PodGate {
   async #reconcile(): Promise<number | undefined> {
     const { siteLogs, log } = this.#options
     const tried = new Set<string>()
+    let cause: string | undefined
     const next = (facts = this.#facts(true)) => facts && plan(facts).find(({ id }) => !tried.has(id))
     while (siteLogs.own && !this.#reconciler.isStopped && (next() || !this.#isConfirmed)) {
       await siteLogs.own.barrier()
@@ -156,9 +163,13 @@ export class SiteWorkloads implements PodGate {
       const step = siteLogs.own && next()
       if (!step) break
       tried.add(step.id)
-      await this.#take(step).catch((error) => log.debug(`failed to ${step.id}`, { error: String(error) }))
+      await this.#take(step).catch((error) => {
+        log.debug(`failed to ${step.id}`, { error: String(error) })
+        if (!lacksQuorum(error)) cause ??= `failed to ${step.id}: ${error.message}`
+      })
       if (step.type === 'record' && step.grants) this.#wakeHeld()
     }
+    this.failure.note(cause)
     return tried.size > 0 ? retryMs : undefined
   }
 

@@ -6,7 +6,8 @@ import { type RecordChange, Records } from '../../../../../mesh/site-log/records
 import stored from '../../../../../test/fixtures/site-workloads-1.json'
 import { withMetadata } from '../../../../control/object/meta.ts'
 import { claim } from './claim.ts'
-import { isSpent, withTick } from './records.ts'
+import { isOfJob } from './facts.ts'
+import { isSpent, type PodRecord, removal, withTick } from './records.ts'
 import { fits } from './room.ts'
 import { firstViolation } from './test/model.ts'
 import { mutations } from './test/mutations.ts'
@@ -52,6 +53,17 @@ test('a pod whose record was replaced is killed, also after a restart of the age
   shop.commit([{ ...shop.records.get('pods/shop/db-0')!, value: { uid: 'other', node: 'b' } }])
   a.restartAgent()
   expect(() => a.reconcile()).toThrow('a pod was stopped')
+})
+
+test("a killed pod's sandbox does not earn it a record while Forbid applies", () => {
+  const { shop, a, main } = settled(new ToyShop({ concurrencyPolicy: 'Forbid' }))
+  shop.nowMs += 60_000
+  for (const node of shop.nodes) node.finishJobs = () => {}
+  shop.settle()
+  const record = shop.records.list<PodRecord>('pods/').find(({ value }) => value.job)!
+  const successor = { uid: 'next', node: 'b', job: { ...record.value.job, uid: 'next' } }
+  shop.commit([removal(record), { key: 'pods/shop/next', version: 0, value: successor }])
+  expect(claim(a.facts, main.all(pods).find(isOfJob)!, true)).toContain('the concurrency policy is Forbid')
 })
 
 test('a Job on a fenced node does not block Forbid', () => {

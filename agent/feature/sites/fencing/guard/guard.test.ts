@@ -50,6 +50,20 @@ for (const hierarchy of hierarchies)
     hierarchy,
   )
 
+scene('a fenced pod whose volume has gone back to main dies without a write, and stays banned', async (host) => {
+  const { writes, files, server, pod } = host
+  Object.assign(pod, { isOrdinal: false, volumes: ['data'] })
+  const logs = new MemorySiteLogs('shop', 'b')
+  await logs.of('shop')!.commit([
+    { key: 'fences/a', version: 0, value: { isComplete: true } },
+    { key: 'volumes/data', version: 0, value: { status: { primary: 'b' }, returnedAfter: 1 } },
+  ])
+  await confirm(server, { own: logs.own, client: logs.of('shop')! })
+  expect(files.order!.banned).toEqual([pod])
+  await host.writer.exited
+  expect(host.writes).toBe(writes)
+})
+
 scene("without an agent, the partner's ARP replies keep the pod running", async (host) => {
   instruct(host, 8000)
   await untilTick(host, uptimeMs() + 9000)

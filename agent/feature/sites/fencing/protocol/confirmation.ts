@@ -1,7 +1,16 @@
 /** How a server earns the right to run its guarded pods. All I/O is passed in, so the simulation runs this code. */
 import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
 import type { Hosts } from './lease.ts'
-import { type FencingLog, type GuardedPod, type GuardRecord, guardPrefix, isReplaced, isSoleVoter } from './records.ts'
+import {
+  type FencingLog,
+  type GuardedPod,
+  type GuardRecord,
+  guardPrefix,
+  isForgotten,
+  isReplaced,
+  isSoleVoter,
+  recordKeysOf,
+} from './records.ts'
 
 /** What the agent tells its guard. A guard of another release may read it, so add only optional fields. */
 export interface Order {
@@ -12,6 +21,8 @@ export interface Order {
   ownAddresses?: Hosts | undefined
   /** No agent will confirm the pods again, so they are killed instead of frozen. */
   isFinal?: boolean
+  /** See `GuardedServer.ban`. Only the agent reads it. */
+  banned?: GuardedPod[]
 }
 
 export interface GuardedServer {
@@ -21,9 +32,12 @@ export interface GuardedServer {
   readonly order: Order | undefined
   /** The pods that need a guard, including those that are about to start. */
   pods(): GuardedPod[]
+  readonly frozen: GuardedPod[]
   /** Undefined while the neighbours are unknown. */
   hosts(): Hosts | undefined
   kill(pod: GuardedPod): void
+  /** Keeps the worker from restarting the pod from an outdated object. */
+  ban(pod: GuardedPod): void
   instruct(order: Order): void
   /** Lets the pods run without confirmations, until the site log withdraws that. */
   exempt(): void
@@ -37,14 +51,18 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   const wasSoleVoter = isSoleVoter(own.status, name)
   await own.barrier()
   const fence = own.records.get<Fence>(fencePrefix + name)
+  // A server that was removed and has joined again has lost its fence together with its promise.
+  const unvouched = own.records.get(guardPrefix + name) ? [] : server.frozen
+  const suspects = fence?.value.isComplete ? (server.order?.pods ?? []) : unvouched
+  // Once the fence is lifted, a pod without records looks like a pod of a newly bound namespace.
+  for (const pod of suspects) {
+    if (isForgotten(pod, own.records)) server.ban(pod)
+    else if (!isReplaced(pod, name, own.records)) continue
+    server.kill(pod)
+  }
   if (fence) {
-    // The others may also have given an ordinal up without a successor. Once the fence is lifted, nothing shows that.
-    const ordinals = (fence.value.isComplete && server.order?.pods.filter(({ isOrdinal }) => isOrdinal)) || []
-    const unchanged = ordinals.map((pod) => {
-      const version = own.records.get(`pods/${pod.name}`)?.version ?? 0
-      if (version === 0) server.kill(pod)
-      return { key: `pods/${pod.name}`, version }
-    })
+    const keys = [...new Set(suspects.flatMap(recordKeysOf))]
+    const unchanged = keys.map((key) => ({ key, version: own.records.get(key)?.version ?? 0 }))
     await client.commit([...unchanged, { key: fence.key, version: fence.version, value: null }])
   }
 

@@ -1,7 +1,7 @@
 /** What fencing reads and writes in the site log. Pure. */
 import type { VolumeRecord } from '../../../../../api/object/volume-kind.ts'
-import type { Fence } from '../../../../control/object/fencing.ts'
-import type { OwnSiteLog, SiteLogClient, SiteLogStatus } from '../../../../framework/state/site-logs.ts'
+import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
+import type { OwnSiteLog, RecordChange, SiteLogClient, SiteLogStatus } from '../../../../framework/state/site-logs.ts'
 import type { Hosts } from './lease.ts'
 
 export interface FencingLog {
@@ -30,6 +30,8 @@ export interface GuardedPod {
   /** The file that freezes its cgroup. */
   freezer: string
   isOrdinal: boolean
+  /** Its CronJob has `concurrencyPolicy: Forbid`. */
+  isExclusiveJob?: boolean
   /** Its `copied` volumes with automatic failover. */
   volumes: string[]
 }
@@ -44,6 +46,35 @@ export function isReplaced(pod: GuardedPod, self: string, records: OwnSiteLog['r
     return record && record.returnedAfter === undefined ? record.status.primary : self
   }
   return pod.volumes.some((name) => primaryOf(name) !== self)
+}
+
+/** The keys of the records that give the pod its right to run. */
+export function recordKeysOf({ name, isOrdinal, isExclusiveJob, volumes }: GuardedPod): string[] {
+  return [...(isOrdinal || isExclusiveJob ? [`pods/${name}`] : []), ...volumes.map((volume) => `volumes/${volume}`)]
+}
+
+/** Whether the log can no longer tell if the pod was replaced, as after its namespace was unbound. */
+export function isForgotten(pod: GuardedPod, records: OwnSiteLog['records']): boolean {
+  return recordKeysOf(pod).some((key) => {
+    const record = records.get<Partial<VolumeRecord>>(key)
+    return !record || record.value.returnedAfter !== undefined
+  })
+}
+
+/** Deletes the guards and fences of removed servers. They stay while a pod or a volume may need the fence to move. */
+export function removalsOf({ records, status }: OwnSiteLog, isRemoved: (node: string) => boolean): RecordChange[] {
+  const isNeeded = (node: string): boolean =>
+    status.voters.includes(node) ||
+    records.list<{ node: string }>('pods/').some(({ value }) => value.node === node) ||
+    records
+      .list<VolumeRecord>('volumes/')
+      .some(({ value }) => value.status.primary === node && value.returnedAfter === undefined)
+  const prefixes = [guardPrefix, fencePrefix]
+  const known = new Set(prefixes.flatMap((prefix) => records.list(prefix).map(({ key }) => key.slice(prefix.length))))
+  return [...known]
+    .filter((node) => isRemoved(node) && !isNeeded(node))
+    .flatMap((node) => prefixes.map((prefix) => prefix + node))
+    .map((key) => ({ key, version: records.get(key)?.version ?? 0, value: null }))
 }
 
 export const isSoleVoter = ({ voters }: SiteLogStatus, node: string): boolean =>

@@ -3,6 +3,7 @@ import { expect, test } from 'bun:test'
 import { appendFileSync } from 'node:fs'
 import { ToySite } from '../../../../../mesh/site-log/test/toy-site.ts'
 import { until } from '../../../../../test/lab/until.ts'
+import { Random } from '../../../../../test/random/random.ts'
 import { fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { hierarchies } from '../../../data/backup/volume/test/test-cgroup.ts'
@@ -13,6 +14,8 @@ import { Fencer } from '../protocol/fencer.ts'
 import { GuardedHost } from './guarded-host.ts'
 
 const rounds = Number(process.env.ROUNDS ?? 100)
+/** Chooses the waits and the scene of each round. `SEED=N ROUNDS=1` repeats one, apart from the machine's own timing. */
+const firstSeed = Number(process.env.SEED ?? 0)
 const pairs = 10
 const key = 'pods/shop/db-0'
 
@@ -23,8 +26,9 @@ function repeat(step: () => Promise<unknown>) {
 }
 
 /** In two of four rounds, the primary's agent is killed before the cable is pulled. */
-async function pullCable(round: number) {
-  await using host = new GuardedHost(hierarchies[round % hierarchies.length]!)
+async function pullCable(seed: number) {
+  const random = new Random(seed)
+  await using host = new GuardedHost(hierarchies[seed % hierarchies.length]!)
   await using cleanUp = new AsyncDisposableStack()
   const site = new ToySite(2)
   const [a, b] = [site.nodes[0]!, site.nodes[1]!]
@@ -60,15 +64,17 @@ async function pullCable(round: number) {
     prober.close()
   })
   await until('the pod is guarded', () => host.server.order?.hosts !== undefined && host.server.isRunnable(host.pod))
-  if (round % 4 >= 2) site.powerOff(a)
-  await Bun.sleep(Math.random() * 8000)
+  if (seed % 4 >= 2) site.powerOff(a)
+  await Bun.sleep(random.below(8000))
   plug(false)
   const fenced = () => fencedPrecondition(log.records.list(fencePrefix), 'a')
   await until('the primary is fenced', () => fenced() !== undefined)
   await log.commit([fenced()!, { key, version, value: { uid: 'second', node: 'b' } }])
   appendFileSync(host.journal, 'b')
+  // Unbinding the namespace removes the successor's record.
+  if (random.chance(0.3)) await log.commit([{ ...log.records.get(key)!, value: null }])
   plug(true)
-  await Bun.sleep(Math.random() * 3000)
+  await Bun.sleep(random.below(3000))
   await site.start(a)
   await until('the replaced pod is killed', () => host.writer.signalCode === 'SIGKILL')
   expect(host.writes).toMatch(/^a+b$/)
@@ -79,7 +85,12 @@ test(
   async () => {
     let next = 0
     const runPair = async () => {
-      while (next < rounds) await pullCable(next++)
+      while (next < rounds) {
+        const seed = firstSeed + next++
+        await pullCable(seed).catch((cause) => {
+          throw new Error(`seed ${seed}: ${cause.message}`, { cause })
+        })
+      }
     }
     const results = await Promise.allSettled(Array.from({ length: pairs }, runPair))
     expect(results.filter(({ status }) => status === 'rejected')).toEqual([])

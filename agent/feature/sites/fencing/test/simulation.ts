@@ -52,6 +52,12 @@ class Host implements GuardedServer {
     return uid?.startsWith(this.name) ? [{ uid, name: 'shop/db-0', freezer: '', isOrdinal: true, volumes: [] }] : []
   }
 
+  get frozen() {
+    return this.isFrozen ? (this.order?.pods ?? []) : []
+  }
+
+  ban() {}
+
   kill() {
     this.running = undefined
   }

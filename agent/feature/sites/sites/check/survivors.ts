@@ -4,9 +4,9 @@ import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { controllerOf, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { controllerOf, keyFor, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
-import { isLocalPath } from '../../../../control/object/volume-match.ts'
+import { guardReasons } from '../../fencing/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
@@ -18,12 +18,10 @@ export function survivorOutcome(pod: Pod, scenario: Scenario): Outcome {
   const { facts, failure } = scenario
   const namespace = namespaceOf(pod)
   const volumes = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
-  const isPinned = storageOf(pod, facts).some(({ bound }) => bound && isLocalPath(bound))
   const isGuarded =
     usesSiteLog(namespace, scenario) &&
     !isEdgeNode(nodeNamed(facts, pod.spec?.nodeName)) &&
-    ((controllerOf(pod)?.kind === 'StatefulSet' && !isPinned) ||
-      volumes.some(({ spec }) => spec.mode === 'copied' && spec.policy.failover === 'auto'))
+    guardReasons(pod, (name) => facts.storage.get(keyFor(namespace, name)) ?? {}, cronJobOf(pod, facts))
   const frozen = isGuarded && quorumObstacle(namespace, scenario, 'its pods are frozen')
   if (frozen) return frozen
   if (!volumes.some(({ status: { mirror } }) => mirror?.state === 'current' && mirror.peer === failure.node))
@@ -34,6 +32,13 @@ export function survivorOutcome(pod: Pod, scenario: Scenario): Outcome {
       lossSeconds: 0,
     }
   )
+}
+
+/** The facts have no Jobs, but a Job's name is that of its CronJob and a number. */
+function cronJobOf(pod: Pod, { cronJobs }: ClusterFacts): CronJob | undefined {
+  const owner = controllerOf(pod)
+  const name = owner?.kind === 'Job' ? /^(.+)-\d{8}$/.exec(owner.name)?.[1] : undefined
+  return cronJobs.find((one) => nameOf(one) === name && namespaceOf(one) === namespaceOf(pod))
 }
 
 /** Leader election libraries begin the holder's identity with the pod's name. */
