@@ -15,7 +15,7 @@ import type { Objects } from './plan-input.ts'
 import { shareAnnotation } from './setting-names.ts'
 import { ingressRouteKinds } from './traefik-kinds.ts'
 
-export type ClaimingObjects = Pick<Objects, 'list' | 'get' | 'hiddenRefusal'>
+export type ClaimingObjects = Pick<Objects, 'list' | 'get' | 'hidden'>
 
 interface Claim extends ClaimTime {
   host: string
@@ -60,7 +60,7 @@ export class HostOwners {
 
   /** All names and wildcards that have an owner. */
   get hosts(): Iterable<string> {
-    return this.#holdings.keys()
+    return new Set([...this.#holdings.keys(), ...(this.#objects.hidden?.hosts ?? [])])
   }
 
   /** The namespace that owns exactly this name. */
@@ -73,15 +73,16 @@ export class HostOwners {
     const name = canonicalHost(host)
     const holding = this.#holdingOf(name)
     if (!holding || this.#mayServe(holding, { host: name, object, ...claimTime(object, name) }))
-      return this.#objects.hiddenRefusal?.(host, object)
+      return this.#objects.hidden?.refusal(host, object)
     return `the host ${name} belongs to the older ${claimantOf(holding, name)}: ${advice(object)}`
   }
 
   /** Whether an object's wildcard or catch-all must leave out a host, because another namespace claimed the host before. */
   excludes(host: string, wildcard: string, object: KubernetesObject): boolean {
     const holding = this.#holdings.get(host)
+    if (!holding) return this.#objects.hidden?.excludes(host, wildcard, object) ?? false
     const claim = { host: wildcard, object, ...claimTime(object, wildcard) }
-    return holding !== undefined && byTime(holding.first, claim) < 0 && !this.#mayServe(holding, claim)
+    return byTime(holding.first, claim) < 0 && !this.#mayServe(holding, claim)
   }
 
   /** Why the object gets no certificate for the name. A key works on any server, so `allowedRoutes` do not grant one. */

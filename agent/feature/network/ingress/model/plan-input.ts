@@ -9,8 +9,14 @@ export interface Objects {
   list<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string): T[]
   get<T extends KubernetesObject>(ref: ResourceRef<T>, key: string): T | undefined
   slicesOf(serviceKey: string): EndpointSlice[]
-  /** In the view of one site: why a claim that `list` leaves out denies the host to this object. */
-  hiddenRefusal?(host: string, object: KubernetesObject): string | undefined
+  hidden?: HiddenClaims
+}
+
+/** In the view of one site: the effect of the claims that `list` leaves out. The members are those of `HostOwners`. */
+export interface HiddenClaims {
+  hosts: Iterable<string>
+  refusal(host: string, object: KubernetesObject): string | undefined
+  excludes(host: string, wildcard: string, object: KubernetesObject): boolean
 }
 
 export interface PlanInput {

@@ -1,7 +1,9 @@
 import { expect, test } from 'bun:test'
+import { hostClaimsAnnotation } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { bindingLabels, siteLabel } from '../../../../../api/object/site.ts'
 import { controllerName } from '../model/classes.ts'
+import { sharedSite } from '../model/model.ts'
 import { overviewOf } from '../status/overview.ts'
 import { storedObjects } from '../test/stored-objects.ts'
 import { SitePlans } from './site-plans.ts'
@@ -29,6 +31,28 @@ const site = (name: string, address: string) => [
   gateway(name, 'till.test'),
 ]
 
+const ingress = (namespace: string, year: number, host = 'pay.test') => ({
+  kind: 'Ingress',
+  metadata: {
+    namespace,
+    name: 'web',
+    uid: namespace,
+    annotations: { [hostClaimsAnnotation]: JSON.stringify({ created: `${year}-01-01T00:00:00Z` }) },
+    creationTimestamp: `${year}-01-01T00:00:00Z`,
+  },
+  spec: {
+    ingressClassName: 'skein',
+    rules: [
+      {
+        host,
+        http: {
+          paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }],
+        },
+      },
+    ],
+  },
+})
+
 const facts = {
   nodeName: 'south',
   serviceCidr: '10.43.0.0/16',
@@ -55,21 +79,6 @@ test('a node serves its own site and unbound namespaces, and reports each Gatewa
 })
 
 test("an unbound namespace does not get a bound namespace's host in the other sites", () => {
-  const ingress = (namespace: string, year: number) => ({
-    kind: 'Ingress',
-    metadata: { namespace, name: 'web', uid: namespace, creationTimestamp: `${year}-01-01T00:00:00Z` },
-    spec: {
-      ingressClassName: 'skein',
-      rules: [
-        {
-          host: 'pay.test',
-          http: {
-            paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }],
-          },
-        },
-      ],
-    },
-  })
   const objects = storedObjects([
     { kind: 'IngressClass', metadata: { name: 'skein' }, spec: { controller: controllerName } },
     ...site('north', '192.168.1.2'),
@@ -80,4 +89,21 @@ test("an unbound namespace does not get a bound namespace's host in the other si
   expect(rows.filter(({ problems }) => problems.join().includes('belongs to')).map(({ name }) => name)).toEqual([
     'tenant/web',
   ])
+})
+
+test.each([
+  ['tenant', 'south', true],
+  ['tenant', 'office', true],
+  ['south', 'south', false],
+])("a wildcard of %s on the node %s leaves out another site's host: %p", (namespace, nodeName, isLeftOut) => {
+  const objects = storedObjects([
+    { kind: 'IngressClass', metadata: { name: 'skein' }, spec: { controller: controllerName } },
+    ...site('north', '192.168.1.2'),
+    ...site('south', '192.168.2.2'),
+    ingress('north', 2020, 'pay.shop.test'),
+    ingress(namespace, 2021, '*.shop.test'),
+  ] as KubernetesObject[])
+  const { hosts } = new SitePlans(objects, { ...facts, nodeName }).own.ports.get(80)!.sites.get(sharedSite)!
+  expect(hosts.get('?.shop.test')!.rules).not.toBeEmpty()
+  expect<unknown>(hosts.get('pay.shop.test')?.rules).toEqual(isLeftOut ? [] : undefined)
 })

@@ -2,7 +2,7 @@ import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { HostOwners } from '../model/host-owners.ts'
-import type { Objects, PlanInput } from '../model/plan-input.ts'
+import type { HiddenClaims, Objects, PlanInput } from '../model/plan-input.ts'
 import { routeSiteOf, seenFrom, sitesWithRoutes } from '../model/site-view.ts'
 import { createPlan, type Plan } from './plan.ts'
 
@@ -21,7 +21,7 @@ export class SitePlans {
   readonly #sites: Set<string | undefined>
   readonly #objects: Objects
   readonly #facts: PlanInput
-  #clusterOwners: HostOwners | undefined
+  readonly #hidden: HiddenClaims | undefined
   /** `Plan.used` of all plans so far. */
   readonly used = new Set<string>()
 
@@ -29,6 +29,7 @@ export class SitePlans {
     this.#objects = objects
     this.#facts = facts
     this.#sites = new Set([undefined, ...sitesWithRoutes(objects)])
+    this.#hidden = this.#sites.size > 1 ? claimsOfAllSites(objects) : undefined
     const site = siteOf(objects.get(nodes, facts.nodeName))
     this.own = this.#planOf(this.#sites.has(site) ? site : undefined)
   }
@@ -38,18 +39,25 @@ export class SitePlans {
       yield { site, plan: this.#planOf(site), covers: (object) => routeSiteOf(this.#objects, object) === site }
   }
 
-  /** Sites may share a host, but a binding does not free the host for unbound namespaces. */
-  readonly #hiddenRefusal = (host: string, object: KubernetesObject): string | undefined => {
-    if (this.#sites.size === 1 || routeSiteOf(this.#objects, object) !== undefined) return undefined
-    this.#clusterOwners ??= new HostOwners(this.#objects)
-    return this.#clusterOwners.refusal(host, object)
-  }
-
   #planOf(site: string | undefined): Plan {
     return this.#plans.getOrInsertComputed(site, () => {
-      const plan = createPlan({ ...seenFrom(site, this.#objects), hiddenRefusal: this.#hiddenRefusal }, this.#facts)
+      const plan = createPlan({ ...seenFrom(site, this.#objects), hidden: this.#hidden }, this.#facts)
       for (const key of plan.used) this.used.add(key)
       return plan
     })
+  }
+}
+
+/** Sites may share a host, but a binding does not free the host for unbound namespaces. */
+function claimsOfAllSites(objects: Objects): HiddenClaims {
+  let known: HostOwners | undefined
+  const owners = (): HostOwners => (known ??= new HostOwners(objects))
+  const isUnbound = (object: KubernetesObject): boolean => routeSiteOf(objects, object) === undefined
+  return {
+    get hosts() {
+      return owners().hosts
+    },
+    refusal: (host, object) => (isUnbound(object) ? owners().refusal(host, object) : undefined),
+    excludes: (host, wildcard, object) => isUnbound(object) && owners().excludes(host, wildcard, object),
   }
 }
