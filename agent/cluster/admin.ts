@@ -1,3 +1,4 @@
+import { siteNamePattern, siteNameRule } from '../../api/object/site.ts'
 import { voterCounts } from '../../mesh/consensus/members.ts'
 import { voterRules } from '../../mesh/consensus/voter-selection.ts'
 import { removeMember } from '../../mesh/identity/admission.ts'
@@ -9,7 +10,7 @@ import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
-import { edgeNodesUse } from './assignment/state.ts'
+import { edgeNodesUse, siteTokensUse } from './assignment/state.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import { knownVoters } from './known-peers.ts'
@@ -18,6 +19,7 @@ import { hostAddresses, joinReachWarning, reachableAt } from './own-addresses.ts
 import {
   type AwaitedNode,
   createEdgeTokenCall,
+  createSiteTokenCall,
   createTokenCall,
   isTokenId,
   type ListedNode,
@@ -51,6 +53,7 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
   return [
     handle(createTokenCall, (request) => create(sources, request)),
     handle(createEdgeTokenCall, (request) => create(sources, { ...request, isEdge: true })),
+    handle(createSiteTokenCall, (request) => create(sources, { ...request, isEdge: true })),
     handle(listTokensCall, () => membership.tokens.map((token) => listedToken(sources, token))),
     handle(revokeTokenCall, async ({ id }) => {
       if (!isTokenId(id)) throw new AdminRefusal("nothing was revoked: give the token's ID from skein token list")
@@ -103,19 +106,21 @@ export async function assertWritable(sources: Pick<AdminSources, 'mesh' | 'clust
 
 async function create(
   sources: AdminSources,
-  { ttlMs, uses, isEdge }: TokenOptions,
+  { ttlMs, uses, isEdge, site }: TokenOptions,
 ): Promise<{ token: string; warning?: string }> {
   if (!(ttlMs > 0 && ttlMs <= maxTtlMs))
     throw new AdminRefusal("a token's lifetime must be greater than zero and at most 366 days")
   if (!(Number.isInteger(uses) && uses > 0 && uses <= maxUses))
     throw new AdminRefusal(`a token must allow 1 to ${maxUses} uses`)
+  if (site !== undefined && !siteNamePattern.test(site))
+    throw new AdminRefusal(`a site's name must have ${siteNameRule}`)
   await assertWritable(sources)
   const { options, cluster, mesh } = sources
   // A peer of an older release would give the keyring to whoever has the token.
-  if (isEdge) await cluster.levels.require(edgeNodesUse)
+  if (isEdge) await cluster.levels.require(site === undefined ? edgeNodesUse : siteTokensUse)
   const usesDht = mesh.finding.usesPublicDht || typeof options.mesh.dht === 'object'
   const warning = joinReachWarning(waysToJoin(options, cluster, mesh), usesDht)
-  return { token: await createJoinToken(sources, { ttlMs, uses, isEdge }), warning }
+  return { token: await createJoinToken(sources, { ttlMs, uses, isEdge, site }), warning }
 }
 
 /** Creates a join token and returns its text, which is secret and is not stored. */
@@ -150,6 +155,7 @@ function listedToken({ mesh }: AdminSources, token: TokenRecord): ListedToken {
     uses: token.uses,
     maxUses: token.maxUses,
     role: token.role ?? 'peer',
+    site: token.site,
     fault: tokenError(token, mesh.consensus.clock.nowMs()) ?? '',
   }
 }

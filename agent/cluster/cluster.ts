@@ -15,6 +15,7 @@ import type { ValueCipher } from '../../mesh/store/encryption/value-cipher.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { withCommandAuthor } from '../framework/author/command-author.ts'
 import { nodeName } from './assignment/flags.ts'
+import { readNameUse } from './assignment/name-use.ts'
 import type { ClusterSettings } from './assignment/node-assignment.ts'
 import { writeFirstEntries } from './encryption/first-entries.ts'
 import { secretCipher, withEncryptedSecrets } from './encryption/secret-cipher.ts'
@@ -131,7 +132,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   })
   mesh.membership = membership
   const admission = admissionOptions(options, membership)
-  mesh.joins = new JoinService(admission)
+  mesh.joins = new JoinService({ ...admission, nameUse: (name) => readNameUse(store, membership, name) })
   mesh.rejoins = new RejoinService(admission)
   const stop = async () => {
     stopping.abort()

@@ -35,6 +35,8 @@ export interface ListedToken {
   fault: string
   /** The role of the nodes that join with it. Absent in older releases. */
   role?: Role
+  /** The site of the edge nodes that join with it, if it names one. */
+  site?: string
 }
 
 export interface VotersView {
@@ -52,17 +54,29 @@ export interface ClusterTimes {
   clocks: string
 }
 
+export interface NewToken {
+  token: string
+  /** Why servers on other networks may be unable to use it. */
+  warning?: string
+}
+
 /** The response is a secret. */
 export const createTokenCall = adminCall('token-create', { ttlMs: field.number, uses: field.number })
   .delegableInDashboard()
-  .returns<{
-    token: string
-    /** Why servers on other networks may be unable to use it. */
-    warning?: string
-  }>()
+  .returns<NewToken>()
 
 /** A call of its own, because an older release would ignore a new field and create a token for full peers. */
 export const createEdgeTokenCall: typeof createTokenCall = { ...createTokenCall, name: 'token-create-edge' }
+
+/** Creates an edge token for one site. An older release would ignore the site in the other calls. */
+export const createSiteTokenCall = adminCall('token-create-edge-site', {
+  ttlMs: field.number,
+  uses: field.number,
+  site: field.string,
+})
+  .delegableInDashboard()
+  .logs('site')
+  .returns<NewToken>()
 
 export const listTokensCall = adminCall('token-list').reads().delegable().returns<ListedToken[]>()
 

@@ -8,6 +8,7 @@ import {
   type Member,
   recordKeyOf,
   stateKeys,
+  type TokenRecord,
   tokenError,
 } from './member.ts'
 import type { Attempt, Membership } from './membership.ts'
@@ -23,6 +24,15 @@ export interface Applicant {
   replace: boolean
   /** The role that it expects; by default a full peer. The token's record decides. */
   role?: Role
+  /** What the cluster knows of its name. Undefined if the name is new. */
+  nameUse?: NameUse
+}
+
+/** A name comes with the site and the data of the node that had it, even after that node was removed. */
+export interface NameUse {
+  site?: string
+  /** The site has data of its own, so a reused token does not get the name. */
+  isProtected?: boolean
 }
 
 /** Why a node cannot be a member, in words for the person who started it. Nothing was changed. */
@@ -64,11 +74,26 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
     const refused = `${holder.name} is a full peer, which an edge node cannot replace: choose another name, or run skein node remove ${holder.name} first`
     return { value: { refused } }
   }
+  const predecessor = holder ?? membership.awaitedNamed(applicant.name)
+  const isReturning = predecessor?.key === applicant.key
+  const use = applicant.nameUse ?? predecessor
+  const foreign = use && !isReturning ? foreignName(token!, applicant.name, use) : undefined
+  if (foreign !== undefined) return { value: foreign }
   const taken = holder && nameTaken(holder, membership, applicant, liveness)
   if (taken !== undefined) return { value: taken }
   const { key, name } = applicant
   const number = holder?.number ?? numberFor(membership, name)
-  const member: Member = { format: 1, key, name, role, number, joinedMs: liveness.nowMs, token: token!.key }
+  const member: Member = {
+    format: 1,
+    key,
+    name,
+    role,
+    number,
+    joinedMs: liveness.nowMs,
+    token: token!.key,
+    site: token!.site ?? (isReturning ? predecessor.site : undefined),
+    hasReusedToken: isReused(token!) || undefined,
+  }
   const used = { ...token!, uses: token!.uses + 1 }
   const changes: Change[] = [
     {
@@ -88,8 +113,8 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
 
 /** Takes an awaited node in again. The caller has checked its invitation. */
 export function readmit(membership: Membership, former: FormerMember, nowMs: number): Attempt<Member> {
-  const { key, name, role } = former.member
-  const member: Member = { format: 1, key, name, role, number: numberFor(membership, name), joinedMs: nowMs }
+  const { token: _, ...kept } = former.member
+  const member: Member = { ...kept, number: numberFor(membership, kept.name), joinedMs: nowMs }
   const changes = [...recordsOf(member), returned(former)]
   return { changes, preconditions: seen(membership, changes), value: member }
 }
@@ -127,6 +152,27 @@ export function removeMember(membership: Membership, name: string): Attempt<Memb
   }
   changes.push(...formerRemovals(membership, member))
   return { changes, preconditions: seen(membership, changes.slice(0, 3)), value: member }
+}
+
+/** Records the site that an edge node is in now. */
+export function placeEdge(membership: Membership, key: PeerKey, site: string): Attempt<void> {
+  const edge = membership.edge(key)
+  if (!edge || edge.site === site) return { value: undefined }
+  const changes = [{ key: recordKeyOf(edge), value: encodeRecord({ ...edge, site }) }]
+  return { changes, preconditions: seen(membership, changes), value: undefined }
+}
+
+const isReused = ({ limitsReuse, uses }: TokenRecord): boolean => limitsReuse === true && uses > 0
+
+function foreignName(token: TokenRecord, name: string, { site, isProtected }: NameUse): AdmissionRefusal | undefined {
+  const advice = 'choose another name, or create a token with skein token add --edge --site SITE'
+  if (token.site !== undefined && token.site !== site)
+    return {
+      refused: `the token is for the site ${token.site}, and ${name} is not a node of that site: ${advice}`,
+    }
+  if (isReused(token) && isProtected)
+    return { refused: `the token names no site and was used before, so it cannot replace ${name}: ${advice}` }
+  return undefined
 }
 
 function recordsOf(member: Member): Change[] {

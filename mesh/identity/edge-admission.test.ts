@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import stored from '../../test/fixtures/edge-sites-1.json'
 import { systemClock } from '../clock/clock.ts'
 import type { Role } from '../link/links.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { MemoryStore } from '../store/test/memory.ts'
-import { admit, admitFounder, removeMember } from './admission.ts'
+import { admit, admitFounder, placeEdge, readmit, removeMember } from './admission.ts'
+import { encodeRecord, stateKeys } from './member.ts'
 import { Membership } from './membership.ts'
 import { parseToken } from './token.ts'
 import { createToken } from './token-service.ts'
@@ -17,8 +19,8 @@ beforeEach(async () => {
 })
 afterEach(() => membership.stop())
 
-async function joinWithToken(isEdge: boolean) {
-  const limits = { ttlMs: 60_000, uses: 9, isEdge }
+async function joinWithToken(isEdge: boolean, site?: string) {
+  const limits = { ttlMs: 60_000, uses: 9, isEdge, site }
   const { text, record } = await createToken(membership, '01'.repeat(32), { members: [], rendezvous: [] }, limits, 0)
   expect(parseToken(text).role).toBe(record.role)
   return (name: string, role?: Role) =>
@@ -50,4 +52,48 @@ test('an edge token never admits or replaces a full peer', async () => {
   expect(await join('hub', 'edge')).toHaveProperty('refused')
   expect(await join('till', 'edge')).toHaveProperty('member')
   expect(await join('till', 'peer')).toHaveProperty('refused')
+})
+
+function write(records: Record<string, object>): Promise<void> {
+  const changes = Object.entries(records).map(([key, record]) => ({
+    key,
+    value: encodeRecord({ format: 1, ...record }),
+  }))
+  return membership.change('stored', () => ({ changes, preconditions: [], value: undefined }))
+}
+
+const south = { site: 'south', isProtected: true }
+const replace = (name: string, token: string, key = 'new-key') =>
+  admit(
+    membership,
+    { key, name, role: 'edge', token, replace: true, nameUse: name.startsWith('south') ? south : undefined },
+    { nowMs: 0, isAlive: () => false },
+  ).value
+
+test("a site's token gives its nodes that site, and cannot replace a node that has moved away", async () => {
+  expect(await (await joinWithToken(true, 'north'))('till', 'edge')).toMatchObject({ member: { site: 'north' } })
+  await write({ [stateKeys.goneOf('till')]: {} })
+  await membership.change('moved', () => placeEdge(membership, 'till', 'south'))
+  expect(replace('till', membership.tokens[0]!.key)).toHaveProperty('refused')
+})
+
+test.each([
+  ['for-north', 'north-1', 'member'],
+  ['for-north', 'south-1', 'refused'],
+  ['for-north', 'south-awaited', 'refused'],
+  ['for-north', 'south-removed', 'refused'],
+  ['used', 'north-1', 'member'],
+  ['used', 'south-1', 'refused'],
+  ['used', 'south-awaited', 'refused'],
+  ['unused', 'south-1', 'member'],
+  ['of-0.3.0', 'south-1', 'member'],
+])('the stored token %s asks for the name %s: %s', async (token, name, outcome) => {
+  await write(stored)
+  expect(replace(name, token)).toHaveProperty(outcome)
+})
+
+test('an edge node keeps its site when it returns to a restored cluster', async () => {
+  await write(stored)
+  expect(readmit(membership, membership.former[0]!, 0).value.site).toBe('south')
+  expect(replace('south-awaited', 'used', 'south-awaited')).toMatchObject({ member: { site: 'south' } })
 })

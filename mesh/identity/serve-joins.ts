@@ -4,7 +4,7 @@ import type { PeerKey } from '../link/links.ts'
 import { keyManagementLevel } from '../log/codec/feature-level.ts'
 import type { Logger } from '../logger/logger.ts'
 import { StoreError } from '../store/store.ts'
-import { type Applicant, admit } from './admission.ts'
+import { type Applicant, admit, type NameUse } from './admission.ts'
 import { joinKeyPair } from './cluster-key.ts'
 import {
   isSignedConnection,
@@ -30,6 +30,7 @@ export interface JoinServiceOptions {
   settings: unknown
   /** Throws with the reason when a name cannot be a node's. */
   checkName(name: string): void
+  nameUse?(name: string): Promise<NameUse | undefined>
   /** The cluster's feature level. */
   featureLevel(): number
 }
@@ -99,9 +100,10 @@ export class JoinService {
       return { format: 1, refused: (error as Error).message }
     }
     try {
+      const nameUse = applicant.role === 'edge' ? await this.#options.nameUse?.(applicant.name) : undefined
       const liveness = () => ({ nowMs: clock.nowMs(), isAlive })
       const admission = await membership.change(`node ${applicant.name} joins`, () =>
-        admit(membership, applicant, liveness()),
+        admit(membership, { ...applicant, nameUse }, liveness()),
       )
       if (!('member' in admission)) return { format: 1, ...admission }
       return joinedResponse(this.#options, admission.member)

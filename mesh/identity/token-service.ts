@@ -6,6 +6,8 @@ export interface TokenOptions {
   ttlMs: number
   uses: number
   isEdge?: boolean
+  /** Only for edge nodes. */
+  site?: string
 }
 
 /** Makes a token and writes down its public half; the text is shown once and stored nowhere. */
@@ -13,7 +15,7 @@ export async function createToken(
   membership: Membership,
   clusterKey: string,
   endpoints: TokenEndpoints,
-  { ttlMs, uses, isEdge, joinKey }: TokenOptions & { joinKey?: string },
+  { ttlMs, uses, isEdge, site, joinKey }: TokenOptions & { joinKey?: string },
   nowMs: number,
 ): Promise<{ text: string; record: TokenRecord }> {
   const role = isEdge ? ('edge' as const) : undefined
@@ -27,6 +29,8 @@ export async function createToken(
     maxUses: uses,
     uses: 0,
     role,
+    site,
+    limitsReuse: isEdge && site === undefined ? true : undefined,
   }
   const change = { key: stateKeys.token(key), value: encodeRecord(record), ttlMs: ttlMs + expiredTokenRetentionMs }
   await membership.change('a join token is made', () => ({ changes: [change], preconditions: [], value: undefined }))

@@ -76,7 +76,7 @@ describe('an edge node behind NAT', () => {
     ;({ server: edge, router } = await lab.siteServer('till', 2, 'plain', { images: [] }))
     await mkdir(destination())
     await peer.up(['--snapshots', destination()])
-    await edge.start(['--join', await peer.token('--edge')])
+    await edge.start(['--site', 'bank', '--join', await peer.token('--edge', '--site', 'shop')])
     await edge.ready()
     await copyFile(peer.kubeconfig, edge.kubeconfig)
     await runWebPods(peer, 'hub', 'till')
@@ -85,8 +85,9 @@ describe('an edge node behind NAT', () => {
   afterAll(() => lab.close(), timeoutMs)
 
   test(
-    'is tainted, and takes no part in consensus',
+    "is tainted, is in its token's site, and takes no part in consensus",
     async () => {
+      expect(await peer.kubectl(['get', 'nodes', '-l', 'skein.local/site=shop', '-o', 'name'])).toContain('till')
       expect(await peer.kubectl(['get', 'node', 'till', '-o', 'jsonpath={.spec.taints}'])).toContain('skein.local/edge')
       expect((await peer.status())?.quorum).toMatchObject({ voters: ['hub'], learners: [] })
       expect(await peer.ask('node', 'list')).toMatch(/till +edge +linked/)

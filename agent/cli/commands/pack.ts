@@ -2,15 +2,10 @@ import type { FileHandle } from 'node:fs/promises'
 import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { outputFile } from '../../framework/command/output-file.ts'
 import { executableCall } from '../../framework/command/rpc.ts'
-import {
-  askNode,
-  declareDataDirectory,
-  nodeBytes,
-  type RunningNodeFlags,
-} from '../../framework/command/running-node.ts'
+import { declareDataDirectory, nodeBytes, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { tokenTail, withoutToken } from '../../payload/packed-token.ts'
-import { declareTokenFlags, type TokenFlags, tokenCall, tokenRequest } from './token-flags.ts'
+import { declareTokenFlags, requestToken, type TokenFlags } from './token-flags.ts'
 
 interface Flags extends RunningNodeFlags, TokenFlags {
   out: string
@@ -33,7 +28,7 @@ export const command: CommandModule<Flags> = {
   async run(flags, _args, context) {
     const out = outputFile(flags.out)
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
-    const { token, warning } = await askNode(flags, tokenCall(flags), tokenRequest(flags))
+    const { token, warning } = await requestToken(flags)
     if (warning) context.log.warn(warning)
     const fill = async (file: FileHandle): Promise<void> => {
       if (flags.remote) context.log.info(`downloading the executable of ${flags.remote.node}`)

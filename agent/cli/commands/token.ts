@@ -2,7 +2,7 @@ import { type ListedToken, listTokensCall, revokeTokenCall } from '../../cluster
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../framework/command.ts'
-import { declareTokenFlags, type TokenFlags, tokenCall, tokenRequest } from './token-flags.ts'
+import { declareTokenFlags, requestToken, type TokenFlags } from './token-flags.ts'
 
 const add: Subcommand<RunningNodeFlags & TokenFlags> = {
   name: 'add',
@@ -12,12 +12,13 @@ const add: Subcommand<RunningNodeFlags & TokenFlags> = {
   examples: {
     'skein token add': 'Create a token that one node can use within 24 hours.',
     'skein token add --ttl 7d --uses 10': 'Create a token that ten nodes can use within a week.',
-    'skein token add --edge': 'Create a token for a server that may see only the Secrets of its own pods.',
+    'skein token add --edge --site shop-12':
+      'Create a token for a server in shop-12 that may see only the Secrets of its own pods.',
   },
   ignoredArguments: 1,
   declare: (command) => declareTokenFlags(command, 1),
   async run(flags, _args, context) {
-    const { token, warning } = await askNode(flags, tokenCall(flags), tokenRequest(flags))
+    const { token, warning } = await requestToken(flags)
     // A script may capture both output streams as the token.
     if (warning && context.isTerminal) context.log.warn(warning)
     context.print(context.output === 'json' ? JSON.stringify({ token }) : token)
@@ -58,11 +59,11 @@ const remove: Subcommand<RunningNodeFlags> = {
 export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, remove] }
 
 function tokensText(tokens: ListedToken[]): string {
-  const rows = tokens.map(({ id, expires, uses, maxUses, fault, role }) => [
+  const rows = tokens.map(({ id, expires, uses, maxUses, fault, role, site }) => [
     id,
     expires,
     `${uses} of ${maxUses}`,
-    fault || (role === 'edge' ? 'good, for edge nodes' : 'good'),
+    fault || (role === 'edge' ? `good, for edge nodes${site ? ` in ${site}` : ''}` : 'good'),
   ])
   return tableText(['ID', 'EXPIRES', 'USED', 'STATE'], rows)
 }

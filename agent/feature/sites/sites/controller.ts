@@ -9,6 +9,7 @@ import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { placeEdge } from '../../../../mesh/identity/admission.ts'
 import type { Member } from '../../../../mesh/identity/member.ts'
 import type { Membership } from '../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -16,10 +17,11 @@ import { crdNameOf, isEstablished } from '../../../control/controller-runtime/bu
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { bindingWarnings } from './bindings.ts'
-import { discoverSitesWithEdges, type SiteMember } from './discovery.ts'
+import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
 import { type SiteSummary, summarize, validSiteOf, voterCount } from './summary.ts'
+import { unconfirmedSiteWarning } from './warnings.ts'
 
 export interface SiteControllerOptions {
   client: Client
@@ -34,12 +36,14 @@ export interface SiteControllerOptions {
 /** For one term of the leader: labels the Nodes, keeps the Site objects, and gives the mesh each member's site. */
 export class SiteController {
   summaries: readonly SiteSummary[] = []
+  edgeWarnings: readonly Warning[] = []
   readonly #options: SiteControllerOptions
   readonly #nodes: Informer<Node>
   readonly #namespaces: Informer<KubernetesObject>
   readonly #crd: Informer<CustomResourceDefinition>
   #sites: Informer<Site> | undefined
   #areSitesListed = false
+  #areBindingsListed = false
   #hasCaughtUp = false
   readonly #unwatch: () => void
   /** Since when each change of a Node has been proposed (`performance.now()`). */
@@ -56,6 +60,12 @@ export class SiteController {
     this.#nodes = this.#watch(nodes)
     this.#namespaces = this.#watch(namespaces, { labelSelector: siteLabel })
     this.#crd = this.#watch(customresourcedefinitions, { fieldSelector: `metadata.name=${crdNameOf(sites)}` })
+    const listed = (): void => {
+      this.#areBindingsListed = true
+      this.#reconciler.wake()
+    }
+    // It rejects only when the controller stops.
+    this.#namespaces.synced().then(listed, () => {})
     this.#unwatch = options.onChange(() => this.#reconciler.wake())
   }
 
@@ -86,10 +96,13 @@ export class SiteController {
 
   async #reconcile(): Promise<number | undefined> {
     const { client, membership, voters } = this.#options
+    // Before that, a site would seem to have no bound namespaces.
+    if (!this.#areBindingsListed) return undefined
     // A linearizable read, after which this node has everything that earlier leaders wrote.
     if (!this.#hasCaughtUp) await client.resource(nodes).list({ limit: 1 })
     this.#hasCaughtUp = true
     const { writes, requeueMs } = this.#labelNodes()
+    writes.push(...this.#recordEdgeSites())
     const stored = this.#storedSites()
     const allNodes = this.#nodes.list()
     this.summaries = summarize(allNodes, stored ?? [], voters())
@@ -132,10 +145,13 @@ export class SiteController {
     const writes: Promise<unknown>[] = []
     let requeueMs: number | undefined
     this.#proposedMs = new Map()
-    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(
+    const { proposals, unconfirmed } = discoverSitesWithEdges(
       this.#members(membership.members),
       this.#members(membership.edges),
-    )) {
+      this.#boundSites.intersection(new Set(this.#nodes.list().map(validSiteOf))),
+    )
+    this.edgeWarnings = [...unconfirmed].map(([name, site]) => unconfirmedSiteWarning(name, site))
+    for (const [name, { assignment, settleMs }] of proposals) {
       const node = this.#nodes.get(name)
       const patch = node && assignmentPatch(node, assignment)
       // The wait of a joining member starts before it has a Node.
@@ -150,8 +166,18 @@ export class SiteController {
     return { writes, requeueMs }
   }
 
+  /** The membership outlasts the Node, so an edge node cannot choose again after its Node or its label was deleted. */
+  #recordEdgeSites(): Promise<void>[] {
+    const { membership } = this.#options
+    return membership.edges.flatMap((edge) => {
+      const site = validSiteOf(this.#nodes.get(edge.name))
+      if (site === undefined) return []
+      return membership.change(`node ${edge.name} is in site ${site}`, () => placeEdge(membership, edge.key, site))
+    })
+  }
+
   /** The members that have announced themselves, oldest first. */
-  #members(members: Member[]): SiteMember[] {
+  #members(members: Member[]): EdgeMember[] {
     const { membership } = this.#options
     const bound = this.#boundSites
     const gone = new Set(membership.gone)
@@ -160,12 +186,14 @@ export class SiteController {
       Math.min(joinedMs, Date.parse(this.#nodes.get(name)?.metadata?.creationTimestamp ?? '') + 1000 || joinedMs)
     return members
       .sort((a, b) => sinceMs(a) - sinceMs(b))
-      .flatMap(({ key, name }) => {
+      .flatMap(({ key, name, site, hasReusedToken }) => {
         const finding = membership.finding(key)
         if (finding === undefined) return []
         const node = this.#nodes.get(name)
         return {
           name,
+          site,
+          hasReusedToken,
           neighbours: finding.neighbours.flatMap((neighbour) => membership.node(neighbour)?.name ?? []),
           isGone: gone.has(key),
           router: finding.router,

@@ -69,27 +69,6 @@ export function discoverSites(members: readonly SiteMember[]): Map<string, Propo
   return proposals
 }
 
-/**
- * An edge node is trusted only while it joins. So it gets a site once, which only an administrator can change, and it
- * has no influence on the sites of full peers.
- */
-export function discoverSitesWithEdges(
-  peers: readonly SiteMember[],
-  edges: readonly SiteMember[],
-): Map<string, Proposal> {
-  const proposals = discoverSites(peers)
-  const unlabelled = edges.filter(({ label }) => label === undefined)
-  if (unlabelled.length > 0) {
-    const ofAll = discoverSites([...peers, ...edges.map((edge) => (edge.label ? { ...edge, flag: undefined } : edge))])
-    for (const { name } of unlabelled) proposals.set(name, ofAll.get(name)!)
-  }
-  for (const { name, label, assigned } of edges) {
-    if (label === undefined || label === assigned?.site) continue
-    proposals.set(name, { assignment: { site: label, namedBy: 'label', previous: assigned?.site }, settleMs: 0 })
-  }
-  return proposals
-}
-
 function assignmentOf(
   member: SiteMember,
   site: string,

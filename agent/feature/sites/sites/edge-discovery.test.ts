@@ -1,10 +1,22 @@
 import { expect, test } from 'bun:test'
-import { discoverSitesWithEdges, type SiteMember } from './discovery.ts'
+import { bindingLabels, siteLabel } from '../../../../api/object/site.ts'
+import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { admit, removeMember } from '../../../../mesh/identity/admission.ts'
+import { createToken } from '../../../../mesh/identity/token-service.ts'
+import { readNameUse } from '../../../cluster/assignment/name-use.ts'
+import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
+import type { SiteMember } from './discovery.ts'
+import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
+import { siteLab } from './test/site-lab.ts'
 
 const peer: SiteMember = { name: 'a', neighbours: ['e'], isGone: false, label: 'site-a', assigned: { site: 'site-a' } }
 
-function sitesWith(edge: Partial<SiteMember>): Record<string, string> {
-  const proposals = discoverSitesWithEdges([peer], [{ name: 'e', neighbours: ['a'], isGone: false, ...edge }])
+function sitesWith(edge: Partial<EdgeMember>): Record<string, string> {
+  const { proposals } = discoverSitesWithEdges(
+    [peer],
+    [{ name: 'e', neighbours: ['a'], isGone: false, ...edge }],
+    new Set(['site-a']),
+  )
   return Object.fromEntries([...proposals].map(([name, { assignment }]) => [name, assignment.site]))
 }
 
@@ -17,3 +29,52 @@ test('only an administrator moves an edge node to another site', () => {
   expect(sitesWith({ flag: 'bank', label: 'shop', assigned: { site: 'shop' } })).toEqual({ a: 'site-a' })
   expect(sitesWith({ label: 'bank', assigned: { site: 'shop' } })).toEqual({ a: 'site-a', e: 'bank' })
 })
+
+test.each<[Partial<EdgeMember>, string | undefined]>([
+  [{ site: 'shop', flag: 'site-a' }, 'shop'],
+  [{ site: 'site-a', hasReusedToken: true }, 'site-a'],
+  [{ flag: 'site-a' }, 'site-a'],
+  [{ flag: 'new', hasReusedToken: true }, 'new'],
+  [{ flag: 'site-a', hasReusedToken: true }, undefined],
+  [{ hasReusedToken: true }, undefined],
+])('an edge node %j that only claims to see a node of a bound site gets the site %p', (edge, site) => {
+  expect<unknown>(sitesWith({ name: 'far', ...edge }).far).toBe(site)
+})
+
+test('a reused token enters a bound site once it is seen there, and a deleted Node gives no second choice', async () => {
+  await using lab = await siteLab()
+  const { client, membership, controller } = lab
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  await client.resource(namespaces).create({ metadata: { name: 'till', labels: bindingLabels('site-c') } })
+  const announce = (name: string, neighbours: string[], site?: string) =>
+    membership.announce(name, { udp: [], webSocket: [] }, { rendezvous: [], listens: false, neighbours, site })
+  const siteOf = async (name: string) => {
+    await lab.until(async () => (await lab.labelsOf(name))[siteLabel])
+    return (await lab.labelsOf(name))[siteLabel]
+  }
+  const limits = { ttlMs: 60_000, uses: 2, isEdge: true }
+  const { record } = await createToken(membership, '01'.repeat(32), { members: [], rendezvous: [] }, limits, 0)
+  for (const [name, site] of Object.entries({ e: 'kiosk', f: 'site-c' })) {
+    const applicant = { key: name, name, role: 'edge', token: record.key, replace: false } as const
+    await membership.change('joins', () => admit(membership, applicant, { nowMs: 9, isAlive: () => false }))
+    await announce(name, [], site)
+    await addNodes(client, [fakeNode(name)])
+  }
+  await lab.until(() => membership.edge('e')!.site && controller.edgeWarnings.length > 0)
+  await client.resource(nodes).delete('e')
+  await announce('e', ['c'], 'site-c')
+  await addNodes(client, [fakeNode('e')])
+  expect(await siteOf('e')).toBe('kiosk')
+  expect(await lab.labelsOf('f')).not.toContainKey(siteLabel)
+
+  await announce('c', ['d', 'f'])
+  expect(await siteOf('f')).toBe('site-c')
+  expect(controller.edgeWarnings).toEqual([])
+
+  await membership.change('removed', () => removeMember(membership, 'f'))
+  expect(await Promise.all(['e', 'f', 'g'].map((name) => readNameUse(lab.store, membership, name)))).toEqual([
+    { site: 'kiosk', isProtected: false },
+    { site: 'site-c', isProtected: true },
+    undefined,
+  ])
+}, 30_000)
