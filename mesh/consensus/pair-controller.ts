@@ -145,12 +145,14 @@ export class PairController {
   }
 
   async #claim(log: MemberLog, claim: Claim): Promise<void> {
-    const { pairing, claimant, partner } = claim
+    const { pairing, claimant, partner, contactMs } = claim
     const isGranted = await this.#ask(claim)
     const notice = this.#channel.notices.get(partner)
     const isRouter = pairing.arbiter === routerArbiter
-    // A partner without a log responds to ARP, but would wait for this node forever.
-    const mayFork = (isGranted || notice?.hasNoLog) && (notice?.fork?.pairing ?? 0) < pairing.id
+    // A partner without a log responds to ARP, but would wait for this node forever. It may have
+    // continued alone while this node was off, so the two must have met since.
+    const isAwaited = notice?.hasNoLog && contactMs !== undefined
+    const mayFork = (isGranted || isAwaited) && (notice?.fork?.pairing ?? 0) < pairing.id
     if (!(isRouter ? mayFork : isGranted)) return
     const fork = { pairing: pairing.id, by: claimant, wasLeader: this.#contact?.role === 'leader' }
     if (!log.takeOver(pairing, isRouter ? fork : undefined)) return

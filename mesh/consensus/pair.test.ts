@@ -133,6 +133,22 @@ test.concurrent('if both continue by the router, they exchange nothing, and the 
 
 test.concurrent('a partner without a log is readmitted although the router grants nothing', async () => {
   const { cluster } = await startPair(routerArbiter)
+  await new Promise<void>((checked) => cluster.nodes.get('1')!.consensus.onCheck(checked))
   await loseLog(cluster, '2')
   await expectEverywhere(cluster, ['both'])
+})
+
+test.concurrent('a server that was off does not continue because its partner has lost its log', async () => {
+  const { cluster, arbiter } = await startPair(routerArbiter)
+  arbiter.reachedBy = '1'
+  await cluster.stop('2')
+  await write(cluster, '1/2', 'missed')
+  await cluster.stop('1')
+  rmSync(join(cluster.directory, '1'), { recursive: true })
+  const { consensus, log } = await restart(cluster, '2')
+  // It waits for readmission until the cluster closes.
+  restart(cluster, '1').catch(() => {})
+  await until('the partner reports that it has no log', () => consensus.pair.isLeaving('1'))
+  for (let count = 0; count < 20; count++) await new Promise<void>((checked) => consensus.onCheck(checked))
+  expect(log.status).toMatchObject({ leader: null, configuration: { voters: ['1', '2'] } })
 })

@@ -19,16 +19,24 @@ test('an older disk cannot claim a pairing that ended without a takeover', () =>
     expect(b.log!.status.leader).toBeUndefined()
   }))
 
-test('with the router, a partner that has lost its file does not block the pair', () =>
+test.each(['off', 'unplugged'])('with the router, a server that was %s waits if its partner loses its file', (fault) =>
   inFakeTime(1, async () => {
     const site = new ToySite(2)
-    const a = site.nodes[0]!
-    site.arbiter = { name: routerArbiter, silentForMs: 0, claim: async () => false }
+    const [a, b] = site.nodes as [ToyNode, ToyNode]
+    site.arbiter = { name: routerArbiter, silentForMs: 0, claim: async ({ claimant }) => claimant === a.log?.id }
     await site.found()
-    await a.log!.commit([{ key: 'key', version: 0, value: 'kept' }])
+    await a.log!.commit([{ key: 'shared', version: 0, value: 1 }])
+    if (fault === 'off') site.powerOff(b)
+    site.reaches = () => false
+    await sleep(15_000)
+    await a.log!.commit([{ key: 'missed', version: 0, value: 1 }])
     site.powerOff(a)
     a.disk.files.clear()
-    await site.start(a)
+    site.reaches = () => true
+    for (const node of site.nodes) await site.start(node)
+    await sleep(120_000)
+    expect([b.log!.status.leader, b.log!.hasOnlyCopy]).toEqual([undefined, true])
+    await b.log!.takeOver()
     await site.settled()
-    expect(a.log!.records.get('key')?.value).toBe('kept')
+    expect(a.log!.records.get('shared')?.value).toBe(1)
   }))

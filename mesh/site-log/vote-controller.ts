@@ -118,16 +118,13 @@ export class VoteController {
     const node = nameOf(partner)
     const waitMs = claimAfterMs * (weightOf(self) < weightOf(node) ? 2 : 1)
     if (this.#isClaiming || clock.monotonicMs() - this.#ledMs < waitMs) return
-    const isRouter = pairing.arbiter === routerArbiter
-    // A partner that has lost its file responds to ARP, but can never vote in this pairing again.
-    const isPartnerGone = isRouter && (this.present(node)?.from ?? partner) !== partner
     this.#isClaiming = true
-    const isGranted = isPartnerGone || (await this.#ask(claim))
+    const isGranted = await this.#ask(claim)
     this.#isClaiming = false
     if (!isGranted) return
     log.warn('continuing the site log without the other server', { node, arbiter: pairing.arbiter })
     this.#lastClaim = undefined
-    if (isRouter) this.#fork(this.#contact?.cause ?? 'follower')
+    if (pairing.arbiter === routerArbiter) this.#fork(this.#contact?.cause ?? 'follower')
     else this.#replica.input((raft) => raft.takeOver(pairing))
   }
 
