@@ -3,7 +3,7 @@ import type { Links } from '../link/links.ts'
 import { siteLogLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
-import { type Arbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
+import { type Arbiter, askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
 import { compareForks } from '../pair/fork.ts'
 import { claimablePairing, isVoter, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -171,12 +171,9 @@ export class PairController {
   }
 
   async #ask(claim: Claim): Promise<boolean> {
-    const { logger } = this.#options
     this.#isClaiming = true
-    const isGranted = await this.named(claim.pairing.arbiter)
-      ?.claim(claim)
-      .catch(({ message }: Error) => logger.debug('the arbiter does not respond', { error: message }))
+    const isGranted = await askArbiter(this.named(claim.pairing.arbiter), claim, this.#options.logger)
     this.#isClaiming = false
-    return isGranted === true
+    return isGranted
   }
 }

@@ -1,3 +1,4 @@
+import type { Logger } from '../logger/logger.ts'
 import type { Pairing } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 
@@ -29,6 +30,23 @@ export interface Grant {
 
 /** The name of the arbiter that each server consults by itself. It can grant a pairing to both. */
 export const routerArbiter = 'router'
+
+/** @param hasOutlived whether the partner is silent to ARP, and the router has responded ever since that contact */
+export function createRouterArbiter(hasOutlived: (partner: NodeId, contactMs: number) => boolean): Arbiter {
+  return {
+    name: routerArbiter,
+    silentForMs: 0,
+    claim: async ({ partner, contactMs }) => contactMs !== undefined && hasOutlived(partner, contactMs),
+  }
+}
+
+/** An unknown or silent arbiter grants nothing. */
+export async function askArbiter(arbiter: Arbiter | undefined, claim: Claim, log: Logger): Promise<boolean> {
+  const isGranted = await arbiter
+    ?.claim(claim)
+    .catch(({ message }: Error) => log.debug('the arbiter does not respond', { error: message }))
+  return isGranted === true
+}
 
 /** What the witness must have on disk before it agrees. Undefined if it must refuse. */
 export function grantAfter(last: Grant | undefined, wanted: Grant): Grant | undefined {

@@ -1,4 +1,4 @@
-import { type Claim, routerArbiter } from '../pair/arbiter.ts'
+import { askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
 import { claimablePairing, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
@@ -128,11 +128,7 @@ export class VoteController {
     else this.#replica.input((raft) => raft.takeOver(pairing))
   }
 
-  async #ask(claim: Claim): Promise<boolean> {
-    const { arbiter, log } = this.#options
-    const isGranted = await arbiter(claim.pairing.arbiter)
-      ?.claim(claim)
-      .catch(({ message }: Error) => log.debug('the arbiter does not respond', { error: message }))
-    return isGranted === true
+  #ask(claim: Claim): Promise<boolean> {
+    return askArbiter(this.#options.arbiter(claim.pairing.arbiter), claim, this.#options.log)
   }
 }

@@ -1,4 +1,4 @@
-import { type Arbiter, routerArbiter } from '../../../mesh/pair/arbiter.ts'
+import { createRouterArbiter, routerArbiter } from '../../../mesh/pair/arbiter.ts'
 import { Witnesses } from '../../../mesh/pair/witnesses.ts'
 import { logIdentity, type Mesh, type MeshSources } from '../../cluster/mesh.ts'
 
@@ -7,12 +7,7 @@ export function connectArbiters(mesh: Mesh, { nodeKey, keyring }: MeshSources): 
   const { pair } = mesh.consensus
   const { cluster, generation, lineage } = logIdentity(nodeKey, keyring)
   const witnesses = new Witnesses(nodeKey.seed, [cluster, generation, lineage].join())
-  const router: Arbiter = {
-    name: routerArbiter,
-    silentForMs: 0,
-    claim: async ({ partner, contactMs }) =>
-      contactMs !== undefined && mesh.hasOutlived(mesh.nameOf(partner) ?? '', contactMs),
-  }
+  const router = createRouterArbiter((partner, contactMs) => mesh.hasOutlived(mesh.nameOf(partner) ?? '', contactMs))
   pair.named = (name) => (name === routerArbiter ? router : witnesses.named(name))
   mesh.checksums.hasDiverged = (peer) => pair.divergence(peer) !== undefined
   return witnesses

@@ -1,6 +1,6 @@
 import { formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
-import { type Arbiter, grantAfter, routerArbiter } from '../../../../mesh/pair/arbiter.ts'
+import { type Arbiter, createRouterArbiter, grantAfter } from '../../../../mesh/pair/arbiter.ts'
 import { nameOf } from '../../../../mesh/site-log/message.ts'
 import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import type { Needs } from './needs.ts'
@@ -18,11 +18,7 @@ export function arbitersOf(
   generation: () => number,
 ): SiteLogOptions['arbiter'] {
   const { mesh, keyring } = node
-  const router: Arbiter = {
-    name: routerArbiter,
-    silentForMs: 0,
-    claim: async ({ partner, contactMs }) => contactMs !== undefined && mesh.hasOutlived(nameOf(partner), contactMs),
-  }
+  const router = createRouterArbiter((partner, contactMs) => mesh.hasOutlived(nameOf(partner), contactMs))
   const cluster: Arbiter = {
     // A restore or recovery may forget a grant.
     name: `cluster/${lineageOf(keyring)?.slice(0, 16) ?? keyring.operations.generation}`,
