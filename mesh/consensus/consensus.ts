@@ -15,6 +15,7 @@ import { StoreError } from '../store/store.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
 import { requestConfiguration, serveConfiguration } from './configuration-tunnel.ts'
 import type { LeaderRules } from './leader-selection.ts'
+import { type Elections, LeaderTracker } from './leader-tracker.ts'
 import type { MemberSource } from './members.ts'
 import { openOperations, serveOperations } from './operations-tunnel.ts'
 import { OwnReport } from './own-report.ts'
@@ -80,14 +81,6 @@ export interface ConsensusStatus extends Leadership {
   applied: number
 }
 
-/** What a node has seen of elections. */
-export interface Elections {
-  /** Times that this node asked for votes. */
-  campaigns: number
-  /** Times that another leader than before was known, the first one included. */
-  leaders: number
-}
-
 const checkTicks = 10
 const reportTicks = 50
 /** A node responds to a pulse within this time, including the wait for the nodes below it. */
@@ -110,17 +103,14 @@ export class Consensus {
   readonly #own: OwnReport
   readonly #channel: RaftChannel
   readonly #reports: Reports
+  readonly #leaders: LeaderTracker
   readonly #stopping = new AbortController()
   readonly #stopTimers: (() => void)[] = []
   #log: MemberLog | undefined
   #voterController: VoterController | undefined
   #unfollow: (() => void) | undefined
-  #leadership: Leadership = { role: 'follower', term: 0, leader: null }
   #electionTimeoutMs = 0
-  readonly #elections: Elections = { campaigns: 0, leaders: 0 }
-  #lastLeader: string | null = null
   #waitsForQuorum = false
-  #leaderHeardMs: number
   readonly #checkListeners = new Set<() => void>()
 
   /** Serves its protocols; before the links know any peer. */
@@ -129,7 +119,7 @@ export class Consensus {
     this.#options = options
     this.damage = new StoredDamage(options)
     this.clock = new ClusterClock(clock)
-    this.#leaderHeardMs = clock.monotonicMs()
+    this.#leaders = new LeaderTracker(this.clock, (id) => this.#channel.heardMs(id))
     this.pair = new PairController(options, {
       log: () => this.#log,
       hasNoLog: () => this.#waitsForQuorum,
@@ -269,13 +259,12 @@ export class Consensus {
   }
 
   get leadership(): Leadership {
-    return this.#leadership
+    return this.#leaders.leadership
   }
 
   /** How long ago this node last heard a leader, led, or started. An idle learner hears the leader once per pulse. */
   get leaderSilenceMs(): number {
-    this.#noteLeaderHeard()
-    return this.clock.monotonicMs() - this.#leaderHeardMs
+    return this.#leaders.silenceMs
   }
 
   /** Calls the listener about once a second, without a timer of its own, until the returned function is called. */
@@ -357,7 +346,7 @@ export class Consensus {
       refused: listed(new Map([...this.#channel.refusals, ...this.pair.refusals])),
       skewMs: this.#reports.isCompared || this.clock.stampAheadMs > skewWarningMs ? this.clock.skewMs : undefined,
       featureLevel: this.#openLog.featureLevel,
-      elections: { ...this.#elections },
+      elections: this.#leaders.elections,
       commit,
       applied,
     }
@@ -386,26 +375,12 @@ export class Consensus {
   }
 
   #agreedOnTime(): Promise<void> | undefined {
-    if (this.clock.isAnchored || this.#leadership.role !== 'leader' || this.#log === undefined) return undefined
+    if (this.clock.isAnchored || this.leadership.role !== 'leader' || this.#log === undefined) return undefined
     return this.#reports.agreedOnTime()
   }
 
-  #noteLeaderHeard(): void {
-    const { role, leader } = this.#leadership
-    if (role === 'leader') this.#leaderHeardMs = this.clock.monotonicMs()
-    else if (leader !== null) this.#leaderHeardMs = Math.max(this.#leaderHeardMs, this.#channel.heardMs(leader) ?? 0)
-  }
-
   #leadershipChanged(leadership: Leadership): void {
-    this.#noteLeaderHeard()
-    const before = this.#leadership
-    this.#leadership = leadership
-    const { role, term, leader } = leadership
-    if (role === 'candidate' && (before.role !== 'candidate' || before.term !== term)) this.#elections.campaigns++
-    if (leader !== null && leader !== this.#lastLeader) {
-      this.#lastLeader = leader
-      this.#elections.leaders++
-    }
+    this.#leaders.follow(leadership)
     this.tree.check()
     this.#reports.follow(leadership)
     this.#options.leadershipChanged?.(leadership)
