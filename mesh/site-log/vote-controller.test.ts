@@ -39,4 +39,5 @@ test.each(['off', 'unplugged'])('with the router, a server that was %s waits if 
     await b.log!.takeOver()
     await site.settled()
     expect(a.log!.records.get('shared')?.value).toBe(1)
-  }))
+  }),
+)
