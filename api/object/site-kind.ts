@@ -55,13 +55,14 @@ export interface WitnessAddress {
 /** `cluster` is the cluster's own store, which a cut-off site cannot reach. */
 export type ArbiterChoice = ({ kind: 'witness' } & WitnessAddress) | { kind: 'router' } | { kind: 'cluster' }
 
-export const witnessPattern = /^([0-9a-f]{64})@([a-zA-Z0-9.-]{1,253}):([1-9][0-9]{0,4})$/
+export const witnessPattern = /^([0-9a-f]{64})@([a-zA-Z0-9.-]{1,253}|\[[0-9a-f:]{2,39}\]):([1-9][0-9]{0,4})$/
 
-export const formatWitness = ({ key, host, port }: WitnessAddress): string => `${key}@${host}:${port}`
+export const formatWitness = ({ key, host, port }: WitnessAddress): string =>
+  `${key}@${host.includes(':') ? `[${host}]` : host}:${port}`
 
 export function parseWitness(text: string | undefined): WitnessAddress | undefined {
   const [, key, host, port] = witnessPattern.exec(text ?? '') ?? []
-  return key && host ? { key, host, port: Number(port) } : undefined
+  return key && host ? { key, host: host.replace(/[[\]]/g, ''), port: Number(port) } : undefined
 }
 
 /** The arbiter of the site's own log. */

@@ -1,10 +1,12 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
+import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { tryLockDirectory } from '../concurrency/directory-lock.ts'
 import { createPrivateDirectory } from '../identity/private-file.ts'
 import type { Logger } from '../logger/logger.ts'
 import { grantAfter } from './arbiter.ts'
+import { senderNetwork } from './sender-network.ts'
 import { WitnessFile } from './witness-file.ts'
 import {
   decodeRequest,
@@ -39,7 +41,7 @@ export class WitnessServer {
   readonly #file: WitnessFile
   readonly #lock: Disposable
   readonly #signer: Signer
-  readonly #socket: Socket = createSocket('udp4')
+  readonly #socket: Socket
   readonly #cookieSecret = crypto.randomUUID()
   readonly #logsByAddress = new Map<string, number>()
   readonly #waiting = new Set<Promise<void>>()
@@ -50,6 +52,7 @@ export class WitnessServer {
     this.#file = file
     this.#lock = lock
     this.#signer = signerOf(file.seed)
+    this.#socket = createSocket(isIPv6(options.host) ? 'udp6' : 'udp4')
     const failed = ({ message }: Error): void => options.log.debug('a request was dropped', { error: message })
     this.#socket.on('error', failed).on('message', (datagram, from) => {
       if (this.#waiting.size >= maxWaiting) return
@@ -119,9 +122,10 @@ export class WitnessServer {
     if (grant !== last) {
       if (![0, 1].some((age) => cookie === this.#cookie(address, age))) return { outcome: 'cookie' }
       if (last === undefined) {
-        const count = this.#logsByAddress.get(address) ?? 0
+        const network = senderNetwork(address)
+        const count = this.#logsByAddress.get(network) ?? 0
         if (this.#file.grants.size >= limits.logs || count >= limits.logsPerAddress) return { outcome: 'full' }
-        this.#logsByAddress.set(address, count + 1)
+        this.#logsByAddress.set(network, count + 1)
       }
       this.#file.set(register, grant)
       if (pairing > 0) this.#options.log.info('a server may continue alone', { node: sender.slice(0, 8), address })

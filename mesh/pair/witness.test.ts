@@ -1,11 +1,13 @@
-import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { afterEach, beforeEach, expect, spyOn, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { keyPair } from 'hypercore-crypto'
 import { until } from '../../test/lab/until.ts'
 import { silentLogger } from '../logger/logger.ts'
+import * as endpoint from '../swarm/endpoint.ts'
 import type { Arbiter } from './arbiter.ts'
+import { senderNetwork } from './sender-network.ts'
 import { WitnessClient } from './witness-client.ts'
 import { digestOf, signerOf } from './witness-protocol.ts'
 import { WitnessServer } from './witness-server.ts'
@@ -17,8 +19,8 @@ const keyOf = (node: string): string => keyPair(Buffer.from(seedOf(node), 'hex')
 let directory: string
 let server: WitnessServer
 let address: string
-const open = (port = 0) =>
-  WitnessServer.open({ directory, host: '127.0.0.1', port, log: silentLogger, limits: { logs: 3, logsPerAddress: 2 } })
+const open = (port = 0, host = '127.0.0.1') =>
+  WitnessServer.open({ directory, host, port, log: silentLogger, limits: { logs: 3, logsPerAddress: 2 } })
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'skein-witness-'))
@@ -54,6 +56,29 @@ test('each pairing is granted to one node, also across a restart', async () => {
   expect(await claim(first[0] ? 'ba' : 'ab', 7)).toBe(false)
   expect(await race()).toEqual(first)
   expect([await claim('ba', 9), await claim('ba', 8), await claim('ab', 1, 'site')]).toEqual([true, false, true])
+})
+
+test('IPv6 and IPv4 reach the same register', async () => {
+  await server.close()
+  server = await open(0, '::')
+  address = `${server.key}@[::1]:${server.port}`
+  expect(await claim('ab', 7)).toBe(true)
+  address = `${server.key}@127.0.0.1:${server.port}`
+  expect([await claim('ba', 7), await claim('ba', 8)]).toEqual([false, true])
+})
+
+test.each(['127.0.0.1', '::1', '::'])('a host with both families is reached if it listens on %s', async (host) => {
+  await server.close()
+  server = await open(0, host)
+  address = `${server.key}@127.0.0.1:${server.port}`
+  using _dns = spyOn(endpoint, 'resolveIpv6').mockResolvedValue([{ host: '::1', port: server.port }])
+  expect([await claim('ab', 7), await claim('ba', 7)]).toEqual([true, false])
+})
+
+test('the addresses of one /64 share a limit', () => {
+  const count = (...addresses: string[]) => new Set(addresses.map(senderNetwork)).size
+  expect(count('2001:db8::1', '2001:db8::1:2:3:4', '2001:db8:0:0:1::')).toBe(1)
+  expect(count('fd00::1', 'fd00::1:2:3:4:5', '::ffff:192.0.2.1', '::ffff:192.0.2.2')).toBe(4)
 })
 
 test('a witness is silent until it has responded, and then its grant is known', async () => {

@@ -75,5 +75,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 2
+export const revision = 3
 export const crds = [siteCrd]

@@ -1,8 +1,8 @@
 import { formatWitness, parseWitness, type Site, sites } from '../../../../api/object/site-kind.ts'
-import { defaultWitnessPort } from '../../../../mesh/pair/witness-protocol.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import { specOf } from '../site-log/index.ts'
+import { parseWitnessAddress } from './address.ts'
 import { type Probe, type ProbeRequest, probeWitnessCall } from './peer-rpc.ts'
 import { removeWitnessCall, type SiteWitness, setWitnessCall, witnessStatusCall } from './rpc.ts'
 import { type Needs, probe, type Server, serversOf } from './servers.ts'
@@ -14,7 +14,11 @@ export function witnessHandlers(node: Needs): AdminHandler[] {
   return [
     handle(witnessStatusCall, () => Promise.all(siteNames(node).flatMap((site) => statusOf(node, site) ?? []))),
     handle(setWitnessCall, async (request) => {
-      const address = parseAddress(request.address)
+      const address = parseWitnessAddress(request.address)
+      if (address === undefined)
+        throw new AdminRefusal(
+          "the witness's address must be [KEY@]HOST[:PORT], with a host name, an IPv4 address or an IPv6 address in brackets",
+        )
       const site = chooseSite(node, request.site)
       await assertWritable(node)
       const probes = await probeFrom(node, site, address)
@@ -41,14 +45,6 @@ export function witnessHandlers(node: Needs): AdminHandler[] {
       return { site }
     }),
   ]
-}
-
-function parseAddress(text: string): ProbeRequest {
-  const [, key, host, digits] = /^(?:([0-9a-f]{64})@)?([a-zA-Z0-9.-]{1,253})(?::(\d{1,5}))?$/.exec(text) ?? []
-  const port = Number(digits ?? defaultWitnessPort)
-  if (host === undefined || port < 1 || port > 65535)
-    throw new AdminRefusal("the witness's address must be [KEY@]HOST[:PORT], with a host name or an IPv4 address")
-  return { key, host, port }
 }
 
 const siteNames = (node: Needs): string[] => [...new Set(serversOf(node).flatMap(({ site }) => site ?? []))].sort()

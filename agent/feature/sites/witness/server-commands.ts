@@ -1,6 +1,6 @@
 /** The commands for the witness's own host, which is no node. */
 import { existsSync } from 'node:fs'
-import { isIPv4 } from 'node:net'
+import { isIP } from 'node:net'
 import type { Command } from 'commander'
 import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -12,11 +12,13 @@ import { type Endpoint, formatEndpoint } from '../../../../mesh/swarm/endpoint.t
 import { printResult } from '../../../framework/command/print-result.ts'
 import { untilSignal } from '../../../framework/command/signal.ts'
 import { CommandError, type Subcommand, usageStatus } from '../../../framework/command.ts'
+import { parseHostAndPort } from './address.ts'
 
 const service = 'skein-witness'
 export const defaultWitnessDirectory = `/var/lib/${service}`
 /** Each takes a few seconds. */
 const startChecks = 8
+const loopbackOfWildcard: Record<string, string> = { '0.0.0.0': '127.0.0.1', '::': '::1' }
 
 export async function openWitness(listen: Endpoint, directory: string, log: Logger): Promise<WitnessServer> {
   const { WitnessServer } = await import('../../../../mesh/pair/witness-server.ts')
@@ -30,18 +32,22 @@ export async function openWitness(listen: Endpoint, directory: string, log: Logg
 }
 
 function readyText(key: string, { host, port }: Endpoint): string {
-  return `the witness is ready; in the cluster, run: skein witness set ${key}@${host === '0.0.0.0' ? 'THIS-HOST' : host}:${port}`
+  const address = formatEndpoint({ host: host in loopbackOfWildcard ? 'THIS-HOST' : host, port })
+  return `the witness is ready; in the cluster, run: skein witness set ${key}@${address}`
 }
 
 function declareListen(command: Command): Command {
-  return command.option('--listen <host:port>', 'UDP address to listen on', `0.0.0.0:${defaultWitnessPort}`)
+  return command.option(
+    '--listen <host:port>',
+    'UDP address to listen on; :: serves both IPv6 and IPv4',
+    `0.0.0.0:${defaultWitnessPort}`,
+  )
 }
 
 function parseListen(text: string): Endpoint {
-  const [, host = '', digits] = /^([\d.]+)(?::(\d+))?$/.exec(text) ?? []
-  const port = Number(digits ?? defaultWitnessPort)
-  if (isIPv4(host) && port > 0 && port <= 65535) return { host, port }
-  throw new CommandError(`--listen: '${text}' is not an IPv4 address with an optional port`, usageStatus)
+  const endpoint = parseHostAndPort(text)
+  if (endpoint && isIP(endpoint.host)) return endpoint
+  throw new CommandError(`--listen: '${text}' is not an IP address with an optional port`, usageStatus)
 }
 
 export const start: Subcommand<{ listen: string; directory: string }> = {
@@ -103,7 +109,8 @@ export const install: Subcommand<{ listen: string }> = {
     await writeAtomically(`/etc/systemd/system/${service}.service`, unitText(process.execPath, listen), { mode: 0o644 })
     for (const args of [['daemon-reload'], ['enable', service], ['restart', service]])
       await runProgram(['systemctl', ...args])
-    const client = new WitnessClient(formatEndpoint(listen).replace(/^0\.0\.0\.0/, '127.0.0.1'), undefined)
+    const host = loopbackOfWildcard[listen.host] ?? listen.host
+    const client = new WitnessClient(formatEndpoint({ ...listen, host }), undefined)
     for (let check = 0; check < startChecks; check++) {
       // The journal has the reason.
       const found = await client.identify().catch(() => undefined)

@@ -4,6 +4,7 @@ import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { WitnessClient } from '../../../../mesh/pair/witness-client.ts'
 import type { Witnesses } from '../../../../mesh/pair/witnesses.ts'
+import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
@@ -31,8 +32,8 @@ export function serversOf(node: Needs): Server[] {
 /** Tests a witness from this node. */
 export async function probe({ mesh }: Needs, { host, port, key: expected }: ProbeRequest): Promise<Probe> {
   try {
-    const { key, address } = await new WitnessClient(`${host}:${port}`, expected).identify()
-    if (/^(127|0)\./.test(address) || hostAddresses(mesh.isInside).includes(address))
+    const { key, address } = await new WitnessClient(formatEndpoint({ host, port }), expected).identify()
+    if (/^(127\.|0\.|::1?$)/.test(address) || hostAddresses(mesh.isInside).includes(address))
       return { problem: 'it runs on this server, and would fail together with it' }
     return { key }
   } catch (error) {

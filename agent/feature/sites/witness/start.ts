@@ -2,6 +2,7 @@ import { type ArbiterChoice, clusterArbiter, formatWitness, siteArbiter } from '
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'
+import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { siteOfNode, specOf } from '../site-log/index.ts'
@@ -71,7 +72,7 @@ export async function start(node: Needs): Promise<Started> {
       if (choice.kind !== 'witness') return []
       const witness = formatWitness(choice)
       const problem = node.witnesses.problemOf(witness) ?? (last?.witness === witness ? last.problem : undefined)
-      return problem === undefined ? [] : [witnessUnusable(`${choice.host}:${choice.port}`, problem)]
+      return problem === undefined ? [] : [witnessUnusable(formatEndpoint(choice), problem)]
     },
     admin: witnessHandlers(node),
   }
