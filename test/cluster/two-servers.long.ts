@@ -1,6 +1,7 @@
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { rm } from 'node:fs/promises'
+import { addIpv6 } from '../lab/ip-families.ts'
 import type { Server } from '../lab/server.ts'
 import { TwoServers } from '../lab/sites/two-servers.ts'
 import { until } from '../lab/until.ts'
@@ -101,4 +102,17 @@ scene('if both continue by the router, the former follower saves its state and r
   const names = await follower.kubectl(['get', 'configmaps'])
   expect(names).toContain('kept')
   expect(names).not.toContain('overruled')
+})
+
+scene('a witness decides over IPv6', async () => {
+  await addIpv6(pair.router, 'fd07::1', 'lan')
+  for (const [index, { host }] of pair.servers.entries()) await addIpv6(host, `fd07::${index + 2}`)
+  await pair.stopLanWitness()
+  pair.startLanWitness('--listen', '::')
+  await pair.setWitness('[fd07::1]')
+  const [leader, follower] = await pair.paired('witness')
+  await siteLogVoters(follower, 2)
+  await pair.powerOff(leader)
+  await pair.write(follower, 'over-ipv6')
+  await siteLogVoters(follower, 1)
 })

@@ -35,9 +35,9 @@ export class TwoServers {
   }
 
   /** Returns its address. */
-  startLanWitness(): string {
+  startLanWitness(...flags: string[]): string {
     const command = [this.servers[0].executable, 'witness', 'start', '--directory', this.witnessDirectory]
-    this.#witness = Bun.spawn(this.router.command(command), { stdout: 'ignore', stderr: 'ignore' })
+    this.#witness = Bun.spawn(this.router.command([...command, ...flags]), { stdout: 'ignore', stderr: 'ignore' })
     return '192.168.1.1'
   }
 
