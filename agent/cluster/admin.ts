@@ -45,6 +45,8 @@ export interface AdminSources {
 
 const maxTtlMs = 366 * 24 * 3600_000
 const maxUses = 1000
+const anySiteWarning =
+  'anybody with a copy of this token can join any site, and get the Secrets of its bound namespaces: add --site to limit it to one site'
 const idLength = 12
 
 /** Serves `skein token`, `skein pack` and `skein node`. */
@@ -119,7 +121,9 @@ async function create(
   // A peer of an older release would give the keyring to whoever has the token.
   if (isEdge) await cluster.levels.require(site === undefined ? edgeNodesUse : siteTokensUse)
   const usesDht = mesh.finding.usesPublicDht || typeof options.mesh.dht === 'object'
-  const warning = joinReachWarning(waysToJoin(options, cluster, mesh), usesDht)
+  const opensAllSites = isEdge && site === undefined && uses > 1
+  const warnings = [joinReachWarning(waysToJoin(options, cluster, mesh), usesDht), opensAllSites && anySiteWarning]
+  const warning = warnings.filter(Boolean).join('; ') || undefined
   return { token: await createJoinToken(sources, { ttlMs, uses, isEdge, site }), warning }
 }
 

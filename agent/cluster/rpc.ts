@@ -56,7 +56,7 @@ export interface ClusterTimes {
 
 export interface NewToken {
   token: string
-  /** Why servers on other networks may be unable to use it. */
+  /** Why servers on other networks may be unable to use it, or why it is risky. */
   warning?: string
 }
 

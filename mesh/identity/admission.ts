@@ -31,8 +31,6 @@ export interface Applicant {
 /** A name comes with the site and the data of the node that had it, even after that node was removed. */
 export interface NameUse {
   site?: string
-  /** The site has data of its own, so a reused token does not get the name. */
-  isProtected?: boolean
 }
 
 /** Why a node cannot be a member, in words for the person who started it. Nothing was changed. */
@@ -92,7 +90,6 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
     joinedMs: liveness.nowMs,
     token: token!.key,
     site: token!.site ?? (isReturning ? predecessor.site : undefined),
-    hasReusedToken: isReused(token!) || undefined,
   }
   const used = { ...token!, uses: token!.uses + 1 }
   const changes: Change[] = [
@@ -162,17 +159,10 @@ export function placeEdge(membership: Membership, key: PeerKey, site: string): A
   return { changes, preconditions: seen(membership, changes), value: undefined }
 }
 
-const isReused = ({ limitsReuse, uses }: TokenRecord): boolean => limitsReuse === true && uses > 0
-
-function foreignName(token: TokenRecord, name: string, { site, isProtected }: NameUse): AdmissionRefusal | undefined {
+function foreignName(token: TokenRecord, name: string, { site }: NameUse): AdmissionRefusal | undefined {
+  if (token.site === undefined || token.site === site) return undefined
   const advice = 'choose another name, or create a token with skein token add --edge --site SITE'
-  if (token.site !== undefined && token.site !== site)
-    return {
-      refused: `the token is for the site ${token.site}, and ${name} is not a node of that site: ${advice}`,
-    }
-  if (isReused(token) && isProtected)
-    return { refused: `the token names no site and was used before, so it cannot replace ${name}: ${advice}` }
-  return undefined
+  return { refused: `the token is for the site ${token.site}, and ${name} is not a node of that site: ${advice}` }
 }
 
 function recordsOf(member: Member): Change[] {

@@ -62,7 +62,7 @@ function write(records: Record<string, object>): Promise<void> {
   return membership.change('stored', () => ({ changes, preconditions: [], value: undefined }))
 }
 
-const south = { site: 'south', isProtected: true }
+const south = { site: 'south' }
 const replace = (name: string, token: string, key = 'new-key') =>
   admit(
     membership,
@@ -82,10 +82,6 @@ test.each([
   ['for-north', 'south-1', 'refused'],
   ['for-north', 'south-awaited', 'refused'],
   ['for-north', 'south-removed', 'refused'],
-  ['used', 'north-1', 'member'],
-  ['used', 'south-1', 'refused'],
-  ['used', 'south-awaited', 'refused'],
-  ['unused', 'south-1', 'member'],
   ['of-0.3.0', 'south-1', 'member'],
 ])('the stored token %s asks for the name %s: %s', async (token, name, outcome) => {
   await write(stored)
@@ -95,5 +91,5 @@ test.each([
 test('an edge node keeps its site when it returns to a restored cluster', async () => {
   await write(stored)
   expect(readmit(membership, membership.former[0]!, 0).value.site).toBe('south')
-  expect(replace('south-awaited', 'used', 'south-awaited')).toMatchObject({ member: { site: 'south' } })
+  expect(replace('south-awaited', 'of-0.3.0', 'south-awaited')).toMatchObject({ member: { site: 'south' } })
 })

@@ -15,8 +15,6 @@ export interface Member {
   token?: string
   /** An edge node's site: from its token, and later wherever the leader finds it. The node cannot change it. */
   site?: string
-  /** An edge node whose token named no site, and may have been copied from a server that joined before. */
-  hasReusedToken?: true
 }
 
 /** A token as the cluster knows it: never its secret. Kept for a while when it is over, so that its holder is told why. */
@@ -33,8 +31,6 @@ export interface TokenRecord {
   role?: 'edge'
   /** The site of the edge nodes that it admits. */
   site?: string
-  /** Uses after the first set `Member.hasReusedToken`. Absent if it has a site, or is from an earlier release. */
-  limitsReuse?: true
 }
 
 /** How long the record of an expired token is kept. */

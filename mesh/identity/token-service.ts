@@ -30,7 +30,6 @@ export async function createToken(
     uses: 0,
     role,
     site,
-    limitsReuse: isEdge && site === undefined ? true : undefined,
   }
   const change = { key: stateKeys.token(key), value: encodeRecord(record), ttlMs: ttlMs + expiredTokenRetentionMs }
   await membership.change('a join token is made', () => ({ changes: [change], preconditions: [], value: undefined }))

@@ -21,7 +21,6 @@ import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
 import { type SiteSummary, summarize, validSiteOf, voterCount } from './summary.ts'
-import { unconfirmedSiteWarning } from './warnings.ts'
 
 export interface SiteControllerOptions {
   client: Client
@@ -36,7 +35,6 @@ export interface SiteControllerOptions {
 /** For one term of the leader: labels the Nodes, keeps the Site objects, and gives the mesh each member's site. */
 export class SiteController {
   summaries: readonly SiteSummary[] = []
-  edgeWarnings: readonly Warning[] = []
   readonly #options: SiteControllerOptions
   readonly #nodes: Informer<Node>
   readonly #namespaces: Informer<KubernetesObject>
@@ -145,12 +143,7 @@ export class SiteController {
     const writes: Promise<unknown>[] = []
     let requeueMs: number | undefined
     this.#proposedMs = new Map()
-    const { proposals, unconfirmed } = discoverSitesWithEdges(
-      this.#members(membership.members),
-      this.#members(membership.edges),
-      this.#boundSites.intersection(new Set(this.#nodes.list().map(validSiteOf))),
-    )
-    this.edgeWarnings = [...unconfirmed].map(([name, site]) => unconfirmedSiteWarning(name, site))
+    const proposals = discoverSitesWithEdges(this.#members(membership.members), this.#members(membership.edges))
     for (const [name, { assignment, settleMs }] of proposals) {
       const node = this.#nodes.get(name)
       const patch = node && assignmentPatch(node, assignment)
@@ -186,14 +179,13 @@ export class SiteController {
       Math.min(joinedMs, Date.parse(this.#nodes.get(name)?.metadata?.creationTimestamp ?? '') + 1000 || joinedMs)
     return members
       .sort((a, b) => sinceMs(a) - sinceMs(b))
-      .flatMap(({ key, name, site, hasReusedToken }) => {
+      .flatMap(({ key, name, site }) => {
         const finding = membership.finding(key)
         if (finding === undefined) return []
         const node = this.#nodes.get(name)
         return {
           name,
           site,
-          hasReusedToken,
           neighbours: finding.neighbours.flatMap((neighbour) => membership.node(neighbour)?.name ?? []),
           isGone: gone.has(key),
           router: finding.router,

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
-import { bindingLabels, siteLabel } from '../../../../api/object/site.ts'
-import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { siteLabel } from '../../../../api/object/site.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { admit, removeMember } from '../../../../mesh/identity/admission.ts'
 import { createToken } from '../../../../mesh/identity/token-service.ts'
 import { readNameUse } from '../../../cluster/assignment/name-use.ts'
@@ -12,11 +12,7 @@ import { siteLab } from './test/site-lab.ts'
 const peer: SiteMember = { name: 'a', neighbours: ['e'], isGone: false, label: 'site-a', assigned: { site: 'site-a' } }
 
 function sitesWith(edge: Partial<EdgeMember>): Record<string, string> {
-  const { proposals } = discoverSitesWithEdges(
-    [peer],
-    [{ name: 'e', neighbours: ['a'], isGone: false, ...edge }],
-    new Set(['site-a']),
-  )
+  const proposals = discoverSitesWithEdges([peer], [{ name: 'e', neighbours: ['a'], isGone: false, ...edge }])
   return Object.fromEntries([...proposals].map(([name, { assignment }]) => [name, assignment.site]))
 }
 
@@ -30,22 +26,14 @@ test('only an administrator moves an edge node to another site', () => {
   expect(sitesWith({ label: 'bank', assigned: { site: 'shop' } })).toEqual({ a: 'site-a', e: 'bank' })
 })
 
-test.each<[Partial<EdgeMember>, string | undefined]>([
-  [{ site: 'shop', flag: 'site-a' }, 'shop'],
-  [{ site: 'site-a', hasReusedToken: true }, 'site-a'],
-  [{ flag: 'site-a' }, 'site-a'],
-  [{ flag: 'new', hasReusedToken: true }, 'new'],
-  [{ flag: 'site-a', hasReusedToken: true }, undefined],
-  [{ hasReusedToken: true }, undefined],
-])('an edge node %j that only claims to see a node of a bound site gets the site %p', (edge, site) => {
-  expect<unknown>(sitesWith({ name: 'far', ...edge }).far).toBe(site)
+test("the token's site overrules the node's flag and its neighbours", () => {
+  expect(sitesWith({ site: 'shop', flag: 'site-a' }).e).toBe('shop')
 })
 
-test('a reused token enters a bound site once it is seen there, and a deleted Node gives no second choice', async () => {
+test('a deleted Node gives an edge node no second choice of its site', async () => {
   await using lab = await siteLab()
-  const { client, membership, controller } = lab
+  const { client, membership } = lab
   await lab.untilSites('site-a*:a,b site-c:c,d')
-  await client.resource(namespaces).create({ metadata: { name: 'till', labels: bindingLabels('site-c') } })
   const announce = (name: string, neighbours: string[], site?: string) =>
     membership.announce(name, { udp: [], webSocket: [] }, { rendezvous: [], listens: false, neighbours, site })
   const siteOf = async (name: string) => {
@@ -60,21 +48,17 @@ test('a reused token enters a bound site once it is seen there, and a deleted No
     await announce(name, [], site)
     await addNodes(client, [fakeNode(name)])
   }
-  await lab.until(() => membership.edge('e')!.site && controller.edgeWarnings.length > 0)
+  await lab.until(() => membership.edge('e')!.site)
   await client.resource(nodes).delete('e')
   await announce('e', ['c'], 'site-c')
   await addNodes(client, [fakeNode('e')])
   expect(await siteOf('e')).toBe('kiosk')
-  expect(await lab.labelsOf('f')).not.toContainKey(siteLabel)
-
-  await announce('c', ['d', 'f'])
   expect(await siteOf('f')).toBe('site-c')
-  expect(controller.edgeWarnings).toEqual([])
 
   await membership.change('removed', () => removeMember(membership, 'f'))
   expect(await Promise.all(['e', 'f', 'g'].map((name) => readNameUse(lab.store, membership, name)))).toEqual([
-    { site: 'kiosk', isProtected: false },
-    { site: 'site-c', isProtected: true },
+    { site: 'kiosk' },
+    { site: 'site-c' },
     undefined,
   ])
 }, 30_000)

@@ -69,7 +69,6 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     warnings: () => [
       ...(controller?.summaries.flatMap(warningsOf) ?? []),
       ...(controller?.bindingWarnings ?? []),
-      ...(controller?.edgeWarnings ?? []),
       ...settings.warnings(),
     ],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],

@@ -46,19 +46,3 @@ export const bindingWarning = defineWarning(
   },
   (namespace: string, problem: string) => ({ subject: namespace, text: `the namespace ${namespace} ${problem}` }),
 )
-
-export const unconfirmedSiteWarning = defineWarning(
-  {
-    code: 'edge-site-unconfirmed',
-    severity: 'warning',
-    scope: 'cluster',
-    summary:
-      'An edge node with a reused token asks for a site with bound namespaces, but no node of that site sees it.',
-    remedy:
-      'If the server is yours, run kubectl label node NAME skein.local/site=SITE. Otherwise remove the node and its token.',
-  },
-  (node: string, site: string) => ({
-    subject: node,
-    text: `the edge node ${node} has no site: it asks for ${site}, but no node there sees it on the local network`,
-  }),
-)
