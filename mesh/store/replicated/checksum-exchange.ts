@@ -36,6 +36,7 @@ export class ChecksumExchange {
   /** By position, then by peer; the newest positions. */
   readonly #stated = new Map<number, Map<PeerKey, number>>()
   readonly #own = new Map<number, number>()
+  #disputedPosition = -1
   #reachedMs = performance.now()
 
   /** Before the links know any peer. */
@@ -56,7 +57,6 @@ export class ChecksumExchange {
 
   /** This node's own, from its store. */
   reached({ position, checksum }: Checkpoint): void {
-    const statement: Statement = { format: 1, generation: this.#options.generation, position, checksum }
     this.#own.set(position, checksum)
     forgetOldest(this.#own)
     const isAfterPause = performance.now() - this.#reachedMs > pauseMs
@@ -64,10 +64,13 @@ export class ChecksumExchange {
     // Every node selects the same checkpoints. A plain remainder could miss all positions of an idle cluster.
     const isForAll = isAfterPause || Math.imul(position, 0x9e3779b1) >>> 0 < 2 ** 32 / remoteShare
     const local = new Set(this.#options.links.status().flatMap(({ peer, isLocal }) => (isLocal ? [peer] : [])))
-    for (const channel of this.#channels) {
-      if (isForAll || local.has(channel.peer)) channel.send(Buffer.from(JSON.stringify(statement)))
-    }
+    this.#send({ position, checksum }, (peer) => isForAll || local.has(peer))
     this.#compare(position)
+  }
+
+  #send(checkpoint: Checkpoint, isFor: (peer: PeerKey) => boolean): void {
+    const statement: Statement = { format: 1, generation: this.#options.generation, ...checkpoint }
+    for (const channel of this.#channels) if (isFor(channel.peer)) channel.send(Buffer.from(JSON.stringify(statement)))
   }
 
   #received(peer: PeerKey, message: Uint8Array): void {
@@ -87,6 +90,11 @@ export class ChecksumExchange {
     const { links, leader, logger, differs } = this.#options
     const differing = [...others].filter(([, other]) => other !== checksum).map(([peer]) => peer)
     if (differing.length === 0) return
+    // The two servers of a site need a third checksum. A remote peer sees the difference too, and responds in the same way.
+    if (position > this.#disputedPosition) {
+      this.#disputedPosition = position
+      this.#send({ position, checksum }, () => true)
+    }
     if (compareChecksums({ id: links.self, checksum }, others, leader()) === 'agrees') {
       logger.error("the state of peers differs from this node's state", { position, peers: differing.join(' ') })
       return
