@@ -26,7 +26,7 @@ const podFields = ({ server }: MirrorCluster, fields: string): Promise<string> =
 export async function untilStarted(cluster: MirrorCluster, node: string): Promise<string> {
   const uid = await podFields(cluster, '{.metadata.uid}')
   const log = `$(find /var/lib/skein /var/log -xdev -name containerd -prune -o -path '*${uid}/main/*.log' -print | sort | tail -1)`
-  await cluster.machines[node]!.output(`ln -f ${log} /root/db.log`)
+  await cluster.machines[node]!.output(`ln -fT ${log} /root/db.log`)
   await untilCommits(cluster, node)
   return logOn(cluster, node)
 }

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close(), 600_000)
 
 async function startDatabase(kind: string): Promise<void> {
-  await cluster.server.kubectl(['delete', 'statefulsets', '--all', '--cascade=foreground'], { timeoutMs: 600_000 })
+  await cluster.server.kubectl(['delete', 'sts,deploy', '--all', '--cascade=foreground'], { timeoutMs: 600_000 })
   await create(cluster.server, { ...(await countingDatabase(cluster)), kind })
   const { primary } = await cluster.untilCurrent('db')
   await untilRunning(cluster, primary)
@@ -41,7 +41,7 @@ async function cutLine(): Promise<{ primary: string; peer: string }> {
   await cluster.setLine('cut')
   for (const machine of Object.values(cluster.machines))
     await machine.until(
-      'touch /root/cut; sleep 5; skein status || true',
+      'touch /root/cut; sleep 15; skein status || true',
       /^(?=.*tie-breaker: router)(?=.*open on m1, m2)/s,
     )
   return roles
@@ -60,7 +60,7 @@ test.each(['StatefulSet', 'Deployment'])(
     await cluster.machines[primary]!.powerOff()
     await survivor.until('sleep 1; cat /proc/drbd', /ro:Primary/)
     const promotedSeconds = secondsSince(offMs)
-    await survivor.until(`sleep 2; ln -f ${podLog} /root/db.log`, /^$/)
+    await survivor.until(`sleep 2; ln -fT ${podLog} /root/db.log`, /^$/)
     const startedSeconds = secondsSince(offMs)
     const found = /found (\d+) (\d+)/.exec(await survivor.until('sleep 2; cat /root/db.log', /committed/))!
     console.log(
@@ -79,6 +79,7 @@ test.each(['StatefulSet', 'Deployment'])(
 test(
   'the standby dies during a cut, and the same pod continues',
   async () => {
+    await startDatabase('StatefulSet')
     const { primary, peer } = await cutLine()
     const offMs = Date.now()
     await cluster.machines[peer]!.powerOff()
