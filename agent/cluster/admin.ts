@@ -10,6 +10,7 @@ import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
+import { edgeTokenWarning } from './assignment/edge-token.ts'
 import { edgeNodesUse, siteTokensUse } from './assignment/state.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
@@ -27,6 +28,7 @@ import {
   listAwaitedCall,
   listNodesCall,
   listTokensCall,
+  type NodeDetails,
   nodeDataCall,
   nodeDetailsCall,
   removalWarningsCall,
@@ -45,8 +47,6 @@ export interface AdminSources {
 
 const maxTtlMs = 366 * 24 * 3600_000
 const maxUses = 1000
-const anySiteWarning =
-  'anybody with a copy of this token can join any site, and get the Secrets of its bound namespaces: add --site to limit it to one site'
 const idLength = 12
 
 /** Serves `skein token`, `skein pack` and `skein node`. */
@@ -55,7 +55,10 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
   return [
     handle(createTokenCall, (request) => create(sources, request)),
     handle(createEdgeTokenCall, (request) => create(sources, { ...request, isEdge: true })),
-    handle(createSiteTokenCall, (request) => create(sources, { ...request, isEdge: true })),
+    handle(createSiteTokenCall, async (request) => {
+      const nodes = await sources.running.admin.call(nodeDetailsCall)
+      return create(sources, { ...request, isEdge: true }, nodes)
+    }),
     handle(listTokensCall, () => membership.tokens.map((token) => listedToken(sources, token))),
     handle(revokeTokenCall, async ({ id }) => {
       if (!isTokenId(id)) throw new AdminRefusal("nothing was revoked: give the token's ID from skein token list")
@@ -109,6 +112,7 @@ export async function assertWritable(sources: Pick<AdminSources, 'mesh' | 'clust
 async function create(
   sources: AdminSources,
   { ttlMs, uses, isEdge, site }: TokenOptions,
+  nodes?: NodeDetails[],
 ): Promise<{ token: string; warning?: string }> {
   if (!(ttlMs > 0 && ttlMs <= maxTtlMs))
     throw new AdminRefusal("a token's lifetime must be greater than zero and at most 366 days")
@@ -121,8 +125,10 @@ async function create(
   // A peer of an older release would give the keyring to whoever has the token.
   if (isEdge) await cluster.levels.require(site === undefined ? edgeNodesUse : siteTokensUse)
   const usesDht = mesh.finding.usesPublicDht || typeof options.mesh.dht === 'object'
-  const opensAllSites = isEdge && site === undefined && uses > 1
-  const warnings = [joinReachWarning(waysToJoin(options, cluster, mesh), usesDht), opensAllSites && anySiteWarning]
+  const warnings = [
+    joinReachWarning(waysToJoin(options, cluster, mesh), usesDht),
+    isEdge && edgeTokenWarning({ site, uses }, nodes),
+  ]
   const warning = warnings.filter(Boolean).join('; ') || undefined
   return { token: await createJoinToken(sources, { ttlMs, uses, isEdge, site }), warning }
 }
