@@ -170,6 +170,11 @@ test('a restored cluster decides above the epochs that it has forgotten, unless 
   expect(promoteSet(set, nodesOf('a1 a2 a3'))).toEqual({ refusal: expect.stringContaining('a3 has a later epoch') })
 })
 
+test('a repeated promotion names the primary, which shows that the first one has succeeded', () => {
+  const set = [{ spec: specOf(1), status: alone, reports: [] }]
+  expect(promoteSet(set, nodesOf('a1 a2'))).toEqual({ refusal: expect.stringContaining('its primary is a1') })
+})
+
 test('a former full peer may hold any volume while it is awaited, and for a day after its return', () => {
   const [away, back, joined] = ['away', 'back', 'joined'].map((name) => ({ name, role: 'peer', joinedMs: 0 }))
   const edge = { name: 'till', role: 'edge' }

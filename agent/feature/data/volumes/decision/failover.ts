@@ -144,7 +144,7 @@ export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOpt
     .flatMap(({ node }) => inventory.filter((place) => place.node === node.name))
   const choice = choose(places, { accepts: () => true, allowedLossSeconds: 'any' })
   const best = possible.find(({ node }) => 'use' in choice && choice.use.node === node.name) ?? possible[0]
-  return best?.result ?? { refusal: refusals.join('; ') || 'no node with a copy answers' }
+  return best?.result ?? { refusal: refusals.join('; ') || `its primary is ${from}, and no node with a copy answers` }
 }
 
 function promoteAllTo(
