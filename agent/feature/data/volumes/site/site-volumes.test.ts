@@ -168,7 +168,9 @@ test("an outdated Volume does not delete the new primary's pod", async () => {
 test('a copy outside the site is promoted only after the site is given up, and skips its epochs', async () => {
   await start({ copies: '2' })
   const outside = { to: 'node-2', force: true }
-  expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site lost a first')
+  expect(String(await failureOf(promoteByCommand(outside)))).toContain(
+    'skein site lost a first, which takes effect after',
+  )
   logs.hasQuorum = false
   expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site takeover')
   logs.generation++
