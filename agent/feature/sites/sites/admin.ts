@@ -76,7 +76,9 @@ export async function setHome(client: Client, name: string | undefined): Promise
 export async function markLost(client: Client, name: string): Promise<void> {
   const { phase } = siteNamed((await readLatest(client)).summaries, name)
   if (phase !== 'CutOff' && phase !== 'Lost') {
-    throw new AdminRefusal(`the site ${name} is not cut off: to move its pods, use kubectl drain on its nodes`)
+    throw new AdminRefusal(
+      `the site ${name} is not cut off: if it has just failed, try again in a minute. To move the pods of a running site, use kubectl drain on its nodes`,
+    )
   }
   await untilStored(client, name)
   await client.resource(sites).patch(name, { spec: { lost: true } }, merge)

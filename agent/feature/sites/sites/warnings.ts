@@ -19,7 +19,10 @@ export const siteLostWarning = defineWarning(
     summary: 'A cut-off site was given up, so its pods are replaced in other sites.',
     remedy: 'Reconnect the site, or remove its nodes with skein node remove.',
   },
-  (site: string) => ({ subject: site, text: `the site ${site} is lost: its pods are replaced in other sites` }),
+  (site: string) => ({
+    subject: site,
+    text: `the site ${site} is lost: its pods are replaced in other sites, unless their namespace is bound to it`,
+  }),
 )
 
 export const siteUnknownWarning = defineWarning(

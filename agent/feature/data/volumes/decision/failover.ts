@@ -158,7 +158,7 @@ function promoteAllTo(
     const site = siteOwnerOf(member)?.site
     if (site !== undefined && node.site !== site)
       return {
-        refusal: `${about}${node.name} is outside site ${site}; if that site is gone, run skein site lost ${site} first, which takes effect after a few seconds`,
+        refusal: `${about}${node.name} is outside site ${site}; if that site is gone, run skein site lost ${site} first`,
       }
     const report = member.reports.find((each) => each.node === node.name)
     if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }

@@ -1,5 +1,7 @@
 /** The node's side of `skein volumes promote`. */
 
+import { objectWhen } from '../../../../../api/client/object-when.ts'
+import { sites } from '../../../../../api/object/site-kind.ts'
 import {
   type ReplicatedVolume,
   replicatedVolumes,
@@ -10,6 +12,7 @@ import { within } from '../../../../../mesh/clock/deadline.ts'
 import { fencedAfterMs } from '../../../../control/object/fencing.ts'
 import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
 import { isPrimaryFenced } from '../control/node-view.ts'
 import { awaitsFence } from '../decision/failover.ts'
@@ -28,7 +31,7 @@ const primaryTimeoutMs = 3000
 
 export async function promote(sources: Sources, request: Request): Promise<PromotionPlan> {
   const { client, holders } = sources
-  const volume = findVolume(sources, request.volume)
+  const volume = await afterSiteLoss(sources, findVolume(sources, request.volume))
   if (!volume) return promoteFolder(sources, request)
   const name = nameOf(volume)
   const { primary: current, mirror } = volume.status
@@ -51,6 +54,14 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   if (isConfirmed(request, digest)) await applyPromotion(client, plan)
   const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
   return { from, to, isPrimaryRunning, isHolderDown, volumes, digest }
+}
+
+/** The cluster takes a volume back a few seconds after `skein site lost`, which a script does not wait for. */
+async function afterSiteLoss({ client }: Sources, volume?: ReplicatedVolume): Promise<ReplicatedVolume | undefined> {
+  const owner = volume && siteOwnerOf(volume)
+  const site = owner && (await client.resource(sites).get(owner.site, locally).catch(ignoreNotFound))
+  if (!volume || !site?.spec?.lost) return volume
+  return (await objectWhen(client.resource(replicatedVolumes), nameOf(volume), (one) => !siteOwnerOf(one))) ?? volume
 }
 
 async function checkFenced(

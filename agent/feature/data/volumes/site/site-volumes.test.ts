@@ -2,8 +2,10 @@ import { afterEach, expect, spyOn, test } from 'bun:test'
 import { replicatedVolumeRules } from '../../../../../api/admission/replicated-volumes.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../../api/object/site.ts'
+import { sites } from '../../../../../api/object/site-kind.ts'
 import { replicatedVolumes, siteOwnerOf, type VolumeRecord } from '../../../../../api/object/volume-kind.ts'
 import {
+  customresourcedefinitions,
   namespaces,
   nodes,
   persistentvolumeclaims,
@@ -19,6 +21,7 @@ import { copyVolumeStates } from '../../../../control/volume-state/copies.ts'
 import { withOwner } from '../../../../control/volume-state/ownership.ts'
 import { StoreError } from '../../../../framework/state/site-logs.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
+import { siteCrd } from '../../../sites/sites/crd.ts'
 import { createControllers } from '../control/controllers.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
 import { VolumeScene } from '../control/test/scene.ts'
@@ -168,16 +171,18 @@ test("an outdated Volume does not delete the new primary's pod", async () => {
 test('a copy outside the site is promoted only after the site is given up, and skips its epochs', async () => {
   await start({ copies: '2' })
   const outside = { to: 'node-2', force: true }
-  expect(String(await failureOf(promoteByCommand(outside)))).toContain(
-    'skein site lost a first, which takes effect after',
-  )
+  expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site lost a first')
   logs.hasQuorum = false
   expect(String(await failureOf(promoteByCommand(outside)))).toContain('skein site takeover')
+  await scene.of(customresourcedefinitions).create(structuredClone(siteCrd))
+  await scene.pass(1)
+  await scene.of(sites).create({ metadata: { name: 'a' }, spec: { lost: true } })
+  const promoted = promoteByCommand(outside)
   logs.generation++
   Object.defineProperty(logs, 'own', { value: undefined })
   await bind(null)
   await scene.pass(4)
-  await promoteByCommand(outside)
+  await promoted
   expect((await scene.volume()).status).toMatchObject({ primary: 'node-2', epoch: 1 + 2 ** 20 })
 })
 
