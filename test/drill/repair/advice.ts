@@ -36,6 +36,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/skein lock test/, ({ world, command, machine }) => world.admin.run(command, machine)],
   [/skein time correct/, correctTime],
   [/skein node remove [\w-]+ --(?:drain|force)/, removeIfGone],
+  [/lost permanently, see skein recover/, recoverIfVotersAreGone],
   [/skein site takeover/, ({ world, machine }) => takeOverIfOthersAreOff(world, machine)],
   [/skein recover/, recoverIfVotersAreGone],
 ]
