@@ -65,12 +65,12 @@ export async function promoteCopies(world: World, name: string): Promise<boolean
   for (const volume of volumes ?? []) {
     const servers = world.serversFor(pvcText(volume)).map(({ name }) => name)
     const hasCopy = volume.copies.some(({ node, state }) => servers.includes(node) && state !== 'incomplete')
-    if (
-      volume.primary === name &&
-      hasCopy &&
-      !(await world.admin.succeeds(`skein volumes promote ${pvcText(volume)} --yes`))
-    )
-      isDone = false
+    if (volume.primary !== name || !hasCopy) continue
+    const command = `skein volumes promote ${pvcText(volume)} --yes`
+    const { ok, text } = await world.admin.run(command)
+    // Nobody fences a server that has not rejoined since a restore or recovery.
+    const needsForce = world.round.isRestored && text.includes('make sure that it is off and add --force')
+    if (!ok && !(needsForce && (await world.admin.succeeds(`${command} --force`)))) isDone = false
   }
   return isDone
 }
