@@ -12,7 +12,6 @@ import { within } from '../../../../../mesh/clock/deadline.ts'
 import { fencedAfterMs } from '../../../../control/object/fencing.ts'
 import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
 import { isPrimaryFenced } from '../control/node-view.ts'
 import { awaitsFence } from '../decision/failover.ts'
@@ -21,7 +20,7 @@ import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
 import { planFolderPromotion } from './folder-promotion.ts'
 import { pvcOf } from './health.ts'
-import { locally, type Sources } from './sources.ts'
+import { ignoreMissing, locally, type Sources } from './sources.ts'
 import { describe, nameOf } from './survey.ts'
 
 type Request = RequestOf<typeof promoteVolumeCall>
@@ -59,7 +58,7 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
 /** The cluster takes a volume back a few seconds after `skein site lost`, which a script does not wait for. */
 async function afterSiteLoss({ client }: Sources, volume?: ReplicatedVolume): Promise<ReplicatedVolume | undefined> {
   const owner = volume && siteOwnerOf(volume)
-  const site = owner && (await client.resource(sites).get(owner.site, locally).catch(ignoreNotFound))
+  const site = owner && (await client.resource(sites).get(owner.site, locally).catch(ignoreMissing))
   if (!volume || !site?.spec?.lost) return volume
   return (await objectWhen(client.resource(replicatedVolumes), nameOf(volume), (one) => !siteOwnerOf(one))) ?? volume
 }
