@@ -19,7 +19,7 @@ export class Invariants {
   readonly #leaders = new Map<Term, NodeId>()
   readonly #leading = new Map<NodeId, Leader>()
   /** Every entry ever appended anywhere, by index and term, with the term before it. */
-  readonly #appended = new Map<string, { previousTerm: Term; entry: Entry }>()
+  readonly #appended = new Map<string, { previousTerm: Term; entry: Entry; onlyOn?: NodeId }>()
   /** Every entry ever committed, by index: its term, and the term of the leader that committed it. */
   readonly #committed: ({ term: Term; committedIn: Term } | undefined)[] = [{ term: 0, committedIn: 0 }]
   readonly #commit = new Map<NodeId, Index>()
@@ -66,7 +66,11 @@ export class Invariants {
   }
 
   /** A node was started: what it had seen as committed before may be unknown to it. */
-  started(id: NodeId): void {
+  started(id: NodeId, { parts: { state } }: Raft): void {
+    // A takeover appends its entry before the new term is durable. A crash can take both, and the term is then free again.
+    const durableTerm = Math.max(state.term, state.log.last.term)
+    for (const [key, { entry, onlyOn }] of this.#appended)
+      if (onlyOn === id && entry.kind === 'configuration' && entry.term > durableTerm) this.#appended.delete(key)
     this.#commit.delete(id)
     this.#leading.delete(id)
   }
@@ -90,10 +94,10 @@ export class Invariants {
       const key = `${entry.index}:${entry.term}`
       const known = this.#appended.get(key)
       if (known === undefined) {
-        this.#appended.set(key, { previousTerm, entry })
+        this.#appended.set(key, { previousTerm, entry, onlyOn: id })
       } else if (known.previousTerm !== previousTerm || !isSame(known.entry, entry)) {
         throw new Violation(`Log Matching: ${id} has another entry ${entry.index} of term ${entry.term}`)
-      }
+      } else if (known.onlyOn !== id) delete known.onlyOn
     }
   }
 

@@ -107,7 +107,7 @@ export class SimulatedNode {
       limits,
     })
     mutation?.patch?.(this.raft)
-    this.#world.invariants.started(this.id)
+    this.#world.invariants.started(this.id, this.raft)
     if (paths === undefined) this.#tickSteadily()
     else this.#sleep(this.raft)
     this.#world.announce(this)
