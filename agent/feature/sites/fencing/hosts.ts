@@ -7,7 +7,7 @@ const recheckMs = 60_000
 
 /** Leaves out the neighbours that ARP cannot reach, such as those behind a router. They neither fence this server nor are missed by it. */
 export class OnLinkHosts {
-  #last: { all: Hosts; onLink: Hosts; own: Hosts; atMs: number } | undefined
+  #last: { onLink: Hosts; own: Hosts; atMs: number } | undefined
 
   /** For each host of the last result, this server's address on their network. */
   get ownAddresses(): Hosts | undefined {
@@ -16,7 +16,8 @@ export class OnLinkHosts {
 
   of(all: Hosts): Hosts {
     const [last, atMs] = [this.#last, performance.now()]
-    if (last && Bun.deepEquals(last.all, all) && atMs - last.atMs < recheckMs) return last.onLink
+    // Only a complete result is reused. A host may have been left out because this server's cable was pulled.
+    if (last && Bun.deepEquals(last.onLink, all) && atMs - last.atMs < recheckMs) return last.onLink
     const netlink = new RouteNetlink()
     try {
       const host = { links: netlink.links(), routes: netlink.routes(), addresses: netlink.addresses() }
@@ -26,7 +27,7 @@ export class OnLinkHosts {
         const plan = planProbes(address, [], host)
         if (plan) [onLink[name], own[name]] = [address, formatAddress(plan.neighbour.own.address)]
       }
-      this.#last = { all, onLink, own, atMs }
+      this.#last = { onLink, own, atMs }
       return onLink
     } finally {
       netlink.close()
