@@ -42,6 +42,8 @@ async function run(random: Random, mutate?: (site: ToySite) => void) {
     site.powerOff(node)
     node.disk.files.clear()
     await site.start(node)
+    // A partner that stopped sooner would give its vote to the lost disk. That needs a takeover: see mesh/pair/DESIGN.md.
+    await sleep(2000)
   }
   const ids = nodes.map(({ log }) => log!.id)
   site.maxDelayMs = random.pick([3, 50, 300])
