@@ -1,4 +1,5 @@
 /** Starts a feature at its first use. Until then the node loads only the feature's `use.ts`, and runs no timer or informer for it. */
+import type { Item } from '../../../api/resource/cache/item.ts'
 import { resourcePrefix } from '../../../api/resource/cache/key.ts'
 import type { Registry } from '../../../api/resource/registry.ts'
 import type { ListedTunnels } from '../../../mesh/tunnel/open-tunnels.ts'
@@ -54,18 +55,25 @@ export function awaitFirstUse(
 /** Reads the API's own cache, so it needs no copy of the objects, no quorum and no CRD. */
 function watchOf({ resource, namespace, name, matches }: UsingObjects, registry: Pick<Registry, 'cache'>) {
   const cache = registry.cache.of(resourcePrefix(resource))
-  let seenRevision = -1
+  const isUsing = (item: Item): boolean => {
+    if ((namespace && item.namespace !== namespace) || (name !== undefined && item.name !== name)) return false
+    try {
+      return matches?.(item.object) ?? true
+    } catch {
+      // This runs inside the cache's update. The feature itself reports an object that it cannot read.
+      return true
+    }
+  }
+  const { ring } = cache
+  let next = -1
+  /** Looks only at the objects that have changed since the last call, unless their events are lost. */
   const isFound = (): boolean => {
-    const since = seenRevision
-    seenRevision = cache.revision
-    for (const item of namespace ? cache.list(namespace) : cache.values()) {
-      if (item.revision <= since || (name !== undefined && item.name !== name)) continue
-      try {
-        if (matches?.(item.object) ?? true) return true
-      } catch {
-        // This runs inside the cache's update. The feature itself reports an object that it cannot read.
-        return true
-      }
+    const first = next
+    next = ring.end
+    if (!ring.has(first)) return namespace ? cache.list(namespace).some(isUsing) : cache.values().some(isUsing)
+    for (let sequence = first; sequence < next; sequence++) {
+      const { type, item } = ring.at(sequence)!
+      if (type !== 'DELETED' && isUsing(item)) return true
     }
     return false
   }
