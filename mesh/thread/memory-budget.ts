@@ -35,8 +35,11 @@ export function budgetFor(machineBytes: number, cgroupBytes: number): MemoryBudg
   return { totalBytes, shares: Object.fromEntries(shares) }
 }
 
+/** What this process and its children may use together: the machine's RAM, or their cgroup's limit if that is less. */
+export const memoryLimitBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || totalmem())
+
 /** Of this process. A changed cgroup limit applies at the next start. */
-export const memoryBudget: MemoryBudget = budgetFor(totalmem(), process.constrainedMemory())
+export const memoryBudget: MemoryBudget = budgetFor(totalmem(), memoryLimitBytes())
 
 /** The resident memory of this process without pages of files, which the kernel can drop. */
 export function anonymousBytes(): number {

@@ -1,6 +1,6 @@
 /** The size of HAProxy's buffers, and how many connections a machine has room for. */
 import { readFileSync } from 'node:fs'
-import { totalmem } from 'node:os'
+import { memoryLimitBytes } from '../../../../../mesh/thread/memory-budget.ts'
 
 export interface Resources {
   memoryBytes: number
@@ -25,7 +25,7 @@ export function maxConnections({ memoryBytes, maxFiles }: Resources, buffer: num
 export function machineResources(): Resources {
   const hardLimit = /^Max\sopen\sfiles\s+\d+\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
   return {
-    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
+    memoryBytes: memoryLimitBytes(),
     maxFiles: Number(hardLimit ?? 1024),
   }
 }
