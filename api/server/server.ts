@@ -99,6 +99,8 @@ export interface ApiServer {
   monitoring: ApiMonitoring
   /** Why the stored audit policy is not applied, as a sentence. */
   auditPolicyProblem(): string | undefined
+  /** The memory budget in bytes, while writes are rejected because it is used up. */
+  exhaustedMemoryBudget(): number | undefined
   /** One request without a socket, as this caller (of a client certificate; undefined: none). */
   handle(request: Request, user: UserInfo | undefined): Promise<Response>
   /** For the visitors of the page. */
@@ -179,6 +181,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     metrics,
     monitoring,
     auditPolicyProblem,
+    exhaustedMemoryBudget: () => handler.serving.memory.exhaustedBudget(),
     handle,
     gateway,
     serveNode: (tunnel, node) => nodeSessions.serve(tunnel, node),

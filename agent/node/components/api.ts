@@ -31,7 +31,7 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
 import type { OverlayAddress } from '../../network/overlay-address.ts'
 import { refusedAddress } from '../status/refused-address.ts'
-import { auditPolicyInvalid } from '../status/warnings.ts'
+import { auditPolicyInvalid, memoryBudgetExhausted } from '../status/warnings.ts'
 
 interface Needs {
   options: MemberOptions
@@ -145,7 +145,11 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   }
   const warnings = () => {
     const problem = server.auditPolicyProblem()
-    return problem === undefined ? [] : [auditPolicyInvalid(problem)]
+    const budgetBytes = [...servers].map((each) => each.exhaustedMemoryBudget()).find(Boolean)
+    return [
+      ...(problem === undefined ? [] : [auditPolicyInvalid(problem)]),
+      ...(budgetBytes === undefined ? [] : [memoryBudgetExhausted(budgetBytes)]),
+    ]
   }
   return { gives, stop, warnings }
 }

@@ -222,6 +222,21 @@ export const diskReserveReleased = defineWarning(
   }),
 )
 
+export const memoryBudgetExhausted = defineWarning(
+  {
+    code: 'memory-budget-exhausted',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The agent has used up its memory budget, so its API has rejected writes that add data.',
+    remedy:
+      'Delete objects that you do not need, or give the node more memory and restart the agent. The warning ends once there is room and no write was rejected for five minutes.',
+  },
+  (budgetBytes: number) => ({
+    text: `the agent has used up its memory budget of ${Math.round(budgetBytes / 2 ** 20)} MiB, and has rejected writes that add data`,
+    remedy: 'delete objects that you do not need, or give the node more memory and restart the agent',
+  }),
+)
+
 export const auditPolicyInvalid = defineWarning(
   {
     code: 'audit-policy-invalid',

@@ -42,6 +42,7 @@ test('a write waits until garbage has been collected', async () => {
   use(budgetBytes / 2, budgetBytes / 2)
   expect((await send('POST', maps, { metadata: { name: 'delayed' } })).status).toBe(201)
   expect(memory.collections).toBe(1)
+  expect(t.server.exhaustedMemoryBudget()).toBeUndefined()
 })
 
 test('a node whose budget stays used up rejects writes that add data', async () => {
@@ -55,6 +56,20 @@ test('a node whose budget stays used up rejects writes that add data', async () 
   expect((await send('PATCH', `${maps}/kept`, { data: { large: 'x'.repeat(2000) } })).status).toBe(429)
   use(0, 0)
   expect((await send('POST', maps, { metadata: { name: 'refused' } })).status).toBe(201)
+})
+
+test('a rejection is reported until there is room, and for at least five minutes', async () => {
+  const reportedAfter = (elapsedMs: number, liveBytes: number): number | undefined => {
+    use(liveBytes, 0)
+    skewMs += elapsedMs
+    return t.server.exhaustedMemoryBudget()
+  }
+  use(budgetBytes, 0)
+  expect((await send('POST', maps, { metadata: { name: 'reported' } })).status).toBe(429)
+  expect(reportedAfter(60_000, 0)).toBe(budgetBytes)
+  expect(reportedAfter(300_000, budgetBytes)).toBe(budgetBytes)
+  expect(reportedAfter(0, 0)).toBeUndefined()
+  expect(reportedAfter(0, budgetBytes)).toBeUndefined()
 })
 
 test('controllers, Leases, status, small patches and deletions continue meanwhile', async () => {

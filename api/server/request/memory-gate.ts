@@ -30,6 +30,8 @@ const maxWaiting = 512
 const collectionPauseMs = 5000
 const collectionShare = 1 / 50
 const warningPauseMs = 600_000
+/** A rejection is reported for at least this long, so that a node at its limit does not raise one alert after another. */
+const reportedMs = 300_000
 /** Enough to remove a finalizer or to cordon a node. */
 const smallPatchBytes = 1024
 const storingVerbs = new Set(['create', 'update', 'patch'])
@@ -56,6 +58,7 @@ export class MemoryGate {
   #sampledMs = Number.NEGATIVE_INFINITY
   #nextCollectionMs = Number.NEGATIVE_INFINITY
   #warnedMs = Number.NEGATIVE_INFINITY
+  #refusedMs: number | undefined
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, log: Pick<Logger, 'warn'>, memory = ownMemory) {
     this.#clock = clock
@@ -66,6 +69,14 @@ export class MemoryGate {
   /** Undefined if the request may continue at once. Rejects with ApiError 429 if no memory becomes free in time. */
   admit(call: Call): Promise<void> | undefined {
     return isDeferrable(call) && this.#isFull() ? this.#wait(call.request.signal) : undefined
+  }
+
+  /** The budget in bytes, from a rejected write until there is room again. Otherwise undefined, without a measurement. */
+  exhaustedBudget(): number | undefined {
+    if (this.#refusedMs === undefined) return undefined
+    if (this.#clock.monotonicMs() - this.#refusedMs < reportedMs || this.#isFull()) return this.#memory.budgetBytes
+    this.#refusedMs = undefined
+    return undefined
   }
 
   #isFull(): boolean {
@@ -105,6 +116,7 @@ export class MemoryGate {
   #refusal(): Error {
     const budgetMiB = Math.round(this.#memory.budgetBytes / 2 ** 20)
     const nowMs = this.#clock.monotonicMs()
+    this.#refusedMs = nowMs
     if (nowMs - this.#warnedMs >= warningPauseMs) {
       this.#warnedMs = nowMs
       this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB })
