@@ -82,7 +82,7 @@ export function prepareItems(items: readonly Item[], definition: ResourceDefinit
   const ask = async () => {
     for (let at = 0, end = 0; at < open.length; at = end) {
       for (let bytes = 0; end < open.length && (end === at || bytes < maxAskedBytes); end++)
-        bytes += open[end]!.value.length
+        bytes += open[end]!.sizeBytes
       const asked = open.slice(at, end)
       const converted = await convertOutside(
         asked.map((item) => item.parse()),

@@ -1,5 +1,6 @@
 import { SortedMap } from '../sorted-map/sorted-map.ts'
 import { StateChecksum } from './checksum.ts'
+import { CompressedEntry } from './compressed-entry.ts'
 import { compareKeys } from './key-order.ts'
 import { type Outcome, RecentIds } from './recent-ids.ts'
 import type { StateEntry } from './state-entry.ts'
@@ -108,6 +109,14 @@ export class State {
     return this.#entries.get(key)
   }
 
+  /** See `Store.compress`. It changes how a value is held, and not the state. */
+  compress(key: string, revision: Revision): StateEntry | undefined {
+    const entry = this.#entries.get(key)
+    const compressed = entry?.revision === revision ? CompressedEntry.of(entry) : undefined
+    if (compressed) this.#entries.set(key, compressed)
+    return compressed
+  }
+
   list(prefix: string, options: ListOptions = {}): Listing {
     const limit = options.limit ?? Number.POSITIVE_INFINITY
     const start = options.from !== undefined && compareKeys(options.from, prefix) > 0 ? options.from : prefix
@@ -166,15 +175,11 @@ export class State {
     if (previous !== undefined) this.#discount(previous)
     if (value === null) this.#remove(key)
     else this.#put({ key, value, revision, created, expiresMs })
-    batch.events.push({
-      key,
-      revision,
-      timeMs,
-      value,
-      previous: previous?.value ?? null,
-      previousRevision: previous?.revision ?? 0,
-      created,
-    })
+    const previousRevision = previous?.revision ?? 0
+    const event = { key, revision, timeMs, value, previous: previous?.value ?? null, previousRevision, created }
+    // Events are kept for minutes, and deleting compressed values must not take more memory than they did.
+    if (previous instanceof CompressedEntry) Object.defineProperty(event, 'previous', { get: () => previous.value })
+    batch.events.push(event)
   }
 
   #expire(applied: Applied, timeMs: number, maxExpiries = maxExpiriesPerOperation): void {

@@ -135,6 +135,11 @@ export interface Store {
   history(key: string, limit?: number): Promise<HistoryItem[]>
   /** Waits until everything committed anywhere before the call is applied here, and says which revision that is. */
   barrier(): Promise<Revision>
+  /**
+   * Holds the key's current value compressed in memory, and returns an entry that decompresses `value` when it is read.
+   * Undefined if the value is not from this revision, or stays uncompressed.
+   */
+  compress?(key: string, revision: Revision): Entry | undefined
   /** The newest revision applied here. */
   readonly revision: Revision
   /** Reads below this revision are refused; of transient transactions also those more than five minutes before now. */

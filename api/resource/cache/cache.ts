@@ -9,6 +9,7 @@ import { DerivedLeases } from './derived-leases.ts'
 import { EventRing, RingBudget, type RingLimits } from './event-ring.ts'
 import { Item } from './item.ts'
 import { parseKey, registryPrefix, resourcePrefix } from './key.ts'
+import { PlainItems } from './plain-items.ts'
 import { SortedKeys } from './sorted-keys.ts'
 import { type IndexedValues, ValueIndex } from './value-index.ts'
 
@@ -98,6 +99,7 @@ export class ResourceCache {
   apply(event: StoreEvent, namespace: string, name: string): void {
     const { key, revision } = event
     const previous = this.#items.get(key)
+    if (previous) this.#owner.plainItems.delete(previous)
     if (event.value === null) {
       if (!previous) return
       this.#items.delete(key)
@@ -108,6 +110,7 @@ export class ResourceCache {
     }
     const item = new Item(key, namespace, name, event.value, revision)
     this.#items.set(key, item)
+    this.#owner.plainItems.add(item)
     for (const index of this.#indexes.values()) index.set(item)
     if (!previous) this.#keys.add(key)
     this.ring.pushWrite(item, previous)
@@ -135,7 +138,10 @@ export class ResourceCache {
   reset(items: Item[], revision: Revision): void {
     this.#items = new Map(items.map((item) => [item.key, item]))
     this.#keys = new SortedKeys()
-    for (const item of items) this.#keys.add(item.key)
+    for (const item of items) {
+      this.#keys.add(item.key)
+      this.#owner.plainItems.add(item)
+    }
     this.#indexes.clear()
     this.ring.reset(revision)
   }
@@ -146,6 +152,7 @@ export class ResourceCache {
  * same items and the same rings.
  */
 export class Cache {
+  readonly plainItems: PlainItems
   #store: Store
   #log: Logger
   #budget: RingBudget
@@ -159,10 +166,16 @@ export class Cache {
   #closed = false
   #leases = new DerivedLeases()
 
-  constructor(store: Store, log: Logger, limits: RingLimits = defaultLimits) {
+  constructor(
+    store: Store,
+    log: Logger,
+    limits: RingLimits = defaultLimits,
+    maxPlainBytes = memoryBudget.shares.plainObjects,
+  ) {
     this.#store = store
     this.#log = log
     this.#budget = new RingBudget(limits)
+    this.plainItems = new PlainItems(store, maxPlainBytes)
   }
 
   get revision(): Revision {
@@ -206,6 +219,7 @@ export class Cache {
 
   async stop(): Promise<void> {
     this.#closed = true
+    this.plainItems.clear()
     for (const cache of this.#resources.values()) cache.notify()
     await this.#follower?.stop()
   }
@@ -268,6 +282,7 @@ export class Cache {
       items.push(new Item(key, parsed.namespace, parsed.name, value, revision))
     }
     this.#loadedAt = listing.revision
+    this.plainItems.clear()
     for (const [prefix, items] of byPrefix) this.of(prefix).reset(items, listing.revision)
     await this.#remember(listing)
     this.#advance(listing.revision)

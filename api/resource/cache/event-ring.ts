@@ -30,7 +30,7 @@ export interface RingLimits {
 const leastEvents = 16
 /** About what an event takes beside its object's bytes. */
 const eventBytes = 400
-const sizeOf = ({ item }: ResourceEvent) => item.value.byteLength + eventBytes
+const sizeOf = ({ item }: ResourceEvent) => item.sizeBytes + eventBytes
 
 /**
  * The memory budget that the event rings of all resources share. The largest ring shrinks first, so a busy resource

@@ -1,4 +1,4 @@
-import type { Revision } from '../../../mesh/store/store.ts'
+import type { Entry, Revision } from '../../../mesh/store/store.ts'
 import { parseExactJson } from '../../object/long-number.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { FieldsText } from '../../patch/created-fields.ts'
@@ -6,13 +6,15 @@ import { briefMetadataText } from './stored-metadata.ts'
 
 const decoder = new TextDecoder()
 /** In place of `subarray`, which gives a value an ArrayBuffer for good: the collector looks at each in its longest pause. */
-const { copy, includes } = Buffer.prototype as Buffer
+const { copy, includes, toString: decode } = Buffer.prototype as Buffer
 const metadataMark = Buffer.from('"metadata":{')
 /** `"resourceVersion":"",` and the digits of the largest safe integer. */
 const versionRoom = 40
 const quote = 0x22
 /** About this many searches of an object's bytes cost as much as parsing it. */
 const searchesPerParse = 16
+/** Longer metadata is mostly an annotation with a copy of the object, which should be compressed too. */
+const maxKeptMetadata = 1024
 /** In text before spec and status nothing else can be it: labels and annotations are strings. */
 const fieldsMark = '"fieldsV1":0'
 
@@ -40,11 +42,18 @@ export function storedBytes(object: ApiObject): Uint8Array {
   return bytes
 }
 
-/** One object as the cache holds it: bytes, parsed only when somebody must look inside. Immutable. */
+export type SearchPlace = 'metadata' | 'anywhere'
+
+/** One object as the cache holds it: bytes, parsed only when somebody must look inside. Its content never changes. */
 export class Item {
   #object: WeakRef<ApiObject> | undefined
   #knownMetadataAt = 0
   #searches = 0
+  #bytes: Uint8Array | Pick<Entry, 'value'>
+  /** The JSON of `briefMetadata` if the bytes are compressed, so that informers and label selectors need not decompress them. */
+  #metadata: Uint8Array | undefined
+  /** Of `value`. */
+  readonly sizeBytes: number
 
   constructor(
     /** The store's key. */
@@ -52,10 +61,24 @@ export class Item {
     /** '' for cluster-scoped objects. */
     readonly namespace: string,
     readonly name: string,
-    /** As stored: without resourceVersion. Owned by the store, read only. */
-    readonly value: Uint8Array,
+    value: Uint8Array,
     readonly revision: Revision,
-  ) {}
+  ) {
+    this.#bytes = value
+    this.sizeBytes = value.length
+  }
+
+  /** As stored: without resourceVersion. Owned by the store, read only. Reading it may decompress it. */
+  get value(): Uint8Array {
+    return this.#bytes instanceof Uint8Array ? this.#bytes : this.#bytes.value
+  }
+
+  /** Drops the bytes in favour of the store's compressed entry, which must have the same value. */
+  readFrom(entry: Pick<Entry, 'value'>): void {
+    const text = this.#briefMetadataText()
+    if (text.length <= maxKeptMetadata) this.#metadata = Buffer.from(text)
+    this.#bytes = entry
+  }
 
   /** Shared: must not be changed. */
   get object(): ApiObject {
@@ -75,34 +98,44 @@ export class Item {
 
   /** A fresh copy of the metadata without managed fields. The rest of the object is not parsed. */
   briefMetadata(): ApiObject['metadata'] {
-    const metadata = JSON.parse(briefMetadataText(this.value, this.#metadataAt() + metadataMark.length))
+    const metadata = JSON.parse(this.#briefMetadataText())
     metadata.resourceVersion = String(this.revision)
     return metadata
   }
 
-  /** Whether the stored JSON contains these bytes: a cheap filter for the objects that are worth parsing. */
-  mentions(bytes: Uint8Array): boolean {
-    return includes.call(this.value, bytes, 'utf8')
+  #briefMetadataText(): string {
+    if (this.#metadata) return decode.call(this.#metadata)
+    return briefMetadataText(this.value, this.#metadataAt() + metadataMark.length)
+  }
+
+  /**
+   * Whether the stored JSON contains these bytes: a cheap filter for the objects that are worth parsing. With `metadata`,
+   * it may search only what `briefMetadata` has.
+   */
+  mentions(bytes: Uint8Array, place: SearchPlace = 'anywhere'): boolean {
+    return includes.call((place === 'metadata' && this.#metadata) || this.value, bytes, 'utf8')
   }
 
   /**
    * Like `mentions`, but true without a search where reading `object` is cheaper: if it is parsed already, or if many
    * callers ask, as the watches of a thousand clients do.
    */
-  mayMention(bytes: Uint8Array): boolean {
-    return this.#object?.deref() !== undefined || ++this.#searches % searchesPerParse === 0 || this.mentions(bytes)
+  mayMention(bytes: Uint8Array, place: SearchPlace): boolean {
+    return (
+      this.#object?.deref() !== undefined || ++this.#searches % searchesPerParse === 0 || this.mentions(bytes, place)
+    )
   }
 
   /** The object as JSON with its resourceVersion, without parsing it. */
   json(): Buffer {
-    const json = Buffer.allocUnsafeSlow(this.value.length + this.#versionText().length)
+    const json = Buffer.allocUnsafeSlow(this.sizeBytes + this.#versionText().length)
     this.#splice(json, 0, 0)
     return json
   }
 
   /** Room that `writeListed` needs at most. */
   get listedRoom(): number {
-    return this.value.length + versionRoom
+    return this.sizeBytes + versionRoom
   }
 
   /** Writes the whole object; says where it ends. */
@@ -147,6 +180,9 @@ export class Item {
 
   /** The same state under another resourceVersion: what a DELETED event shows. */
   at(revision: Revision): Item {
-    return new Item(this.key, this.namespace, this.name, this.value, revision)
+    const item = new Item(this.key, this.namespace, this.name, this.value, revision)
+    item.#bytes = this.#bytes
+    item.#metadata = this.#metadata
+    return item
   }
 }

@@ -18,7 +18,8 @@ export async function storedDependents(registry: Registry, uid: string, namespac
   const found: StoredDependent[] = []
   for (const [prefix, kind] of new Map([...served, ...custom].map((one) => [resourcePrefix(one), one]))) {
     for (const item of registry.cache.of(prefix).list(namespace)) {
-      const owner = item.mentions(mark) && item.object.metadata.ownerReferences?.find((one) => one.uid === uid)
+      const owner =
+        item.mentions(mark, 'metadata') && item.object.metadata.ownerReferences?.find((one) => one.uid === uid)
       if (owner)
         found.push({ ...kind, namespace: item.namespace, name: item.name, isBlocking: !!owner.blockOwnerDeletion })
     }

@@ -1,6 +1,6 @@
 import { type ApiObject, valueAt } from '../../object/object.ts'
 import { badRequest } from '../../object/status.ts'
-import type { Item } from '../cache/item.ts'
+import type { Item, SearchPlace } from '../cache/item.ts'
 import { parseLabelSelector } from './label-selector.ts'
 import { type FieldRequirement, fieldRules, parseFieldSelector } from './selector.ts'
 import { type LabelRequirement, SelectorRules } from './selector-rules.ts'
@@ -74,6 +74,7 @@ export class ItemFilter {
   #fieldReaders: SelectableFields
   /** An item without these bytes cannot match, and is not parsed. */
   #mark: Buffer | undefined
+  #markPlace: SearchPlace
   #shown: (item: Item) => Item
 
   /** `shown`: the item as selectors mean it. Throws BadRequest for a selector that cannot be parsed. */
@@ -97,6 +98,7 @@ export class ItemFilter {
     const fieldMarks = others.map(({ field, equal, value }) => equal && this.#fieldReaders[field]?.markOf?.(value))
     const mark = fieldMarks.find(Boolean) || labels.map(labelMark).find(Boolean)
     if (mark) this.#mark = Buffer.from(mark)
+    this.#markPlace = fieldMarks.some(Boolean) ? 'anywhere' : 'metadata'
   }
 
   /** The one name this filter lets through, when there is one. */
@@ -124,7 +126,7 @@ export class ItemFilter {
     if (!this.covers(item)) return false
     if (this.matchesAll) return true
     const shown = this.#shown(item)
-    if (this.#mark && !shown.mayMention(this.#mark)) return false
+    if (this.#mark && !shown.mayMention(this.#mark, this.#markPlace)) return false
     const { object } = shown
     if (this.#labels && !this.#labels.matches(object.metadata.labels ?? {})) return false
     if (!this.#fields) return true

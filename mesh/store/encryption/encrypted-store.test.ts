@@ -38,6 +38,13 @@ test('sensitive values are encrypted once enabled, and every kind of read decryp
   }
 })
 
+test('sensitive values are never compressed, even before encryption is enabled', async () => {
+  const { store } = open()
+  const value = 'x'.repeat(2000)
+  const compressed = async (key: string) => store.compress(key, (await store.commit(put(key, value))).revision)?.value
+  expect([await compressed('secret/a'), text(await compressed('public'))]).toEqual([undefined, value])
+})
+
 test('encryption does not change the size limit', async () => {
   const { store } = open()
   await store.commit(put('on', ''))

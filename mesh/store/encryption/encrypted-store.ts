@@ -88,6 +88,11 @@ export class EncryptedStore implements Store {
     }
   }
 
+  /** The underlying store has only the ciphertext of a sensitive value. */
+  compress(key: string, revision: Revision): Entry | undefined {
+    return this.#options.isSensitive(key) ? undefined : this.#store.compress?.(key, revision)
+  }
+
   barrier(): Promise<Revision> {
     return this.#store.barrier()
   }
@@ -113,6 +118,8 @@ export class EncryptedStore implements Store {
   }
 
   #decrypted<T extends { value: Uint8Array | null }>(key: string, item: T): T {
+    // Reading another value might decompress it.
+    if (!this.#options.isSensitive(key)) return item
     const value = item.value && this.decrypt(key, item.value)
     return value === item.value ? item : { ...item, value }
   }

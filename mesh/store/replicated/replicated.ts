@@ -166,10 +166,11 @@ export class ReplicatedStore implements Store {
     const id = idOf(transaction)
     const applied = new Promise<Outcome>((resolve) => this.#waiting.set(id, resolve))
     const { clock, log, commitTimeoutMs = 10_000 } = this.#options
+    const unknown = () => new StoreError('Unknown', `the outcome of transaction ${id} is not known by the deadline`)
     const beginMs = clock.monotonicMs()
     try {
       await log.propose(encodeTransaction(transaction))
-      const outcome = await within(commitTimeoutMs, applied, () => this.#unknown(transaction))
+      const outcome = await within(commitTimeoutMs, applied, unknown)
       if ('refused' in outcome) throw outcome.refused
       return outcome.committed
     } finally {
@@ -191,6 +192,10 @@ export class ReplicatedStore implements Store {
     if (at === undefined || at === this.#state.revision) return this.#state.list(prefix, options)
     await this.#readable(at)
     return this.#history.list(prefix, from, at, limit)
+  }
+
+  compress(key: string, revision: Revision): Entry | undefined {
+    return this.#state.compress(key, revision)
   }
 
   watch(prefix: string, after: Revision): StoreWatch {
@@ -371,19 +376,13 @@ export class ReplicatedStore implements Store {
       throw new StoreError('Compacted', message, { compacted: this.#compacted })
     }
     if (at <= this.#state.revision) return
-    const refuse = () => {
-      const message = `revision ${at} has not been applied here, the newest is ${this.#state.revision}`
-      return new StoreError('FutureRevision', message)
-    }
+    const refuse = () =>
+      new StoreError('FutureRevision', `revision ${at} has not been applied here, the newest is ${this.revision}`)
     await within(
       this.#options.revisionTimeoutMs ?? 3000,
       this.#waiters.until(() => this.#state.revision >= at),
       refuse,
     )
-  }
-
-  #unknown(transaction: Transaction): StoreError {
-    return new StoreError('Unknown', `the outcome of transaction ${idOf(transaction)} is not known by the deadline`)
   }
 
   #assertOpen(): void {

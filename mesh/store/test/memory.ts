@@ -100,6 +100,10 @@ export class MemoryStore implements Store {
     return { entries, revision: at }
   }
 
+  compress(key: string, revision: Revision): Entry | undefined {
+    return this.#state.compress(key, revision)
+  }
+
   watch(prefix: string, after: Revision): StoreWatch {
     this.#assertOpen()
     return this.#ring.watch(prefix, after)
