@@ -72,7 +72,7 @@ export class ResourceCache {
     return this.#keys.range(prefix, from).map((key) => this.#items.get(key)!)
   }
 
-  values(): IterableIterator<Item> {
+  values(): MapIterator<Item> {
     return this.#items.values()
   }
 
