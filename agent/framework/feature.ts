@@ -4,6 +4,7 @@
  * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
  */
 
+import type { BranchState } from '../../api/client/site-switch.ts'
 import type { ApiObject } from '../../api/object/object.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import type { AdmissionPlugin } from '../../api/resource/admission.ts'
@@ -54,6 +55,8 @@ export interface Use {
   isNeeded?: boolean
   /** Include whatever the feature must clean up after its last use, because the agent may restart before that. */
   objects?: readonly UsingObjects[]
+  /** If its objects may exist only on a site's branch: the feature also starts when this node switches to one. */
+  branch?: BranchState
   /** All of its admin calls. A call waits for the start. */
   calls?: readonly JsonCall<unknown, unknown>[]
   /** All of the `PeerCall`s that it serves. A call waits for the start. */

@@ -87,7 +87,7 @@ const below = (folder: string): string[] => agentOrder.slice(0, agentOrder.index
 
 const foldersIn = (folder: string) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`)
 const features = foldersIn('agent/feature').flatMap(foldersIn)
-const featureIndexes = features.map((folder) => `${folder}/index.ts`)
+const featureIndexes = features.flatMap((folder) => [`${folder}/index.ts`, `${folder}/light-index.ts`])
 const featureManifests = sourceFiles().filter((file) => /^agent\/feature\/.*\/feature\.ts$/.test(file))
 
 const browserSafe = ['api/object', 'api/schema']

@@ -9,24 +9,26 @@ import type { FeatureActivity } from '../memory/feature-probe.ts'
 
 /** Folders of agent/feature that may run timers and informers in an empty cluster. */
 const mayWork = {
-  'they fail closed, or the mesh needs them': 'audit edge fencing keys lock oidc rejoin secrets site-log users',
-  'every cluster uses them':
-    'alerts backup cluster-health disk-health evidence failover shared-flags sites storage-format traffic upgrade usage',
-  'they follow a setting that applies to the pod network or to all transfers': 'bandwidth ipv6 port-mapping registries',
-  'they watch files': 'k3s manifests',
-  // These load most of their code at the first use, by themselves.
-  'their objects may exist only on a branch': 'ingress load-balancer',
-  'other features need what they provide': 'autonomy volumes',
-  'the mesh asks it for the arbiter of two voters': 'witness',
+  'every cluster uses them': [
+    'alerts audit backup cluster-health disk-health evidence failover keys port-mapping rejoin secrets',
+    'shared-flags sites storage-format traffic upgrade usage users',
+  ].join(' '),
+  'it looks for files, also in a directory that does not exist yet': 'manifests',
+  'its warnings have a deadline, and the leader waits for the first PVC of its classes': 'volumes',
 }
 
-/** Folders that may load their `start`, and nothing more. */
+/** Folders that may load their `start`, but run no timer or informer until they are used. */
 const mayLoad = {
+  'they fail closed': 'fencing lock oidc',
+  'the mesh asks them whom to admit, or for the arbiter of two voters': 'connect edge witness',
   'they must respond when the node is damaged': 'network-check node-control support-bundle',
-  'they add to the API, the status or the metrics': 'compose history monitoring node-removal',
-  'other features need what they provide': 'dashboard images',
-  'the mesh asks it whom to admit': 'connect',
+  'they add to the API, the status or the metrics': 'compose history k3s monitoring node-removal',
+  'other features need what they provide': 'autonomy bandwidth dashboard images registries site-log',
+  'every node must answer before the cluster enables it': 'ipv6',
 }
+
+/** For any other folder: the source of its manifest, flags, `use.ts` and declared state. */
+const maxUnusedBytes = 32_000
 
 const foldersOf = (list: Record<string, string>): string[] => Object.values(list).flatMap((names) => names.split(' '))
 const except = (folders: string[], allowed: string[]): string[] => folders.filter((one) => !allowed.includes(one))
@@ -45,15 +47,19 @@ test('an empty cluster runs only the listed features, and the others start at th
     await server.up()
     const activity = async () => (await (await fetch('http://localhost/', { unix })).json()) as FeatureActivity
 
-    const { loaded, working } = await activity()
-    expect(working).toEqual(expect.arrayContaining(['ingress', 'witness']))
+    const { loaded, working, loadedBytes } = await activity()
+    expect(working).toEqual(expect.arrayContaining(['alerts', 'failover']))
     expect(except(working, foldersOf(mayWork))).toEqual([])
     expect(except(loaded, [...foldersOf(mayWork), ...foldersOf(mayLoad)])).toEqual([])
+    const large = Object.keys(loadedBytes).filter((folder) => loadedBytes[folder]! > maxUnusedBytes)
+    expect(except(large, loaded)).toEqual([])
 
     await server.ask('dns', 'list')
     await server.kubectl(['create', 'ingress', 'shop', '--class=other', '--rule=shop.internal/=shop:80,tls=shop-tls'])
-    await until('site-certificates is loaded', async () => (await activity()).loaded.includes('site-certificates'))
-    expect(except((await activity()).loaded, loaded)).toEqual(['site-certificates', 'site-dns'])
+    await server.kubectl(['create', 'service', 'nodeport', 'shop', '--tcp=80'])
+    const used = ['ingress', 'load-balancer', 'site-certificates', 'site-dns']
+    await until('the used features are loaded', async () => except(used, (await activity()).loaded).length === 0)
+    expect(except((await activity()).loaded, loaded)).toEqual(used)
   } finally {
     await lab.close()
   }

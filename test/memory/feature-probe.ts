@@ -6,6 +6,8 @@ export interface FeatureActivity {
   loaded: string[]
   /** They have created an informer, a timer, or a `Reconciler` that has asked for a later run. */
   working: string[]
+  /** The size of each folder's loaded source files. */
+  loadedBytes: Record<string, number>
 }
 
 const working = new Set<string>()
@@ -48,9 +50,17 @@ if (Bun.isMainThread && process.argv[2] === 'start') {
   Bun.serve({
     unix: process.env.FEATURE_PROBE!,
     fetch() {
-      const files = Object.keys(require.cache).filter((file) => /\/(start|controllers)\.ts$/.test(file))
+      const all = Object.keys(require.cache)
+      const loadedBytes: FeatureActivity['loadedBytes'] = {}
+      for (const [folder, files] of Map.groupBy(all, (file) => folderIn(file)))
+        if (folder) loadedBytes[folder] = files.reduce((sum, file) => sum + Bun.file(file).size, 0)
+      const files = all.filter((file) => /\/(start|controllers)\.ts$/.test(file))
       const loaded = new Set(files.flatMap((file) => folderIn(file) ?? []))
-      return Response.json({ loaded: [...loaded].sort(), working: [...working].sort() } satisfies FeatureActivity)
+      return Response.json({
+        loaded: [...loaded].sort(),
+        working: [...working].sort(),
+        loadedBytes,
+      } satisfies FeatureActivity)
     },
   }).unref()
 }

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { SiteSwitch } from '../../../api/client/site-switch.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
@@ -8,6 +9,7 @@ import { until } from '../../../test/lab/until.ts'
 import { adminCall, handle } from '../admin-rpc.ts'
 import { defineFeature, type Use } from '../feature.ts'
 import { FeatureList } from './feature-list.ts'
+import { createInformerOnUse } from './informer-on-use.ts'
 import { RunningFeatures } from './running-features.ts'
 
 type Take = Parameters<Tunnels['accept']>[1]
@@ -87,4 +89,34 @@ test('a call gets the reason of a failed start, and the status names it', async 
   const message = 'the feature rare is not running: broken'
   expect(await failureOf(running.admin.call(pingCall))).toMatchObject({ name: 'AdminRefusal', message })
   expect((await running.status()).warnings).toMatchObject([{ line: message }])
+})
+
+test('a feature starts when the node switches to a branch', async () => {
+  const branch = new SiteSwitch(() => server.client)
+  await startNode({ ...marked, branch })
+  expect(events).toEqual([])
+  branch.follow(() => server.client)
+  await until('it is loaded', () => events.length > 0)
+})
+
+test('an informer starts with its first object, and a later one is synced with it', async () => {
+  let requests = 0
+  const resource: typeof server.client.resource = (...selection) => {
+    requests++
+    return server.client.resource(...selection)
+  }
+  const client = Object.assign(Object.create(server.client), { resource })
+  const open = () =>
+    createInformerOnUse(server.api.registry, client, secrets, { namespace: 'default', name: 'yes', log })
+  const early = open()
+  early.addHandler({ added: ({ metadata }) => void events.push(metadata!.name!) })
+  await early.synced()
+  await createSecret('no')
+  expect(requests).toBe(0)
+  await createSecret('yes')
+  await until('the handler is called', () => events.length > 0)
+  const late = open()
+  await late.synced()
+  expect([events, late.list().length]).toEqual([['yes'], 1])
+  for (const informer of [early, late]) informer.stop()
 })

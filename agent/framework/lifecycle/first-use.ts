@@ -6,8 +6,10 @@ import type { ListedTunnels } from '../../../mesh/tunnel/open-tunnels.ts'
 import { type AdminHandler, AdminRefusal, type AdminRegistry, handle } from '../admin-rpc.ts'
 import type { Use, UsingObjects } from '../feature.ts'
 
+export type CacheSource = Pick<Registry, 'cache'>
+
 export interface UseSources {
-  localApi: { registry: Pick<Registry, 'cache'> }
+  localApi: { registry: CacheSource }
   mesh: { tunnels: ListedTunnels }
 }
 
@@ -22,8 +24,9 @@ export function awaitFirstUse(
   start: () => Promise<string | undefined>,
 ): boolean {
   const watches = (use.objects ?? []).map((objects) => watchOf(objects, localApi.registry))
-  if (use.isNeeded || watches.some(({ isFound }) => isFound())) return false
+  if (use.isNeeded || use.branch?.isOnBranch || watches.some(({ isFound }) => isFound())) return false
   const unsubscribes = watches.map(({ cache, isFound }) => cache.listen(() => isFound() && void started()))
+  if (use.branch) unsubscribes.push(use.branch.onSwitch(() => void started()))
   const started = (): Promise<string | undefined> => {
     for (const unsubscribe of unsubscribes.splice(0)) unsubscribe()
     return start()
@@ -52,8 +55,21 @@ export function awaitFirstUse(
   return true
 }
 
+/** Calls `found` once, as soon as one of the objects exists, which may be during this call. Returns the function that stops waiting. */
+export function onFirstObject(objects: UsingObjects, registry: CacheSource, found: () => void): () => void {
+  const { cache, isFound } = watchOf(objects, registry)
+  const check = (): void => {
+    if (!isFound()) return
+    unsubscribe()
+    found()
+  }
+  const unsubscribe = cache.listen(check)
+  check()
+  return unsubscribe
+}
+
 /** Reads the API's own cache, so it needs no copy of the objects, no quorum and no CRD. */
-function watchOf({ resource, namespace, name, matches }: UsingObjects, registry: Pick<Registry, 'cache'>) {
+function watchOf({ resource, namespace, name, matches }: UsingObjects, registry: CacheSource) {
   const cache = registry.cache.of(resourcePrefix(resource))
   const isUsing = (item: Item): boolean => {
     if ((namespace && item.namespace !== namespace) || (name !== undefined && item.name !== name)) return false
@@ -70,7 +86,7 @@ function watchOf({ resource, namespace, name, matches }: UsingObjects, registry:
   const isFound = (): boolean => {
     const first = next
     next = ring.end
-    if (!ring.has(first)) return namespace ? cache.list(namespace).some(isUsing) : cache.values().some(isUsing)
+    if (!ring.has(first)) return Iterator.from(namespace ? cache.list(namespace) : cache.values()).some(isUsing)
     for (let sequence = first; sequence < next; sequence++) {
       const { type, item } = ring.at(sequence)!
       if (type !== 'DELETED' && isUsing(item)) return true

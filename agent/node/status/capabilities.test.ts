@@ -42,6 +42,10 @@ test('nothing is published before the features have started or failed', () => {
   expect(textOf('peer', [{ name: 'ingress', state: 'starting', message: '' }])).toBeUndefined()
 })
 
+test('an unused feature counts as failed while the network has failed', () => {
+  expect(textOf('peer', [{ name: 'network', state: 'failed', message: '' }])).toContain('ingress=failed')
+})
+
 test('a node of release 0.3.0 is judged by its role, also after a rollback', () => {
   const oldReport = { 'skein.local/host': '{"addresses":[]}' }
   expect([ableOf({}), ableOf(nodeOf('peer', 'ingress=failed', oldReport))]).toEqual([capabilities, capabilities])

@@ -23,6 +23,9 @@ interface Needs extends Sources {
 /** The annotation's value. Undefined while one of the features is starting, so that an ordinary restart writes nothing. */
 export function capabilitiesText({ role, features, running }: Sources): string | undefined {
   const states = new Map(running.inactive.map(({ name, state }) => [name, state]))
+  // An unused feature is never inactive, but it could not start without the network.
+  const network = states.get('network')
+  for (const { name, use } of features) if (use && network && !states.has(name)) states.set(name, network)
   const own = capabilities.filter((name) => features.some((one) => one.name === name && loaderOf(one, role)))
   if (own.some((name) => states.get(name) === 'starting')) return undefined
   return own.map((name) => `${name}=${states.has(name) ? 'failed' : 'ok'}`).join()

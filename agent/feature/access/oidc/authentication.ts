@@ -1,10 +1,10 @@
 import type { TokenAuthenticator } from '../../../../api/auth/authenticator.ts'
-import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { ApiError } from '../../../../api/object/api-error.ts'
 import type { UserInfo } from '../../../../api/object/user.ts'
 import { configmaps, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { decodeSecretData, settingsNamespace as namespace } from '../../../framework/settings.ts'
 import type { OidcClient } from './code-flow.ts'
@@ -37,8 +37,8 @@ export class Authentication implements TokenAuthenticator, SingleSignOn {
         log.warn('the authentication configuration was not applied; trying again', { error: error.message }),
       retry: 1000,
     })
-    const fieldSelector = `metadata.name=${configurationName}`
-    this.#informer = createInformer(localApi.client('system:skein:oidc'), configmaps, { namespace, fieldSelector, log })
+    const selection = { namespace, name: configurationName, log }
+    this.#informer = createInformerOnUse(localApi.registry, localApi.client('system:skein:oidc'), configmaps, selection)
     const wake = () => this.reconciler.wake()
     this.#informer.addHandler({ added: wake, updated: wake, deleted: wake })
   }

@@ -1,12 +1,11 @@
 import { setTimeout } from 'node:timers/promises'
-import type { Informer } from '../../../../api/client/informer.ts'
-import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
+import { createInformerOnUse, type InformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { settingsNamespace } from '../../../framework/settings.ts'
 import type { WorkerOptions } from '../../../worker/worker-options.ts'
@@ -24,8 +23,9 @@ const syncTimeoutMs = 10_000
 type Gives = Required<Pick<WorkerOptions, 'preparePull'>>
 
 export async function start(node: Needs & { localApi: LocalApi }): Promise<Started<Gives>> {
-  const selection = { namespace: settingsNamespace, fieldSelector: `metadata.name=${registriesSecret}`, log: node.log }
-  return open(node, createInformer(node.localApi.client('system:skein:registries'), secrets, selection))
+  const selection = { namespace: settingsNamespace, name: registriesSecret, log: node.log }
+  const client = node.localApi.client('system:skein:registries')
+  return open(node, createInformerOnUse(node.localApi.registry, client, secrets, selection))
 }
 
 /** An edge node may not read the cluster's Secret, so it has only its own file. */
@@ -33,7 +33,7 @@ export async function startOnEdge(node: Needs): Promise<Started<Gives>> {
   return open(node, undefined)
 }
 
-function open({ options, directory }: Needs, informer: Informer<Secret> | undefined): Started<Gives> {
+function open({ options, directory }: Needs, informer: InformerOnUse<Secret> | undefined): Started<Gives> {
   const registries = new NodeRegistries({
     ...localOptions(options, directory),
     secret: () => informer?.list().find(({ type }) => type === 'Opaque'),

@@ -9,6 +9,8 @@ import { msUntilNextInterval } from '../../../../mesh/clock/interval-boundary.ts
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
+import type { CacheSource } from '../../../framework/lifecycle/first-use.ts'
+import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { counter, gauge } from '../../../framework/metrics.ts'
 import type { Peers } from '../../../framework/peer-rpc.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
@@ -22,7 +24,7 @@ import { directions } from './uplink.ts'
 
 interface Needs {
   mesh: Omit<Peers, 'members'> & { nameOf(key: string): string | undefined; clock?: { nowMs(): number } }
-  localApi: { client(user: string): Client }
+  localApi: { client(user: string): Client; registry?: CacheSource }
   attribution: TrafficAttribution
   log: Logger
 }
@@ -30,8 +32,8 @@ interface Needs {
 export async function start({ mesh, localApi, attribution: { bulk }, ...node }: Needs): Promise<Started> {
   const log = node.log.child('bandwidth')
   const client = localApi.client('system:skein:bandwidth')
-  const fieldSelector = `metadata.name=${settingsName}`
-  const stored = createInformer(client, configmaps, { namespace: settingsNamespace, fieldSelector, log })
+  const selection = { namespace: settingsNamespace, name: settingsName, log }
+  const stored = createInformerOnUse(localApi.registry, client, configmaps, selection)
   const nowMs = (): number => mesh.clock?.nowMs() ?? Date.now()
   const rules = () => rulesOf(stored.list()[0]?.data)
   let settings: BandwidthSettings = {}

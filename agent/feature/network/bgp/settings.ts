@@ -6,7 +6,7 @@ import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
 import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
 import { configMap, secret } from '../../../framework/state/objects.ts'
-import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/index.ts'
+import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/light-index.ts'
 import { communitiesRef, enabledMarker, peersRef, profilesRef } from './model/kinds.ts'
 import { planName } from './model/plan.ts'
 

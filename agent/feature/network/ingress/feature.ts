@@ -14,6 +14,7 @@ export const ingress = defineFeature({
   ],
   warnings: () => [import('./warnings.ts')],
   hooks: { uninstallBeforePods: () => import('./haproxy/processes.ts') },
+  use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: 'same',
 })

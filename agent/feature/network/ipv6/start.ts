@@ -11,10 +11,8 @@ import {
   hasIpv6,
   type RangeSettings,
 } from '../../../network/address/cluster-ranges.ts'
-import { poolsOf, readPools } from '../load-balancer/index.ts'
 import { type OwnNode, ownFamilies, ownProblems, startOwnNode } from './own-node.ts'
 import { checkCall, familiesCall } from './peer-rpc.ts'
-import { obstacles, plannedRanges, poolOverlaps } from './plan.ts'
 import { type Enabled, enableCall, type Ipv6Status, type NodeFamilies, statusCall } from './rpc.ts'
 import { ipv6Use } from './state.ts'
 
@@ -47,6 +45,8 @@ const settingsOf = ({ assignment, cluster }: Needs): RangeSettings => ({
 
 /** The change is one write, so an interruption leaves the cluster either unchanged or on its way to dual stack. */
 async function enable(node: Needs, asked: Partial<FamilyRanges>, isDryRun: boolean): Promise<Enabled> {
+  const { poolsOf, readPools } = await import('../load-balancer/index.ts')
+  const { obstacles, plannedRanges, poolOverlaps } = await import('./plan.ts')
   const { membership, levels } = node.cluster
   const plan = () => plannedRanges(settingsOf(node), asked, membership.nodes.at(-1)?.number ?? 0)
   const ranges = plan()

@@ -16,6 +16,7 @@ export const loadBalancer = defineFeature({
   ],
   warnings: () => [import('./announce/warnings.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
+  use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: {
     note: "Announces a pool address if no full peer on its network does. Never announces the API's address.",

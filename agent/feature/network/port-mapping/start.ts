@@ -1,5 +1,4 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { createInformer } from '../../../../api/client/reflector.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import type { NodeKey } from '../../../../mesh/identity/node-key.ts'
@@ -10,6 +9,8 @@ import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
+import type { CacheSource } from '../../../framework/lifecycle/first-use.ts'
+import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { portMappingConfigMap as name, settingsNamespace } from '../../../framework/settings.ts'
 import type { portMappingFlags } from './flags.ts'
@@ -28,9 +29,11 @@ const user = 'system:skein:port-mapping'
 /** How long a stopping node waits for a running request, whose mapping it could not delete otherwise. */
 const stopGraceMs = 1000
 
-export async function start(node: Needs & { localApi: { client(user: string): Client } }): Promise<Started> {
+export async function start(
+  node: Needs & { localApi: { client(user: string): Client; registry?: CacheSource } },
+): Promise<Started> {
   const client = node.localApi.client(user)
-  const started = keepMapped(node, client)
+  const started = keepMapped(node, client, node.localApi.registry)
   const set = handle(setPortMappingCall, async ({ enabled }) => {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { enabled: String(enabled) } }
     await client
@@ -45,11 +48,10 @@ export async function startOnEdge(node: Needs & { siteClient(user: string): Clie
 }
 
 /** The setting is read from this node's own copy, so it also holds after a start without quorum. */
-function keepMapped({ options, mesh, nodeKey, log: nodeLog }: Needs, client: Client): Started {
+function keepMapped({ options, mesh, nodeKey, log: nodeLog }: Needs, client: Client, registry?: CacheSource): Started {
   const { direct, swarm, links } = mesh
   const log = nodeLog.child('port-mapping')
-  const fieldSelector = `metadata.name=${name}`
-  const stored = createInformer(client, configmaps, { namespace: settingsNamespace, fieldSelector, log })
+  const stored = createInformerOnUse(registry, client, configmaps, { namespace: settingsNamespace, name, log })
   const owner = ownerOf(nodeKey.seed)
   const mapper = new PortMapper({ owner, clock: systemClock, log, changed: (endpoint) => direct.setMapped(endpoint) })
   const disabledBy = (): PortMappingStatus['disabledBy'] => {

@@ -2,7 +2,7 @@ import { customresourcedefinitions, ingresses } from '../../../../api/schema/gen
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
 import type { Use } from '../../../framework/feature.ts'
-import { certResolverOf, gateways, ingressRouteKinds } from '../ingress/index.ts'
+import { certResolverOf, gateways, ingressRouteKinds } from '../ingress/light-index.ts'
 import {
   addIssuerCall,
   addRestrictedIssuerCall,

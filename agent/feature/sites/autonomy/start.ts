@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
-import { createInformer } from '../../../../api/client/reflector.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { autonomyLabel, isAutonomous } from '../../../../api/object/site.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { Started } from '../../../framework/feature.ts'
+import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { AutonomyLevel } from './node/level.ts'
@@ -14,11 +15,14 @@ import { SiteWorkloads } from './workloads/site-workloads.ts'
 
 const maxLabelWarnings = 10
 
-/** Watches the namespaces. Everything else is loaded only once one is autonomous, or if this node has had a branch. */
+const hasLabel = ({ metadata }: KubernetesObject): boolean => metadata?.labels?.[autonomyLabel] !== undefined
+
+/** The code for branches is loaded only once a namespace is autonomous, or if this node has had a branch. */
 export async function start(node: Needs): Promise<Started> {
-  const { mesh } = node
+  const { mesh, localApi } = node
   const log = node.log.child('branch')
-  const informer = createInformer(node.localApi.client('system:skein:autonomy'), namespaces, {
+  const informer = createInformerOnUse(localApi.registry, localApi.client('system:skein:autonomy'), namespaces, {
+    matches: (namespace) => isAutonomous(namespace) || hasLabel(namespace),
     log,
   })
   const isWanted = () => informer.list().some(isAutonomous)
@@ -77,7 +81,7 @@ export async function start(node: Needs): Promise<Started> {
       ...(startError === undefined ? (branch?.warnings ?? []) : [branchFailing(startError)]),
       ...informer
         .list()
-        .filter((namespace) => namespace.metadata?.labels?.[autonomyLabel] !== undefined && !isAutonomous(namespace))
+        .filter((namespace) => hasLabel(namespace) && !isAutonomous(namespace))
         .slice(0, maxLabelWarnings)
         .map(({ metadata }) => autonomyLabelInvalid(metadata!.name!, metadata!.labels![autonomyLabel]!)),
     ],

@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs'
+import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
+import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { LeaderTask } from '../../../framework/runnable.ts'
@@ -40,10 +43,16 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
   let openError: string | undefined
   let obstacle: string | undefined
   let workedMs = performance.now()
+  const client = node.localApi.client('system:skein:site-log')
+  let ownNode: Informer<Node> | undefined
 
   const opener = new Reconciler({
     async reconcile() {
       const bound = boundSites(node)
+      if (!ownNode && bound.size + known.size > 0) {
+        ownNode = createInformer(client, nodes, { fieldSelector: `metadata.name=${node.assignment.nodeName}`, log })
+        ownNode.addHandler({ added: wake, updated: wake })
+      }
       const site = siteOfNode(node, node.assignment.nodeName) ?? own?.status.site
       if (own && own.status.site !== site) {
         await own.leave()
@@ -96,12 +105,12 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     wake()
     changed()
   })
-  const client = node.localApi.client('system:skein:site-log')
-  const informers = [
-    createInformer(client, namespaces, { labelSelector: siteLabel, log }),
-    createInformer(client, nodes, { fieldSelector: `metadata.name=${node.assignment.nodeName}`, log }),
-  ]
-  for (const informer of informers) informer.addHandler({ added: wake, updated: wake })
+  const labelled = createInformerOnUse(node.localApi.registry, client, namespaces, {
+    matches: ({ metadata }) => metadata.labels?.[siteLabel] !== undefined,
+    labelSelector: siteLabel,
+    log,
+  })
+  labelled.addHandler({ added: wake, updated: wake })
   const lead = (): LeaderTask => {
     wake()
     return { stop: async () => {} }
@@ -147,7 +156,8 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
       { runsOn: 'leader', client, log, start: lead },
     ],
     async stop() {
-      for (const informer of informers) informer.stop()
+      labelled.stop()
+      ownNode?.stop()
       await Promise.all([keys.stop(), own?.leave()])
     },
     status: () => ({ siteLog: own?.status }),

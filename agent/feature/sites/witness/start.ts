@@ -1,9 +1,17 @@
-import { type ArbiterChoice, clusterArbiter, formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
+import {
+  type ArbiterChoice,
+  clusterArbiter,
+  formatWitness,
+  type Site,
+  siteArbiter,
+  sites,
+} from '../../../../api/object/site-kind.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'
 import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { Started } from '../../../framework/feature.ts'
+import { onFirstObject } from '../../../framework/lifecycle/first-use.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { siteOfNode, specOf } from '../site-log/index.ts'
 import { witnessHandlers } from './admin.ts'
@@ -59,9 +67,15 @@ export async function start(node: Needs): Promise<Started> {
     failed: ({ message }) => node.log.debug('the feature level for two voters is not raised yet', { error: message }),
     retry: checkMs,
   })
+  const withArbiter = {
+    resource: sites,
+    matches: (site: object) => siteArbiter((site as Site).spec).kind !== 'cluster',
+  }
+  const stopWaiting = onFirstObject(withArbiter, node.localApi.registry, () => reconciler.wakeAfter(checkMs))
   return {
-    runnables: [{ runsOn: 'every-node', reconciler, firstDelayMs: checkMs }],
+    runnables: [{ runsOn: 'every-node', reconciler }],
     async stop() {
+      stopWaiting()
       // The API closes before the log, which still has to hand over its vote.
       const arbiter = mesh.consensus.pair.wanted?.()
       mesh.consensus.pair.wanted = () => arbiter

@@ -8,6 +8,7 @@ import type { Clock } from '../../../../../mesh/clock/clock.ts'
 import type { Membership } from '../../../../../mesh/identity/membership.ts'
 import { type AdminHandler, handle } from '../../../../framework/admin-rpc.ts'
 import type { Started } from '../../../../framework/feature.ts'
+import { createInformerOnUse } from '../../../../framework/lifecycle/informer-on-use.ts'
 import type { Peer, Peers } from '../../../../framework/peer-rpc.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import type { SettingsData } from '../../../../framework/settings.ts'
@@ -53,9 +54,10 @@ export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('volume-backups')
   const client = node.localApi.client('system:skein:volume-backups')
   const { namespace, name } = settingsObject
-  const stored = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
-  const claims = createInformer(client, persistentvolumeclaims, { log })
-  const volumes = createInformer(client, persistentvolumes, { log })
+  const { registry } = node.localApi
+  const stored = createInformerOnUse(registry, client, configmaps, { namespace, name, log })
+  const claims = createInformerOnUse(registry, client, persistentvolumeclaims, { log })
+  const volumes = createInformerOnUse(registry, client, persistentvolumes, { log })
   const informers = [stored, claims, volumes]
   await Promise.all(informers.map((informer) => informer.synced()))
   const stopping = new AbortController()

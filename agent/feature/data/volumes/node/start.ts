@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { createInformer } from '../../../../../api/client/reflector.ts'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
 import { crdNameOf, isEstablished } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { Started } from '../../../../framework/feature.ts'
+import { createInformerOnUse } from '../../../../framework/lifecycle/informer-on-use.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Holders } from '../holder/holders.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
@@ -12,8 +12,9 @@ import type { Engine } from './engine.ts'
 /** Only watches for the Volume CRD until the first `copied` or `mirrored` volume is requested. */
 export async function start(node: HolderNeeds): Promise<Started<{ holders: Holders }>> {
   const { log, holderReports, directory } = node
-  const crds = createInformer(node.localApi.client('system:skein:volume-holder'), customresourcedefinitions, {
-    fieldSelector: `metadata.name=${crdNameOf(replicatedVolumes)}`,
+  const client = node.localApi.client('system:skein:volume-holder')
+  const crds = createInformerOnUse(node.localApi.registry, client, customresourcedefinitions, {
+    name: crdNameOf(replicatedVolumes),
     log,
   })
   await crds.synced()

@@ -6,27 +6,18 @@ import { isDeleting } from '../../../../control/object/meta.ts'
 import { serviceFamilies } from '../../../../network/address/service-families.ts'
 import { isAddressed } from '../../../../network/ownership/announcement-plan.ts'
 import {
-  hasPortClaims,
   mayUseNodeAddresses,
   serviceOwner,
   statusAddresses,
   waitingReasons,
 } from '../../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../../network/ownership/port-owners.ts'
+import { isConcerned } from './concerned-services.ts'
 import { isReady, planKey, portOwners, watchOwnership } from './ownership.ts'
-import { hasRefusal, type Outcome, writeServiceStatuses } from './service-status.ts'
+import { type Outcome, writeServiceStatuses } from './service-status.ts'
 
 export const isExcluded = (node: Node): boolean =>
   isDeleting(node) || node.metadata?.labels?.['node.kubernetes.io/exclude-from-external-load-balancers'] !== undefined
-
-/** Whether the controller may have to write something to this Service. */
-export const isConcerned = (service: Service): boolean =>
-  service.spec?.type === 'LoadBalancer' ||
-  hasPortClaims(service) ||
-  isAddressed(service) ||
-  hasRefusal(service) ||
-  !!service.metadata?.finalizers ||
-  !!service.status?.loadBalancer?.ingress?.length
 
 /**
  * Where a LoadBalancer is reached without a pool: at the offered addresses of the ready nodes, which forward its ports.

@@ -9,16 +9,11 @@ import { hasFinalizer, isDeleting, withMetadata, withoutFinalizer } from '../../
 import { addressedCondition, isAddressed } from '../../../../network/ownership/announcement-plan.ts'
 import { waitingReasons } from '../../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../../network/ownership/port-owners.ts'
+import { portsCondition } from './concerned-services.ts'
 import { fromPoolAnnotation } from './kinds.ts'
 
 /** Cloud load balancers use this finalizer for their cleanup. Skein has nothing to clean up, and removes it. */
 const cleanupFinalizer = 'service.kubernetes.io/load-balancer-cleanup'
-
-/** Present, and false, while a port or address that the Service asks for is not served everywhere. */
-const portsCondition = 'skein.local/PortsAvailable'
-
-export const hasRefusal = ({ status }: Service): boolean =>
-  status?.conditions?.some(({ type }) => type === portsCondition) ?? false
 
 export type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>
 

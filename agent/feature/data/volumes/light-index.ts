@@ -1,0 +1,2 @@
+/** What other features need of volumes even in a cluster that has none. */
+export { undeleteWith } from './control/undelete.ts'
