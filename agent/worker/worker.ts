@@ -3,17 +3,16 @@ import { join, resolve } from 'node:path'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../api/client/reflector.ts'
 import { pods, services } from '../../api/schema/generated/resources.ts'
-import type { ContainerImage } from '../../api/schema/generated/types/core-v1.ts'
 import { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
 import { parseResolvConf } from './container-config/dns.ts'
 import { hardwareFlags } from './hardware/flags.ts'
 import { HardwareManager } from './hardware/hardware-manager.ts'
 import { ImageMounts } from './image/image-mounts.ts'
-import type { Images } from './image/images.ts'
 import { NodeCredentials } from './image/node-credentials.ts'
 import { PullRecords } from './image/pull-records.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
+import { cachedImages } from './node/cached-images.ts'
 import { hostIps, readMachine } from './node/machine.ts'
 import { embeddedRuntimeFeatures, nodeImages, type Readiness } from './node/node-object.ts'
 import { NodeRegistration } from './node/registration.ts'
@@ -190,6 +189,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     policiesStand: options.policiesStand ?? (async () => {}),
     creation: new Semaphore(parallelCreations),
   }
+  const listImages = cachedImages(parts.connection, async () => nodeImages(await images.list()))
   const registration = new NodeRegistration({
     client,
     branch: options.branch,
@@ -211,7 +211,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
       ...(parts.hasOwnRuntime && embeddedRuntimeFeatures(machine, options.runtimeHandlers)),
     }),
     pressure: () => parts.pressure.conditions,
-    images: () => listImages(images),
+    images: () => listImages().catch(() => []),
   })
   const worker: NodeWorker = new NodeWorker({
     options,
@@ -249,14 +249,6 @@ async function readiness({ connection: { runtime }, isShuttingDown }: WorkerCont
     return { ready: false, message: `container runtime is not ready: ${texts.join(', ')}` }
   } catch (error) {
     return { ready: false, message: `container runtime is not responding: ${runtimeMessage(error)}` }
-  }
-}
-
-async function listImages(images: Images): Promise<ContainerImage[]> {
-  try {
-    return nodeImages(await images.list())
-  } catch {
-    return []
   }
 }
 

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { KeyedCertificate } from '../../../mesh/identity/certificate.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
@@ -54,7 +55,8 @@ export class CertificateRenewal {
     this.#reconciler = new Reconciler({
       reconcile: async () => {
         const hasNewCa = this.#issuer.keyPem !== this.#authority.keyPem
-        if (!hasNewCa && !isRenewalDue(this.#current, options.clock.nowMs(), options.lifetimeMs)) return lookMs
+        if (!hasNewCa && !isRenewalDue(this.#current, options.clock.nowMs(), options.lifetimeMs))
+          return msUntilNextTick(lookMs)
         await this.#open()
         log.info('the serving certificate was renewed')
         return pauseLooks * lookMs

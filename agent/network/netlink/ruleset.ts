@@ -5,7 +5,7 @@ import { families, NetlinkSocket } from './socket.ts'
 const nftablesSubsystem = 10
 const messageKinds = { newGeneration: 15, getGeneration: 16 }
 const generationId = 1
-const nftablesGroup = 7
+export const nftablesGroup = 7
 const receiveBufferBytes = 1024 * 1024
 
 /** Since the last look; also true when it cannot be known. */

@@ -1,4 +1,14 @@
-import { bindSocket, closeDescriptor, errnoText, openSocket, receive, send, setSocketOption } from './libc.ts'
+import {
+  bindSocket,
+  closeDescriptor,
+  ENOBUFS,
+  errnoText,
+  openSocket,
+  receive,
+  SystemCallError,
+  send,
+  setSocketOption,
+} from './libc.ts'
 import { decodeMessages, encodeMessage, flags, type Message, types } from './message.ts'
 
 /** Protocol numbers of netlink families. */
@@ -18,6 +28,7 @@ export class NetlinkError extends Error {
 
 export const errnos = { EPERM: 1, ENOENT: 2, ESRCH: 3, EEXIST: 17, ENODEV: 19, ENOBUFS: 105, EADDRNOTAVAIL: 99 }
 
+const dontWait = 0x40
 const socketLevel = 1
 const netlinkLevel = 270
 const options = { receiveBuffer: 8, receiveTimeout: 20, addMembership: 1 }
@@ -93,12 +104,22 @@ export class NetlinkSocket {
 
   /** Multicast messages that have arrived, without waiting. Throws SystemCallError ENOBUFS when some were lost. */
   poll(): Message[] {
-    const dontWait = 0x40
     const messages: Message[] = []
     for (;;) {
       const size = receive(this.#fd, this.#buffer, dontWait)
       if (size === undefined || size === 0) return messages
       messages.push(...decodeMessages(this.#buffer.subarray(0, size)))
+    }
+  }
+
+  /** Drops the multicast messages that have arrived. Returns whether there were any, including lost ones. */
+  drain(): boolean {
+    for (let hasAny = false; ; hasAny = true) {
+      try {
+        if (receive(this.#fd, this.#buffer, dontWait) === undefined) return hasAny
+      } catch (error) {
+        if (!(error instanceof SystemCallError) || error.errno !== ENOBUFS) throw error
+      }
     }
   }
 

@@ -2,7 +2,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { ThreadCalls } from '../../../mesh/thread/calls.ts'
 import { startThread } from '../../../mesh/thread/thread.ts'
 import type { Frontend } from '../address/frontend.ts'
-import { type ForeignChanges, readGeneration } from '../netlink/ruleset.ts'
+import { type ForeignChanges, nftablesGroup } from '../netlink/ruleset.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
 import type { NftablesCall, NftablesOptions } from './nftables.worker.ts'
 import { scriptFor } from './table-family.ts'
@@ -10,14 +10,15 @@ import { scriptFor } from './table-family.ts'
 /** nftables and connection tracking in a thread of their own, which runs one transaction after the other. */
 export class Nftables {
   readonly #calls: ThreadCalls
+  /** Only shows whether there has been a transaction. The thread has its own socket, and reads the messages. */
   readonly #netfilter = new NetlinkSocket(families.netfilter)
-  /** The ruleset's generation at the last call of `changes`. */
-  #generation: number | undefined
+  #hasUnread = true
   readonly #listeners = new Set<(table: string) => void>()
   #isClosed = false
 
   private constructor(calls: ThreadCalls) {
     this.#calls = calls
+    this.#netfilter.join(nftablesGroup, 4096)
   }
 
   static async open(options: NftablesOptions, log: Logger): Promise<Nftables> {
@@ -52,10 +53,11 @@ export class Nftables {
 
   /** What others changed since the last call. The thread is woken only if there has been a transaction. */
   async changes(): Promise<ForeignChanges> {
-    const generation = readGeneration(this.#netfilter)
-    if (generation === this.#generation) return { tables: [], any: false }
+    if (!this.#netfilter.drain() && !this.#hasUnread) return { tables: [], any: false }
+    // Stays set if the thread fails.
+    this.#hasUnread = true
     const changes = await this.#call<ForeignChanges>('changes')
-    this.#generation = generation
+    this.#hasUnread = false
     for (const table of changes.tables) for (const listener of this.#listeners) listener(table)
     return changes
   }

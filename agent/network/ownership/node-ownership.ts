@@ -4,6 +4,7 @@ import { createInformer } from '../../../api/client/reflector.ts'
 import { nodes, servicecidrs } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { release } from '../../framework/release.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -219,7 +220,7 @@ export class NodeOwnership {
       else this.changed()
       this.#lookLater()
     }
-    this.#timer = setTimeout(look, this.#owners?.hasClaims ? watchfulMs : idleMs)
+    this.#timer = setTimeout(look, msUntilNextTick(this.#owners?.hasClaims ? watchfulMs : idleMs))
   }
 
   /** Programs that come and go at ports that nobody claims cause neither work nor writes. */

@@ -20,6 +20,8 @@ export interface RuntimeConnection {
   readonly content: Client<typeof Content>
   readonly leases: Client<typeof Leases>
   readonly snapshots: Client<typeof Snapshots>
+  /** When the last call of a CRI method, such as `Status`, succeeded, by `performance.now()`. -Infinity if none has. */
+  succeededMs(method: string): number
   close(): void
 }
 
@@ -30,15 +32,21 @@ export const containerdHeaders = { 'containerd-namespace': 'k8s.io' }
 export const sigkill = 9
 
 /** The calls of the CRI that have an end. */
-const timed: Interceptor = (next) => (request) => {
-  const isTimed = !request.stream && (request.service === RuntimeService || request.service === ImageService)
-  return isTimed ? timedRuntimeCall(request.method.name, () => next(request)) : next(request)
+function timed(succeededMs: Map<string, number>): Interceptor {
+  return (next) => async (request) => {
+    if (request.stream || (request.service !== RuntimeService && request.service !== ImageService)) return next(request)
+    const response = await timedRuntimeCall(request.method.name, () => next(request))
+    succeededMs.set(request.method.name, performance.now())
+    return response
+  }
 }
 
 /** Does not connect yet: the first call does, and every call after a lost connection does again. */
 export function connectRuntime(socketPath: string): RuntimeConnection {
   const sessionManager = new SocketSession(socketPath)
-  const transport = createGrpcTransport({ baseUrl: sessionManager.authority, sessionManager, interceptors: [timed] })
+  const succeededMs = new Map<string, number>()
+  const interceptors = [timed(succeededMs)]
+  const transport = createGrpcTransport({ baseUrl: sessionManager.authority, sessionManager, interceptors })
   return {
     socketPath,
     runtime: createClient(RuntimeService, transport),
@@ -48,6 +56,7 @@ export function connectRuntime(socketPath: string): RuntimeConnection {
     content: createClient(Content, transport),
     leases: createClient(Leases, transport),
     snapshots: createClient(Snapshots, transport),
+    succeededMs: (method) => succeededMs.get(method) ?? Number.NEGATIVE_INFINITY,
     close: () => sessionManager.close(),
   }
 }

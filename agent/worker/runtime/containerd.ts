@@ -48,6 +48,8 @@ export interface ContainerdOptions {
 const startTimeoutMs = 90_000
 /** While containerd responds. Its exit is noticed at once, as that of a child process or through `checkProcess`. */
 const healthyIntervalMs = 10_000
+/** The Node status asks containerd on the same tick. Its response, if there is one after this time, saves a request. */
+const statusLagMs = 1000
 /** While it does not respond, or has just been restarted. */
 const checkIntervalMs = 1000
 /** The least time between two health requests. */
@@ -276,14 +278,15 @@ export class Containerd {
     while (!this.#stopped) {
       const isHealthy = failures === 0 && delayMs === 0
       this.#isWatching = isHealthy
-      await this.#pause(isHealthy ? msUntilNextTick(healthyIntervalMs) : checkIntervalMs)
+      await this.#pause(isHealthy ? msUntilNextTick(healthyIntervalMs) + statusLagMs : checkIntervalMs)
       this.#isWatching = false
       if (this.#stopped) return
       if (this.#alive()) {
         delayMs = 0
         if (clock.monotonicMs() - askedMs < askIntervalMs) continue
         askedMs = clock.monotonicMs()
-        failures = (await this.#answers(5000)) ? 0 : failures + 1
+        const hasAnswered = performance.now() - this.connection.succeededMs('Status') < 2 * statusLagMs
+        failures = hasAnswered || (await this.#answers(5000)) ? 0 : failures + 1
         if (failures < hungAfterFailures) {
           this.#boundLog()
           continue
