@@ -16,3 +16,20 @@ test('events go when they have their age, though no others come; a watch that ha
   push(3)
   expect(ring.after(2).map(({ revision }) => revision)).toEqual([3])
 })
+
+test('events beyond the lower bound are kept only for a watch that has not read them', async () => {
+  const ring = new EventRing(0, { maxEvents: 100, maxBytes: 1000, maxReadBytes: 400 })
+  const event = { key: '', timeMs: 0, value: new Uint8Array(100), previous: null, previousRevision: 0, created: 1 }
+  let revision = 0
+  const push = (count: number) => {
+    for (let left = count; left > 0; left--)
+      ring.push([{ revision: ++revision, events: [{ ...event, revision }], expiry: false }])
+  }
+  const watch = ring.watch('', 0)[Symbol.asyncIterator]()
+  push(10)
+  expect((await watch.next()).value.events).toHaveLength(10)
+  push(1)
+  expect(ring.after(ring.compacted)).toHaveLength(3)
+  push(10)
+  await expect(watch.next()).rejects.toMatchObject({ code: 'Compacted' })
+})

@@ -6,6 +6,8 @@ interface EventRingBounds {
   maxEvents: number
   /** Sum of the values. */
   maxBytes: number
+  /** A lower bound in place of `maxBytes`, which drops only events that every watch has read. */
+  maxReadBytes?: number
   /** Calls of `age` that an event outlives. */
   maxAge?: number
 }
@@ -38,7 +40,10 @@ export class EventRing {
       this.#events += batch.events.length
       this.#bytes += sizeOf(batch)
     }
-    if (this.#events > this.#bounds.maxEvents || this.#bytes > this.#bounds.maxBytes) this.#shrink()
+    const { maxEvents, maxBytes, maxReadBytes = maxBytes } = this.#bounds
+    if (this.#events > maxEvents || this.#bytes > maxBytes) this.#shrink(maxBytes, Number.POSITIVE_INFINITY)
+    if (this.#bytes > maxReadBytes)
+      this.#shrink(maxReadBytes, Math.min(...[...this.#watches].map(({ after }) => after)))
     for (const watch of this.#watches) watch.wake()
   }
 
@@ -89,11 +94,12 @@ export class EventRing {
   }
 
   /** Down to three quarters of the bounds at once, so that the array is not shifted for every push. */
-  #shrink(): void {
+  #shrink(maxBytes: number, until: Revision): void {
     let count = 0
     while (
       count < this.#batches.length - 1 &&
-      (this.#events > this.#bounds.maxEvents * 0.75 || this.#bytes > this.#bounds.maxBytes * 0.75)
+      this.#batches[count]!.revision <= until &&
+      (this.#events > this.#bounds.maxEvents * 0.75 || this.#bytes > maxBytes * 0.75)
     ) {
       this.#drop(this.#batches[count++]!)
     }
@@ -118,6 +124,11 @@ class RingWatch implements StoreWatch {
     this.#ring = ring
     this.#prefix = prefix
     this.#after = after
+  }
+
+  /** The watch has read everything up to this revision. */
+  get after(): Revision {
+    return this.#after
   }
 
   wake(): void {

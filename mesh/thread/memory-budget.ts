@@ -9,7 +9,6 @@ const fullShares = {
   requestBodiesOfTenant: 32,
   unreadResponsesOfTenant: 64,
   watchEvents: 32,
-  plainObjects: 16,
   proposals: 64,
   unwrittenOperations: 16,
   unwrittenView: 16,

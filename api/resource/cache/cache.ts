@@ -14,6 +14,8 @@ import { SortedKeys } from './sorted-keys.ts'
 import { type IndexedValues, ValueIndex } from './value-index.ts'
 
 const defaultLimits: RingLimits = { maxEvents: 8192, maxBytes: memoryBudget.shares.watchEvents }
+/** The store keeps about as much of the newest events, which share these bytes. */
+const defaultPlainBytes = 6 * 2 ** 20
 const namespacesPrefix = resourcePrefix({ group: '', resource: 'namespaces' })
 /** How long a read waits for a revision that is not applied here yet. */
 const revisionWaitMs = 3000
@@ -166,12 +168,7 @@ export class Cache {
   #closed = false
   #leases = new DerivedLeases()
 
-  constructor(
-    store: Store,
-    log: Logger,
-    limits: RingLimits = defaultLimits,
-    maxPlainBytes = memoryBudget.shares.plainObjects,
-  ) {
+  constructor(store: Store, log: Logger, limits: RingLimits = defaultLimits, maxPlainBytes = defaultPlainBytes) {
     this.#store = store
     this.#log = log
     this.#budget = new RingBudget(limits)

@@ -65,11 +65,11 @@ interface ReplicatedStoreOptions {
 /** No listing is longer: keeps `LIMIT` within SQLite's integers. */
 const maxListed = 2 ** 40
 /** Watches are served in this process, by those who keep a cache and events of their own: they are never far behind. */
-const ringBounds = { maxEvents: 16_384, maxBytes: 16 * 1024 * 1024, maxAge: 5 }
+const ringBounds = { maxEvents: 16_384, maxBytes: 2 ** 24, maxReadBytes: 2 ** 23, maxAge: 5 }
 /** A node that catches up lets watches read after this many revisions, before the ring drops their events. */
 const revisionsPerTurn = 1024
 /** Of the events of before a restart. */
-const restoredBounds = { maxOperations: 4096, maxBytes: 8 * 1024 * 1024 }
+const restoredBounds = { maxOperations: 4096, maxBytes: 2 ** 23 }
 const retentionPauseMs = 60_000
 
 /** The Store over a CommittedLog: applies its blocks in order to the state, and keeps a view of it on disk. */
@@ -375,12 +375,12 @@ export class ReplicatedStore implements Store {
       const message = `revision ${at} is older than the history kept, which begins at ${this.#compacted}`
       throw new StoreError('Compacted', message, { compacted: this.#compacted })
     }
-    if (at <= this.#state.revision) return
+    if (at <= this.revision) return
     const refuse = () =>
       new StoreError('FutureRevision', `revision ${at} has not been applied here, the newest is ${this.revision}`)
     await within(
       this.#options.revisionTimeoutMs ?? 3000,
-      this.#waiters.until(() => this.#state.revision >= at),
+      this.#waiters.until(() => this.revision >= at),
       refuse,
     )
   }
