@@ -5,12 +5,12 @@
 export class NumberRows {
   /** By the hash of the key, oldest first. */
   readonly #places = new Map<number, number>()
-  readonly #numbers: Float64Array
+  /** Grows with the rows, because most event recorders have few. */
+  #numbers = new Float64Array(0)
   readonly #maxRows: number
   readonly #width: number
 
   constructor(maxRows: number, width: number) {
-    this.#numbers = new Float64Array(maxRows * width)
     this.#maxRows = maxRows
     this.#width = width
   }
@@ -22,8 +22,15 @@ export class NumberRows {
     this.#places.delete(hash)
     const place = known ?? this.#freePlace()
     this.#places.set(hash, place)
+    if (place * this.#width >= this.#numbers.length) this.#grow(Math.min(this.#maxRows, 2 * (place + 1)))
     const row = this.#numbers.subarray(place * this.#width, (place + 1) * this.#width)
     return known === undefined ? row.fill(0) : row
+  }
+
+  #grow(rows: number): void {
+    const numbers = new Float64Array(rows * this.#width)
+    numbers.set(this.#numbers)
+    this.#numbers = numbers
   }
 
   #freePlace(): number {
