@@ -142,6 +142,7 @@ export class Paths {
     }
     const due = active.keepAlive.due(nowMs, isOutstanding, delivery)
     if (due === 'dead') this.#fellSilent(active, nowMs)
+    else if (due === 'beacon') this.#owner.write(active, { kind: 'acknowledgement' })
     else if (due !== undefined) this.ping(active, nowMs, due === 'routine ping')
   }
 

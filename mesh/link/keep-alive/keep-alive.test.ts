@@ -13,12 +13,14 @@ function answer({ b }: SimulatedPair): void {
 }
 
 describe.each(['udx', 'websocket'] as const)('a quiet path over %s', (transport) => {
-  test('carries a tiny ping and pong at least every 25 s, and nothing else', () => {
+  test('carries a tiny frame at least every 25 s, which needs a pong unless the transport confirms it', () => {
     const { a, b } = new SimulatedPair({ transport, rttMs: 600 }).connect(1).pass(hourMs)
-    expect([new Set(a.kinds), new Set(b.kinds)]).toEqual([new Set(['ping']), new Set(['pong'])])
-    expect(a.frames.length).toBeLessThanOrEqual(hourMs / 22_000)
+    const round = transport === 'udx' ? [...Array(7).fill('acknowledgement'), 'ping'] : ['ping']
+    expect(a.kinds).toEqual(a.kinds.map((_, at) => round[at % round.length]))
+    expect(b.kinds).toEqual(a.kinds.filter((kind) => kind === 'ping').map(() => 'pong'))
+    expect(a.frames.length).toBeLessThanOrEqual(hourMs / 23_000)
+    expect(longestGapMs(a.frames)).toBeLessThanOrEqual(25_000)
     for (const { frames, link } of [a, b]) {
-      expect(longestGapMs(frames)).toBeLessThanOrEqual(25_000)
       expect(Math.max(...frames.map(({ bytes }) => bytes))).toBeLessThanOrEqual(8)
       expect(link.active!.keepAlive.rttMs).toBe(600)
     }
@@ -73,14 +75,17 @@ describe.each(['udx', 'websocket'] as const)('a quiet path over %s', (transport)
     expect([a.link.active?.id, b.link.active?.id, ...a.messages, ...b.messages]).toEqual([2, 2, 'request'])
   })
 
-  test('counts as lost at both ends within 32 s if it dies while idle, and is closed 20 s later', () => {
-    const pair = new SimulatedPair({ transport }).connect(1).pass(60_000)
-    pair.silent.add(1)
-    pair.pass(32_000)
-    expect([pair.a.link.active, pair.b.link.active]).toEqual([undefined, undefined])
-    pair.pass(20_000)
-    expect([pair.a.events.at(-1), pair.b.events.at(-1)]).toEqual([silent, silent])
-  })
+  test.each([49, 60, 170])(
+    'counts as lost within 32 s if it dies after %d idle s, and is closed 20 s later',
+    (idle) => {
+      const pair = new SimulatedPair({ transport }).connect(1).pass(idle * 1000)
+      pair.silent.add(1)
+      pair.pass(32_000)
+      expect([pair.a.link.active, pair.b.link.active]).toEqual([undefined, undefined])
+      pair.pass(20_000)
+      expect([pair.a.events.at(-1), pair.b.events.at(-1)]).toEqual([silent, silent])
+    },
+  )
 
   test('survives six hours at 600 ms and 2 % loss, idle or with requests', () => {
     const pair = new SimulatedPair({ transport, rttMs: 600, loss: 0.02 }).connect(1).pass(3 * hourMs)

@@ -8,6 +8,9 @@ export interface Delivery {
   rttMs: number
 }
 
+/** A `beacon` is any frame that needs no response, because the transport's acknowledgement confirms it. It counts as sent. */
+export type Due = 'ping' | 'routine ping' | 'beacon' | 'dead'
+
 /** Decides when a path is pinged and when it is dead, and measures its round-trip time. Pure. */
 export interface KeepAlive {
   /** True if small amounts of data are acknowledged only by the next frame that is sent anyway. */
@@ -26,7 +29,7 @@ export interface KeepAlive {
   /** Returns true if the pong answers the last ping. */
   answered(token: number, nowMs: number): boolean
   /** What the active path needs by now. `isOutstanding`: the session has unacknowledged data. */
-  due(nowMs: number, isOutstanding: boolean, delivery?: Delivery): 'ping' | 'routine ping' | 'dead' | undefined
+  due(nowMs: number, isOutstanding: boolean, delivery?: Delivery): Due | undefined
   deadlineMs(isOutstanding: boolean): number
   dueInReserve(nowMs: number): 'ping' | 'dead' | undefined
   reserveDeadlineMs(): number

@@ -1,4 +1,4 @@
-import { type Delivery, type KeepAlive, minAnswerMs, onGrid, smoothedRttMs, stallMs } from './keep-alive.ts'
+import { type Delivery, type Due, type KeepAlive, minAnswerMs, onGrid, smoothedRttMs, stallMs } from './keep-alive.ts'
 
 /** The choosing end pings after 22 to 24 s of silence, which keeps a NAT mapping that expires after 30 s. */
 const chooserSilenceMs = 22_000
@@ -15,13 +15,16 @@ const assumedRttMs = 600
 /** Data that is sent within this time after a request is taken for the response. */
 const responseWithinMs = 5000
 const reserveDeadMs = 60_000
+/** A real ping follows this many beacons. UDX's acknowledgements are not authenticated, and give the other end no round-trip time. */
+const maxBeacons = 7
 
 const never = Number.POSITIVE_INFINITY
 
 /**
  * The keep-alive of metered paths. It pings after long silence, or when data was sent and nothing confirms its arrival.
  * UDX confirms data by its own acknowledgements. On other transports only a response does, so a response itself is not
- * watched: if it is lost, the end that sent the request notices.
+ * watched: if it is lost, the end that sent the request notices. On UDX most routine pings are replaced by beacons, which
+ * take two packets instead of three.
  */
 export class QuietKeepAlive implements KeepAlive {
   readonly isQuiet = true
@@ -31,7 +34,9 @@ export class QuietKeepAlive implements KeepAlive {
   #pingedAtMs: number
   #token = 0
   /** Set from a ping until any frame arrives. */
-  #answer: { dueMs: number; isRoutine: boolean } | undefined
+  #answer: { dueMs: number; isRoutine: boolean; isForBeacon?: boolean } | undefined
+  /** Beacons since the last ping. */
+  #beacons = 0
   /** While data is unconfirmed: when it was sent, or the last sign of life since. */
   #unconfirmedSinceMs: number | undefined
   #receivedPackets = 0
@@ -68,6 +73,7 @@ export class QuietKeepAlive implements KeepAlive {
   ping(nowMs: number, isRoutine = false): number {
     this.#token = (this.#token + 1) >>> 0
     this.#pingedAtMs = nowMs
+    this.#beacons = 0
     const dueMs = Math.min(nowMs + this.#answerMs(isRoutine), this.#answer?.dueMs ?? never)
     this.#answer = { dueMs, isRoutine }
     return this.#token
@@ -79,7 +85,7 @@ export class QuietKeepAlive implements KeepAlive {
     return true
   }
 
-  due(nowMs: number, isOutstanding: boolean, delivery?: Delivery): 'ping' | 'routine ping' | 'dead' | undefined {
+  due(nowMs: number, isOutstanding: boolean, delivery?: Delivery): Due | undefined {
     if (delivery !== undefined) this.#observe(delivery, nowMs)
     if (!isOutstanding || delivery?.isComplete) this.#unconfirmedSinceMs = undefined
     const answer = this.#answer
@@ -88,7 +94,12 @@ export class QuietKeepAlive implements KeepAlive {
       answer.dueMs = nowMs + stallMs
     }
     if (nowMs >= this.#suspiciousAtMs()) return 'ping'
-    return answer === undefined && nowMs >= this.#routineAtMs() ? 'routine ping' : undefined
+    if (answer !== undefined || nowMs < this.#routineAtMs()) return undefined
+    if (!this.#isChooser || !delivery?.isComplete || this.#beacons >= maxBeacons) return 'routine ping'
+    this.#beacons++
+    this.#pingedAtMs = nowMs
+    this.#answer = { dueMs: nowMs + this.#answerMs(true), isRoutine: true, isForBeacon: true }
+    return 'beacon'
   }
 
   deadlineMs(): number {
@@ -106,11 +117,16 @@ export class QuietKeepAlive implements KeepAlive {
   }
 
   /** Arriving packets show that the path is alive, even while a lost packet holds up the frames behind it. */
-  #observe({ receivedPackets, rttMs }: Delivery, nowMs: number): void {
+  #observe({ isComplete, receivedPackets, rttMs }: Delivery, nowMs: number): void {
     if (rttMs > 0) this.rttMs = rttMs
     if (receivedPackets === this.#receivedPackets) return
     this.#receivedPackets = receivedPackets
     if (this.#unconfirmedSinceMs !== undefined) this.#unconfirmedSinceMs = nowMs
+    if (this.#answer?.isForBeacon) {
+      // The acknowledgement is noticed late, so its time is estimated. If the packet was something else, a ping is due now.
+      if (isComplete) this.#heardAtMs = this.#pingedAtMs + 1
+      this.#answer = undefined
+    }
     if (this.#answer === undefined) return
     const extendedMs = Math.min(nowMs + this.#answerMs(false), this.#pingedAtMs + maxAnswerMs)
     this.#answer.dueMs = Math.max(this.#answer.dueMs, extendedMs)
