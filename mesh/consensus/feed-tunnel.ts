@@ -24,6 +24,8 @@ const maxAlternatives = 2
 const maxShortcuts = 2
 /** How long a learner counts as busy after it was last found to be. */
 const busyTicks = 600
+/** A learner that had no route for `outageTicks` waits this long for a planned parent before it catches up from another. */
+const [outageTicks, plannedParentTicks] = [50, 20]
 
 /** Carries committed operations down the tree: from this node's parent, and to its children. */
 export class FeedTunnels {
@@ -36,6 +38,9 @@ export class FeedTunnels {
   #busyUntilMs = Number.NEGATIVE_INFINITY
   /** The best source at the last check. */
   #source: PeerKey | undefined
+  /** When this learner lost its route, while it has none. */
+  #lostMs: number | undefined
+  #waitsUntilMs = Number.NEGATIVE_INFINITY
 
   /** `log` returns undefined until the log is open. */
   constructor(options: FeedTunnelOptions, router: Router, log: () => MemberLog | undefined) {
@@ -79,20 +84,54 @@ export class FeedTunnels {
 
   /** Moves the feed if the best source has changed. To be called about once a second. */
   check(): void {
-    const source = this.#shortcut ?? this.#router.parent
+    this.#followRoute()
+    const parent = this.#parent
+    const source = parent && (this.#shortcut ?? parent)
     if (source !== undefined && source !== this.#source) this.#log()?.feed.move()
     this.#source = source
   }
 
   /** Opens a feed from the best source, or else from another neighbour that has a route to a voter. */
-  open(from: number, avoid: readonly PeerKey[]): Promise<FeedStream> {
-    const { parent, parents } = this.#router.table
+  async open(from: number, avoid: readonly PeerKey[]): Promise<FeedStream> {
+    const parent = this.#parent
+    if (parent === undefined && this.#isWaiting) throw new Error('no planned parent has a route yet')
+    const { parents } = this.#router.table
     const shortcut = this.#shortcut
     const rank = (peer: PeerKey): number => [parent, shortcut].indexOf(peer)
     const peers = parents.sort((a, b) => rank(b) - rank(a)).slice(0, 1 + maxAlternatives)
     peers.sort((a, b) => Number(avoid.includes(a)) - Number(avoid.includes(b)))
     const metadata = { ...metadataOf(this.#options), from: `${from}`, ...(shortcut && { shortcut }) }
     return openAtFirst(peers, this.#options.tunnels, { purpose, metadata })
+  }
+
+  #followRoute(): void {
+    const { clock, tickMs } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (this.#router.table.parent === undefined) {
+      if (this.#source !== undefined) this.#lostMs = nowMs
+      return
+    }
+    if (nowMs - (this.#lostMs ?? nowMs) >= outageTicks * tickMs)
+      this.#waitsUntilMs = nowMs + plannedParentTicks * tickMs
+    this.#lostMs = undefined
+  }
+
+  get #isWaiting(): boolean {
+    return this.#options.clock.monotonicMs() < this.#waitsUntilMs
+  }
+
+  /**
+   * The parent to take operations from. A node without a route dials the voters, so their offers come first when it returns.
+   * If all sites returned together and caught up there, the voters would send each a backlog that grows with their number.
+   */
+  get #parent(): PeerKey | undefined {
+    const { table } = this.#router
+    const { parent, position } = table
+    if (parent === undefined || position.uplinks.length === 0 || position.uplinks.includes(parent)) return parent
+    // The router limits its changes of the parent, and may not have chosen the best one yet.
+    const best = table.parents[0]!
+    if (position.uplinks.includes(best)) return best
+    return this.#isWaiting ? undefined : parent
   }
 
   /**

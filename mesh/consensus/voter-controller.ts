@@ -1,4 +1,5 @@
 import type { Clock } from '../clock/clock.ts'
+import { Throttle } from '../concurrency/throttle.ts'
 import { commonFeatureLevel, generalFeatureLevel, knownFeatureLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
@@ -70,6 +71,7 @@ export class VoterController {
   #isRaising = false
   #ticksToSkip = 0
   #soon: ReturnType<typeof setImmediate> | undefined
+  readonly #checking = new Throttle(() => this.check())
   #rollCallMs = Number.NEGATIVE_INFINITY
 
   constructor(options: VoterControllerOptions) {
@@ -132,7 +134,7 @@ export class VoterController {
   checkSoon(): void {
     this.#soon ??= setImmediate(() => {
       this.#soon = undefined
-      this.check()
+      this.#checking.request()
     })
   }
 

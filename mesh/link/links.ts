@@ -139,7 +139,7 @@ export interface Links {
   status(roles?: readonly Role[]): LinkStatus[]
   /** The link's path, if it is direct UDP. The object is the same until `onChange` reports another path. */
   pathOf(peer: PeerKey): DatagramPath | undefined
-  /** Calls at each connect, change of way and loss, until the returned function is called. */
+  /** Calls at each connect, change of way and loss, until the returned function is called. A flood of changes is reported every 50 ms. */
   onChange(changed: () => void): () => void
   close(): Promise<void>
 }

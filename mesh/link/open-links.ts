@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '../clock/clock.ts'
+import { Throttle } from '../concurrency/throttle.ts'
 import type { Logger } from '../logger/logger.ts'
 import type { DatagramPath } from './datagram-path.ts'
 import { closeQuietly } from './first-to-open.ts'
@@ -55,6 +56,10 @@ class TransportLinks implements Links {
   readonly protocols: Protocol[] = []
   readonly #peers = new Map<PeerKey, Peer>()
   readonly #watchers = new Set<() => void>()
+  /** Most watchers read the status of all links. */
+  readonly #notifying = new Throttle(() => {
+    for (const changed of this.#watchers) changed()
+  })
   readonly #strangers = new Set<PeerKey>()
   /** Kept here, because a peer may be held before it is known. */
   readonly #holds = new Map<PeerKey, Set<Hold>>()
@@ -162,6 +167,7 @@ class TransportLinks implements Links {
     const closing = [...this.#peers.values()].map((peer) => peer.close('the peer is stopping'))
     this.#peers.clear()
     await Promise.all(closing)
+    this.#notifying.cancel()
     await Promise.all(this.#options.transports.map((transport) => transport.close()))
   }
 
@@ -234,6 +240,6 @@ class TransportLinks implements Links {
 
   #changed(): void {
     if (this.#batch !== undefined) this.#batch.isChanged = true
-    else for (const changed of this.#watchers) changed()
+    else this.#notifying.request()
   }
 }

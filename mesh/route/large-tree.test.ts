@@ -25,7 +25,7 @@ async function fiftySites(routerTickMs: number) {
     const links = network.join(key)
     const router = new Router({ links, log: 'log', tickMs: routerTickMs })
     const planner = new LinkPlanner({ links, router, clock, tickMs: 100 })
-    const node = { key, router, planner, plan: undefined as LinkPlan | undefined, parents: [] as string[] }
+    const node = { key, links, router, planner, plan: undefined as LinkPlan | undefined, parents: [] as string[] }
     const setPlan = links.setPlan.bind(links)
     links.setPlan = (plan) => {
       node.plan = plan
@@ -82,4 +82,29 @@ test('without a leader, learners dial the voters a few at a time, but at once if
   expect(searching()).toEqual(['n13', 'n14', 'n15', 'n59'])
   sites.pass(90_000)
   expect(searching()).toEqual(learners)
+}, 60_000)
+
+test('a learner that reads that its parent is gone keeps that parent while it offers a route', async () => {
+  using sites = await fiftySites(10)
+  const { planner, router, plan } = sites.nodes.at(-1)!
+  const { parent } = router
+  const gone = members.map((member) => ({ ...member, isGone: learners.includes(member.key) }))
+  // Real links linger after they have left the plan.
+  for (const peer of plan!.standing) sites.nodes.at(-1)!.links.hold(peer)
+  planner.setTopology({ members: gone, wantedVoters: 3, isQuiet: true })
+  await until('a voter offers a route', async () => router.table.parents.some((peer) => voters.includes(peer)))
+  expect(router.table.parents[0]).toBe(parent!)
+  sites.network.cut(parent!)
+  await until('it has another parent', async () => ![undefined, parent].includes(router.parent))
+}, 60_000)
+
+test('a voter does not go through all its routes for each of many announcements', async () => {
+  using sites = await fiftySites(10)
+  const { router, links } = sites.nodes[0]!
+  const startedMs = performance.now()
+  let updates = 0
+  router.listen({ changed: () => void updates++ })
+  for (const key of learners) links.hold(key)
+  await until('all have announced', async () => learners.every((key) => router.table.isUp(key)))
+  expect(updates).toBeLessThanOrEqual(34 + (performance.now() - startedMs) / 50)
 }, 60_000)

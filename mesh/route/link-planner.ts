@@ -103,7 +103,7 @@ export class LinkPlanner {
     const voters = this.#raft.voters.length > 0 ? this.#raft.voters : router.table.offeredVoters
     this.#placeSelf(voters)
     const { leader } = this.#raft
-    const position = { voters: this.#raft.voters, leader, term: this.#term(), uplinks: this.#place?.uplinks ?? [] }
+    const position = { voters: this.#raft.voters, leader, term: this.#term(), uplinks: this.#place?.ranking ?? [] }
     const positionText = JSON.stringify(position)
     if (positionText !== this.#position) router.setPosition(position)
     this.#position = positionText

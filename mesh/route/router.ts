@@ -1,4 +1,5 @@
 import type { IsSecret } from '../compression/message-compressor.ts'
+import { Throttle } from '../concurrency/throttle.ts'
 import type { Channel, ChannelHandlers, Links, PeerKey } from '../link/links.ts'
 import { Neighbour } from './neighbour.ts'
 import { PulseBatcher } from './pulse-batcher.ts'
@@ -43,6 +44,7 @@ export class Router {
   readonly #services = new Map<Service, (from: PeerKey, bytes: Uint8Array) => void>()
   readonly #listeners: RouterListener[] = []
   readonly #batcher: PulseBatcher
+  readonly #updating = new Throttle(() => this.#update())
   #routes = new Map<PeerKey, PeerKey>()
   #parent: PeerKey | undefined
   #recentParentChanges = 0
@@ -98,18 +100,19 @@ export class Router {
 
   /** The bytes that wait for the first hop to this node. */
   queuedBytes(to: PeerKey): number {
-    return this.#neighbours.get(this.#routes.get(to) ?? this.#parent ?? to)?.queuedBytes ?? 0
+    return this.#neighbours.get(this.table.hopTo(to) ?? this.#parent ?? to)?.queuedBytes ?? 0
   }
 
   /** Reads the links' state, and announces what has changed. Calls of one turn are combined. */
   update(): void {
     if (this.#isUpdateDue) return
     this.#isUpdateDue = true
-    queueMicrotask(() => this.#update())
+    queueMicrotask(() => this.#updating.request())
   }
 
   close(): void {
     this.#batcher.close()
+    this.#updating.cancel()
     this.#listeners.length = 0
   }
 
@@ -161,7 +164,7 @@ export class Router {
         } else if (message.log === log) {
           neighbour.isAgreed = true
           this.table.heard(peer, message)
-          this.#update()
+          this.#updating.request()
         }
       },
       closed: () => {
@@ -188,7 +191,7 @@ export class Router {
   #forward(datagram: RoutedDatagram, source: PeerKey): boolean {
     const { to, mode, hops } = datagram
     const direct = this.table.isUp(to) ? to : undefined
-    const down = this.#routes.get(to)
+    const down = this.table.hopTo(to)
     const up = source === this.#parent ? undefined : this.#parent
     const hop = mode === 'routine' ? (down ?? up ?? direct) : (direct ?? down ?? up)
     if (mode === 'redundant' && direct === undefined && hops < maxRedundantHops) {

@@ -27,6 +27,11 @@ export interface TreeInput {
 export interface TreePlace {
   /** The members through which it should reach the voters, best first. Empty for a voter. */
   uplinks: PeerKey[]
+  /**
+   * The order in which it prefers parents: its uplinks, and the gone members that they replace. After a common outage, a
+   * member that catches up reads that its parents are gone before it reads that they are back.
+   */
+  ranking: PeerKey[]
   /** The links that it keeps open, including those to its uplinks. */
   standing: Set<PeerKey>
 }
@@ -56,7 +61,17 @@ export function placeInTree(self: PeerKey, input: TreeInput): TreePlace {
   const relay = own !== undefined && lacksUdp(own, input) ? listenersOf(input)[0] : undefined
   if (relay !== undefined) standing.add(relay)
   standing.delete(self)
-  return { uplinks, standing }
+  const usual = uplinks.length === 0 ? [] : usualUplinks(own!, site, sites, input)
+  const isGone = (key: PeerKey): boolean => input.members.some((member) => member.key === key && member.isGone)
+  const ranking = new Set([...usual.filter((key) => uplinks.includes(key) || isGone(key)), ...uplinks])
+  return { uplinks, ranking: [...ranking], standing }
+}
+
+/** The uplinks that a member would have if nobody were gone. */
+function usualUplinks(own: PlacedMember, site: Site, sites: readonly Site[], input: TreeInput): PeerKey[] {
+  const copies = new Map(input.members.map((member) => [member, { ...member, isGone: false }]))
+  const whole = sites.map((members) => members.map((member) => copies.get(member)!))
+  return uplinksOf(copies.get(own)!, whole[sites.indexOf(site)]!, whole, { ...input, members: [...copies.values()] })
 }
 
 /** Groups members that see each other on a local network. */
