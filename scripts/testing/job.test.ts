@@ -30,14 +30,16 @@ test('skipped tests are counted, and named with their reasons', async () => {
   ])
 })
 
-testAsRoot('Ctrl-C stops the running test, removes its hosts, and starts no further test', async () => {
+testAsRoot('Ctrl-C stops the running test, removes its hosts and disks, and starts no further test', async () => {
   const [file, names] = [join(folder, 'endless.test.ts'), join(folder, 'names')]
   writeFileSync(
     file,
     `import { test } from 'bun:test'
     import { appendFileSync } from 'node:fs'
     import { Host } from '${root}/test/lab/host.ts'
+    import { SmallDisk } from '${root}/test/lab/small-disk.ts'
     test('waits', async () => {
+      await SmallDisk.mount('${tmpdir()}/skein-lab-job-' + process.pid + '/a/data', 8)
       appendFileSync('${names}', (await Host.create('skein-job-' + process.pid + '-a')).name)
       process.kill(process.ppid, 'SIGINT')
       await new Promise(() => {})
@@ -50,4 +52,5 @@ testAsRoot('Ctrl-C stops the running test, removes its hosts, and starts no furt
   const name = readFileSync(names, 'utf8')
   expect(name).toMatch(/^skein-job-\d+-a$/)
   expect(existsSync(`/run/netns/${name}`)).toBe(false)
+  expect(existsSync(join(tmpdir(), `skein-lab-job-${name.split('-')[2]}`))).toBe(false)
 })

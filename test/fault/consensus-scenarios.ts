@@ -66,8 +66,9 @@ export async function fencesOldLeader(stillMs: number): Promise<void> {
 /** One slow disk and more work than cores: nobody may think that the leader is gone. */
 export async function electsNobody(kind: NodeKind, durationMs: number): Promise<void> {
   const lab = await open(kind, 'slow', 0, 200)
+  // They end with this process, also if it is killed.
   const burners = Array.from({ length: 2 * navigator.hardwareConcurrency }, () =>
-    Bun.spawn(['sh', '-c', 'while :; do :; done'], { stdio: ['ignore', 'ignore', 'ignore'] }),
+    Bun.spawn(['sh', '-c', `while kill -0 ${process.pid}; do :; done`], { stdio: ['ignore', 'ignore', 'ignore'] }),
   )
   try {
     const before = await leadershipOf(await lab.leader())

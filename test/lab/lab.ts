@@ -5,6 +5,7 @@ import { basename, join, resolve } from 'node:path'
 import type { Subprocess } from 'bun'
 import { makeImages } from '../fixtures/images/make.ts'
 import { addonDirectory } from './addon-directory.ts'
+import { output } from './command.ts'
 import { Host } from './host.ts'
 import { type NatKind, NatLab, type Site, type SiteKind, type SiteOptions } from './nat-lab.ts'
 import { Server } from './server.ts'
@@ -59,16 +60,20 @@ export class Lab {
   /** Removes the lab of that name, which an earlier process has left. */
   static async removeLeft(name: string): Promise<void> {
     const lab = new Lab(name)
-    const servers = await readdir(directoryOf(name)).catch(() => [])
-    for (const server of servers) {
+    const directory = directoryOf(name)
+    for (const server of await readdir(directory).catch(() => [])) {
       const host = Host.find(lab.#hostName(server))
-      if (host !== undefined) lab.#servers.push(lab.#serverOn(host, server))
+      if (host !== undefined) await lab.#serverOn(host, server).remove()
     }
-    await lab.close()
     for (const host of Host.all(`${lab.#prefix}-`)) {
       await host.endProcesses()
       await host.remove()
     }
+    // The test's own disks. A loop device is released with its last mount.
+    const mounts = (await output(['findmnt', '--list', '--noheadings', '--output=TARGET'])).split('\n')
+    for (const path of mounts.filter((path) => path.startsWith(`${directory}/`)).reverse())
+      await output(['umount', '--lazy', path])
+    await lab.close()
   }
 
   /** The public segment that servers may be on, with routers of sites. */
