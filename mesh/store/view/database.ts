@@ -118,6 +118,8 @@ function rowToChange(row: unknown): ChangeRow | undefined {
 
 /** How long a thread waits for other users' locks on the file. */
 const lockPatienceMs = 60_000
+/** SQLite's write-ahead log usually has 4 MB. It grows during a burst or a long read, and would keep that size until a restart. */
+const keptLogBytes = 16 * 2 ** 20
 
 export function setBusyTimeout(database: Database, waits: boolean): void {
   database.run(`PRAGMA busy_timeout=${waits ? lockPatienceMs : 0}`)
@@ -129,6 +131,7 @@ function open(file: string): Database {
     // A running snapshot or an operator's sqlite3 session must not make the store fail.
     setBusyTimeout(database, true)
     database.run('PRAGMA journal_mode=WAL')
+    database.run(`PRAGMA journal_size_limit=${keptLogBytes}`)
     // NORMAL syncs at checkpoints only: enough for the file to stay well formed after a power cut.
     database.run('PRAGMA synchronous=NORMAL')
     const { user_version: version } = database.query('PRAGMA user_version').get() as { user_version: number }
