@@ -265,7 +265,8 @@ export class VoterController {
 
   #facts(status: RaftStatus): MemberFacts[] {
     const { self, source, clock, heardMs, heartbeatGapMs, pair } = this.#options
-    const nowMs = clock.monotonicMs()
+    // One reading for all members, whose ages are compared.
+    const [nowMs, wallMs] = [clock.monotonicMs(), clock.nowMs()]
     const known = source.members()
     if (known.length === 0) return []
     const byId = new Map(known.map((member) => [member.id, member]))
@@ -292,7 +293,7 @@ export class VoterController {
         isHome,
         isPublic,
         reach,
-        joinedForMs: clock.nowMs() - joinedMs,
+        joinedForMs: wallMs - joinedMs,
         silentForMs,
         presentForMs: nowMs - (this.#presentSinceMs.get(id) ?? nowMs),
         isCaughtUp:
