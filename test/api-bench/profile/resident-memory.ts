@@ -31,8 +31,8 @@ export function residentMemory(pid: number, { mimallocDump }: AllocatorDump): Re
     'JIT code': jit,
     'Stacks and other mappings': other,
     'Blocks of JavaScript cells, of all threads': allocated((bytes) => bytes === cellBlockBytes),
-    "Objects' bytes, rounded up to 5 KiB": allocated((bytes) => bytes === objectBytes),
-    'Smaller allocations: bytecode, strings, requests': allocated((bytes) => bytes < objectBytes),
+    'Uncompressed objects, rounded up to 5 KiB': allocated((bytes) => bytes === objectBytes),
+    'Smaller allocations: compressed objects, bytecode, strings, requests': allocated((bytes) => bytes < objectBytes),
     'Larger allocations: buffers, maps, log blocks': allocated(
       (bytes) => bytes > objectBytes && bytes !== cellBlockBytes,
     ),
