@@ -3,11 +3,11 @@
  * cgroup hierarchy or init cannot give. Its disk is Debian with its standard kernel, which has USB and NFS.
  */
 
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Subprocess } from 'bun'
+import type { Socket, Subprocess } from 'bun'
 import { type Finished, output } from './command.ts'
 import type { Host } from './host.ts'
 import { rootArchive, type System } from './machine-root.ts'
@@ -176,12 +176,7 @@ export class Machine {
   }
 
   async #connect(socket: string, timeoutMs: number): Promise<void> {
-    while (!existsSync(socket)) {
-      if (this.#qemu!.exitCode !== null) throw new Error(`qemu ended with ${this.#qemu!.exitCode}`)
-      await Bun.sleep(20)
-    }
     const { promise: ready, resolve, reject } = Promise.withResolvers<void>()
-    const timer = setTimeout(() => reject(new Error('the machine does not come up')), timeoutMs)
     let rest = ''
     const take = (line: string) => {
       if (line === 'ready') return resolve()
@@ -190,16 +185,12 @@ export class Machine {
       this.#waiting.delete(Number(number))
       answered?.({ exitCode: Number(exitCode), stdout: Buffer.from(text, 'base64').toString(), stderr: '' })
     }
-    const connection = await Bun.connect({
-      unix: socket,
-      socket: {
-        data(_, bytes) {
-          const lines = (rest + bytes.toString()).split('\n')
-          rest = lines.pop()!
-          for (const line of lines) take(line.trim())
-        },
-      },
+    const connection = await this.#open(socket, (bytes) => {
+      const lines = (rest + bytes.toString()).split('\n')
+      rest = lines.pop()!
+      for (const line of lines) take(line.trim())
     })
+    const timer = setTimeout(() => reject(new Error('the machine does not come up')), timeoutMs)
     this.#line = { write: (text) => connection.write(text), close: () => connection.end() }
     void this.#qemu!.exited.then((exitCode) => reject(new Error(`qemu ended with ${exitCode}`)))
     try {
@@ -208,6 +199,18 @@ export class Machine {
       throw new Error(`${(error as Error).message}:\n${await this.consoleTail()}`)
     } finally {
       clearTimeout(timer)
+    }
+  }
+
+  /** Tries until QEMU listens, which is a moment after the socket's file appears. */
+  async #open(unix: string, received: (bytes: Buffer) => void): Promise<Socket> {
+    for (;;) {
+      const socket = { data: (_: Socket, bytes: Buffer) => received(bytes) }
+      const connection = await Bun.connect({ unix, socket }).catch(() => undefined)
+      if (connection) return connection
+      const end = this.#qemu!.exitCode ?? this.#qemu!.signalCode
+      if (end !== null) throw new Error(`qemu ended with ${end}`)
+      await Bun.sleep(20)
     }
   }
 
