@@ -274,7 +274,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     ),
     authorizer,
     downloads: new Downloads(deadlines.idleMs),
-    memory: new MemoryGate(clock, log, options.memory),
+    memory: new MemoryGate(clock, log, api.registry.cache.plainItems, options.memory),
     uploads: new Uploads(deadlines.bodyMs),
     healthChecks: [ping, storeCheck(api), ...(options.healthChecks ?? [])],
     version,

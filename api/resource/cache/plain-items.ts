@@ -16,6 +16,7 @@ export class PlainItems {
   /** Oldest first. */
   readonly #items = new Set<Item>()
   #sizeBytes = 0
+  #totalBytes = 0
   #isScheduled = false
 
   constructor(store: Pick<Store, 'compress'>, maxBytes: number) {
@@ -23,7 +24,13 @@ export class PlainItems {
     this.#maxBytes = maxBytes
   }
 
+  /** The uncompressed size of all objects, including those that are compressed now. */
+  get totalBytes(): number {
+    return this.#totalBytes
+  }
+
   add(item: Item): void {
+    this.#totalBytes += item.sizeBytes
     if (item.sizeBytes < minItemBytes) return
     this.#items.add(item)
     this.#sizeBytes += item.sizeBytes
@@ -31,12 +38,18 @@ export class PlainItems {
   }
 
   delete(item: Item): void {
+    this.#totalBytes -= item.sizeBytes
+    this.#unlist(item)
+  }
+
+  #unlist(item: Item): void {
     if (this.#items.delete(item)) this.#sizeBytes -= item.sizeBytes
   }
 
   clear(): void {
     this.#items.clear()
     this.#sizeBytes = 0
+    this.#totalBytes = 0
   }
 
   #schedule(): void {
@@ -50,7 +63,7 @@ export class PlainItems {
     const targetBytes = Math.max(this.#maxBytes, this.#sizeBytes - bytesPerTurn)
     for (const item of this.#items) {
       if (this.#sizeBytes <= targetBytes) break
-      this.delete(item)
+      this.#unlist(item)
       const entry = this.#store.compress?.(item.key, item.revision)
       if (entry) item.readFrom(entry)
     }

@@ -83,3 +83,14 @@ test('controllers, Leases, status, small patches and deletions continue meanwhil
   ]
   expect(responses.map(({ status }) => status)).toEqual([201, 200, 200, 200])
 })
+
+test('objects that compress well are rejected once a start would have no room for them', async () => {
+  const create = (name: string) => send('POST', maps, { metadata: { name }, data: { text: 'x'.repeat(1_000_000) } })
+  use(0, 0)
+  let count = 0
+  while (count < 60 && (await create(`large-${count}`)).ok) count++
+  // The first 53 exceed half of 100 MiB.
+  expect(count).toBe(53)
+  expect((await send('DELETE', `${maps}/large-0`)).status).toBe(200)
+  expect((await create('large-0')).status).toBe(201)
+})

@@ -21,6 +21,8 @@ const ownMemory: ProcessMemory = {
 
 /** Writes wait from this share of the budget on. The rest is for those in progress, and for the node's own work. */
 const fullShare = 0.95
+/** A node that starts or opens a site's branch holds all objects uncompressed, so they may take only this share. */
+const objectsShare = 0.5
 const sampleMs = 50
 /** Longer than the allocator's delay before it returns free pages (`mesh/thread/runtime-settings.ts`). */
 const patienceMs = 8000
@@ -52,6 +54,7 @@ function isDeferrable({ info, user, request }: Call): boolean {
 export class MemoryGate {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #log: Pick<Logger, 'warn'>
+  readonly #objects: { totalBytes: number }
   readonly #memory: ProcessMemory
   #wasFull = false
   #waiting = 0
@@ -60,9 +63,15 @@ export class MemoryGate {
   #warnedMs = Number.NEGATIVE_INFINITY
   #refusedMs: number | undefined
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, log: Pick<Logger, 'warn'>, memory = ownMemory) {
+  constructor(
+    clock: Pick<Clock, 'monotonicMs'>,
+    log: Pick<Logger, 'warn'>,
+    objects: { totalBytes: number },
+    memory = ownMemory,
+  ) {
     this.#clock = clock
     this.#log = log
+    this.#objects = objects
     this.#memory = memory
   }
 
@@ -85,7 +94,7 @@ export class MemoryGate {
       this.#sampledMs = nowMs
       this.#wasFull = this.#memory.usedBytes() > this.#memory.budgetBytes * fullShare
     }
-    return this.#wasFull
+    return this.#wasFull || this.#objects.totalBytes > this.#memory.budgetBytes * objectsShare
   }
 
   async #wait(signal: AbortSignal): Promise<void> {
