@@ -97,4 +97,7 @@ export async function powerCuts(scene: MirrorScene, count: number): Promise<void
   await recover(scene, acknowledged())
   await scene.primary.killPod()
   await shell(`btrfs scrub start -B ${scene.primary.dataPath}`)
+  // The purge that follows needs both nodes.
+  await scene.peer.powerOn()
+  await scene.untilCurrent()
 }
