@@ -227,12 +227,13 @@ export const memoryBudgetExhausted = defineWarning(
     code: 'memory-budget-exhausted',
     severity: 'warning',
     scope: 'node',
-    summary: 'The agent has used up its memory budget, so its API has rejected writes that add data.',
+    summary:
+      'The agent has used up its memory budget, or the objects take half of it, so its API has rejected writes that add data.',
     remedy:
       'Delete objects that you do not need, or give the node more memory and restart the agent. The warning ends once there is room and no write was rejected for five minutes.',
   },
   (budgetBytes: number) => ({
-    text: `the agent has used up its memory budget of ${Math.round(budgetBytes / 2 ** 20)} MiB, and has rejected writes that add data`,
+    text: `the agent has rejected writes that add data, because its memory budget of ${Math.round(budgetBytes / 2 ** 20)} MiB is used up or the objects take half of it`,
     remedy: 'delete objects that you do not need, or give the node more memory and restart the agent',
   }),
 )

@@ -91,6 +91,11 @@ test('objects that compress well are rejected once a start would have no room fo
   while (count < 60 && (await create(`large-${count}`)).ok) count++
   // The first 53 exceed half of 100 MiB.
   expect(count).toBe(53)
+  const refused = await create('refused')
+  expect([refused.status, refused.headers.get('retry-after'), memory.collections]).toEqual([429, null, 0])
+  expect(await refused.text()).toContain('objects take 51 MiB, more than half')
+  skewMs += 600_000
+  expect(t.server.exhaustedMemoryBudget()).toBe(budgetBytes)
   expect((await send('DELETE', `${maps}/large-0`)).status).toBe(200)
   expect((await create('large-0')).status).toBe(201)
 })

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { anonymousBytes, memoryBudget } from '../../../mesh/thread/memory-budget.ts'
+import { ApiError } from '../../object/api-error.ts'
 import { tooManyRequests } from '../../object/status.ts'
 import type { Call } from './call.ts'
 
@@ -77,7 +78,9 @@ export class MemoryGate {
 
   /** Undefined if the request may continue at once. Rejects with ApiError 429 if no memory becomes free in time. */
   admit(call: Call): Promise<void> | undefined {
-    return isDeferrable(call) && this.#isFull() ? this.#wait(call.request.signal) : undefined
+    if (!isDeferrable(call)) return undefined
+    if (this.#areObjectsTooLarge) return Promise.reject(this.#refusal())
+    return this.#isFull() ? this.#wait(call.request.signal) : undefined
   }
 
   /** The budget in bytes, from a rejected write until there is room again. Otherwise undefined, without a measurement. */
@@ -94,7 +97,11 @@ export class MemoryGate {
       this.#sampledMs = nowMs
       this.#wasFull = this.#memory.usedBytes() > this.#memory.budgetBytes * fullShare
     }
-    return this.#wasFull || this.#objects.totalBytes > this.#memory.budgetBytes * objectsShare
+    return this.#wasFull || this.#areObjectsTooLarge
+  }
+
+  get #areObjectsTooLarge(): boolean {
+    return this.#objects.totalBytes > this.#memory.budgetBytes * objectsShare
   }
 
   async #wait(signal: AbortSignal): Promise<void> {
@@ -124,11 +131,17 @@ export class MemoryGate {
 
   #refusal(): Error {
     const budgetMiB = Math.round(this.#memory.budgetBytes / 2 ** 20)
+    const objectsMiB = Math.round(this.#objects.totalBytes / 2 ** 20)
     const nowMs = this.#clock.monotonicMs()
     this.#refusedMs = nowMs
     if (nowMs - this.#warnedMs >= warningPauseMs) {
       this.#warnedMs = nowMs
-      this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB })
+      this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB, objectsMiB })
+    }
+    if (this.#areObjectsTooLarge) {
+      const cause = `the cluster's objects take ${objectsMiB} MiB, more than half of this node's memory budget of ${budgetMiB} MiB`
+      // Without Retry-After, because waiting does not help, and kubectl would retry silently.
+      return new ApiError(429, 'TooManyRequests', `${cause}: delete objects, or give the node more memory`)
     }
     const advice = 'try again later, delete objects, or give the node more memory'
     return tooManyRequests(`this node has used up its memory budget of ${budgetMiB} MiB: ${advice}`, 5)
