@@ -38,6 +38,8 @@ export class Registry {
   callWebhook: CallWebhook = async () => {
     throw new WebhookCallError('this process cannot call webhooks')
   }
+  /** Called before an object is written, with the change of its stored size. It refuses the write by throwing. */
+  admitGrowth: ((context: WriteContext, growthBytes: number) => void) | undefined
   /** Called after each commit, before the response is sent. */
   onCommitted: ((committed: Committed, context: WriteContext) => void) | undefined
   #definitions = new Definitions()

@@ -249,6 +249,8 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   metrics.addSource(() => plugins.flatMap((plugin) => plugin.samples?.() ?? []))
   if (!options.omitsResourceMetrics) serveResourceMetrics(api.registry, podStreams, clock)
   const aggregation = new Aggregation({ registry: api.registry, podStreams, clock, authority })
+  const memory = new MemoryGate(clock, log, api.registry.cache.plainItems, options.memory)
+  api.registry.admitGrowth = (context, growthBytes) => memory.admitGrowth(context, growthBytes)
   const ping: HealthCheck = { name: 'ping', live: true, check: () => undefined }
   return {
     api,
@@ -274,7 +276,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     ),
     authorizer,
     downloads: new Downloads(deadlines.idleMs),
-    memory: new MemoryGate(clock, log, api.registry.cache.plainItems, options.memory),
+    memory,
     uploads: new Uploads(deadlines.bodyMs),
     healthChecks: [ping, storeCheck(api), ...(options.healthChecks ?? [])],
     version,

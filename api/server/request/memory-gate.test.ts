@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
-import { configmaps } from '../../schema/generated/resources.ts'
+import { configmaps, rolebindings, roles } from '../../schema/generated/resources.ts'
 
 const maps = '/api/v1/namespaces/default/configmaps'
 const budgetBytes = 100 * 2 ** 20
@@ -33,9 +33,9 @@ function use(liveBytes: number, garbageBytes: number): void {
   skewMs += 10_000
 }
 
-function send(method: string, path: string, body?: object): Promise<Response> {
+function send(method: string, path: string, body?: object, headers = {}): Promise<Response> {
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
-  return t.fetch(path, { method, headers: { 'content-type': type }, body: JSON.stringify(body) })
+  return t.fetch(path, { method, headers: { 'content-type': type, ...headers }, body: JSON.stringify(body) })
 }
 
 test('a write waits until garbage has been collected', async () => {
@@ -91,11 +91,41 @@ test('objects that compress well are rejected once a start would have no room fo
   while (count < 60 && (await create(`large-${count}`)).ok) count++
   // The first 53 exceed half of 100 MiB.
   expect(count).toBe(53)
-  const refused = await create('refused')
+  const refused = await create('one-more')
   expect([refused.status, refused.headers.get('retry-after'), memory.collections]).toEqual([429, null, 0])
   expect(await refused.text()).toContain('objects take 51 MiB, more than half')
   skewMs += 600_000
   expect(t.server.exhaustedMemoryBudget()).toBe(budgetBytes)
   expect((await send('DELETE', `${maps}/large-0`)).status).toBe(200)
   expect((await create('large-0')).status).toBe(201)
+})
+
+test('then no other write may add much, and beyond a reserve a tenant may add nothing', async () => {
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
+  const metadata = { name: 'tenant', namespace: 'default' }
+  const apiGroup = 'rbac.authorization.k8s.io'
+  await t.client.resource(roles).create({ metadata, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] })
+  await t.client.resource(rolebindings).create({
+    metadata,
+    roleRef: { apiGroup, kind: 'Role', name: 'tenant' },
+    subjects: [{ apiGroup, kind: 'User', name: 'tenant' }],
+  })
+  const asTenant = async (method: string, path: string, body: object, headers = {}) =>
+    (await send(method, path, body, { 'impersonate-user': 'tenant', ...headers })).status
+  const lease = (name: string, annotation = '') => ({ metadata: { name, annotations: { a: annotation } } })
+  const text = 'x'.repeat(1_000_000)
+  const jsonPatch = { 'content-type': 'application/json-patch+json' }
+  expect(await asTenant('POST', leases, lease('large', 'x'.repeat(2000)))).toBe(429)
+  expect(await asTenant('POST', leases, lease('small', 'x'.repeat(200)))).toBe(201)
+  await t.client.resource(configmaps).create({ metadata, data: { a: 'x'.repeat(2000) } })
+  const copy = [{ op: 'copy', from: '/data/a', path: '/data/b' }]
+  expect(await asTenant('PATCH', `${maps}/tenant`, copy, jsonPatch)).toBe(429)
+
+  for (const name of ['own-1', 'own-2'])
+    await t.client.resource(configmaps).create({ metadata: { ...metadata, name }, data: { text } })
+  expect(await asTenant('POST', leases, lease('another'))).toBe(429)
+  expect(await asTenant('PUT', `${maps}/own-1`, { metadata: { name: 'own-1' }, data: { text: text.slice(999) } })).toBe(
+    200,
+  )
+  expect((await send('POST', leases, lease('administrator'))).status).toBe(201)
 })

@@ -4,6 +4,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { anonymousBytes, memoryBudget } from '../../../mesh/thread/memory-budget.ts'
 import { ApiError } from '../../object/api-error.ts'
 import { tooManyRequests } from '../../object/status.ts'
+import type { WriteContext } from '../../resource/definition.ts'
 import type { Call } from './call.ts'
 
 /** The memory of the process. Tests replace it. */
@@ -24,6 +25,8 @@ const ownMemory: ProcessMemory = {
 const fullShare = 0.95
 /** A node that starts or opens a site's branch holds all objects uncompressed, so they may take only this share. */
 const objectsShare = 0.5
+/** Up to this share, small writes may still add data, so that operators keep working. */
+const reserveShare = 0.52
 const sampleMs = 50
 /** Longer than the allocator's delay before it returns free pages (`mesh/thread/runtime-settings.ts`). */
 const patienceMs = 8000
@@ -36,7 +39,7 @@ const warningPauseMs = 600_000
 /** A rejection is reported for at least this long, so that a node at its limit does not raise one alert after another. */
 const reportedMs = 300_000
 /** Enough to remove a finalizer or to cordon a node. */
-const smallPatchBytes = 1024
+const smallWriteBytes = 1024
 const storingVerbs = new Set(['create', 'update', 'patch'])
 /** Leases keep their holders alive, and reviews are not stored. */
 const exemptGroups = new Set(['coordination.k8s.io', 'authentication.k8s.io', 'authorization.k8s.io'])
@@ -45,7 +48,7 @@ const exemptGroups = new Set(['coordination.k8s.io', 'authentication.k8s.io', 'a
 function isDeferrable({ info, user, request }: Call): boolean {
   if (!storingVerbs.has(info.verb) || info.subresource !== '' || exemptGroups.has(info.group)) return false
   if (user.groups.includes('system:nodes')) return false
-  return !(info.verb === 'patch' && Number(request.headers.get('content-length') ?? Number.NaN) <= smallPatchBytes)
+  return !(info.verb === 'patch' && Number(request.headers.get('content-length') ?? Number.NaN) <= smallWriteBytes)
 }
 
 /**
@@ -78,15 +81,29 @@ export class MemoryGate {
 
   /** Undefined if the request may continue at once. Rejects with ApiError 429 if no memory becomes free in time. */
   admit(call: Call): Promise<void> | undefined {
-    if (!isDeferrable(call)) return undefined
-    if (this.#areObjectsTooLarge) return Promise.reject(this.#refusal())
-    return this.#isFull() ? this.#wait(call.request.signal) : undefined
+    return isDeferrable(call) && this.#isFull() ? this.#wait(call.request.signal) : undefined
+  }
+
+  /**
+   * Throws ApiError 429 if the objects have no room for a write that adds so many bytes. It judges the stored result, because
+   * a Lease can be large too, and a short patch can copy much.
+   */
+  admitGrowth({ user, isTrusted }: WriteContext, growthBytes: number): void {
+    if (growthBytes <= 0 || !this.#objectsExceed(objectsShare) || isTrusted) return
+    if (user.groups.includes('system:nodes')) return
+    const hasReserve = !this.#objectsExceed(reserveShare) || user.groups.includes('system:masters')
+    if (hasReserve && growthBytes <= smallWriteBytes) return
+    const { budgetMiB, objectsMiB } = this.#noteRefusal()
+    const cause = `the cluster's objects take ${objectsMiB} MiB, more than half of this node's memory budget of ${budgetMiB} MiB`
+    // Without Retry-After, because waiting does not help, and kubectl would retry silently.
+    throw new ApiError(429, 'TooManyRequests', `${cause}: delete objects, or give the node more memory`)
   }
 
   /** The budget in bytes, from a rejected write until there is room again. Otherwise undefined, without a measurement. */
   exhaustedBudget(): number | undefined {
     if (this.#refusedMs === undefined) return undefined
-    if (this.#clock.monotonicMs() - this.#refusedMs < reportedMs || this.#isFull()) return this.#memory.budgetBytes
+    const isRecent = this.#clock.monotonicMs() - this.#refusedMs < reportedMs
+    if (isRecent || this.#objectsExceed(objectsShare) || this.#isFull()) return this.#memory.budgetBytes
     this.#refusedMs = undefined
     return undefined
   }
@@ -97,11 +114,11 @@ export class MemoryGate {
       this.#sampledMs = nowMs
       this.#wasFull = this.#memory.usedBytes() > this.#memory.budgetBytes * fullShare
     }
-    return this.#wasFull || this.#areObjectsTooLarge
+    return this.#wasFull
   }
 
-  get #areObjectsTooLarge(): boolean {
-    return this.#objects.totalBytes > this.#memory.budgetBytes * objectsShare
+  #objectsExceed(share: number): boolean {
+    return this.#objects.totalBytes > this.#memory.budgetBytes * share
   }
 
   async #wait(signal: AbortSignal): Promise<void> {
@@ -129,7 +146,7 @@ export class MemoryGate {
     this.#nextCollectionMs = beginMs + Math.max(collectionPauseMs, tookMs / collectionShare)
   }
 
-  #refusal(): Error {
+  #noteRefusal(): { budgetMiB: number; objectsMiB: number } {
     const budgetMiB = Math.round(this.#memory.budgetBytes / 2 ** 20)
     const objectsMiB = Math.round(this.#objects.totalBytes / 2 ** 20)
     const nowMs = this.#clock.monotonicMs()
@@ -138,11 +155,11 @@ export class MemoryGate {
       this.#warnedMs = nowMs
       this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB, objectsMiB })
     }
-    if (this.#areObjectsTooLarge) {
-      const cause = `the cluster's objects take ${objectsMiB} MiB, more than half of this node's memory budget of ${budgetMiB} MiB`
-      // Without Retry-After, because waiting does not help, and kubectl would retry silently.
-      return new ApiError(429, 'TooManyRequests', `${cause}: delete objects, or give the node more memory`)
-    }
+    return { budgetMiB, objectsMiB }
+  }
+
+  #refusal(): Error {
+    const { budgetMiB } = this.#noteRefusal()
     const advice = 'try again later, delete objects, or give the node more memory'
     return tooManyRequests(`this node has used up its memory budget of ${budgetMiB} MiB: ${advice}`, 5)
   }
