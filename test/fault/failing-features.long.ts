@@ -83,19 +83,6 @@ test('an upgrade that breaks a feature is rolled back', async () => {
   expect(await scene.checksums()).toEqual(before)
 })
 
-test('an upgrade reaches a cluster that has neither a pod network nor backups', async () => {
-  await inject('network throws\nbackup throws')
-  for (const server of cluster.servers) await restart(server)
-  await untilWarning('node-without-runtime', scene.first.name)
-  const release = await scene.release('still-broken', { executable: faulty })
-  await scene.start(release)
-  const { snapshot } = await scene.until('Upgraded')
-  expect(await scene.checksums()).toEqual([await checksumOf(release)])
-  await inject('')
-  for (const server of cluster.servers) await server.ready()
-  expect(await node.ask('snapshot', 'list', '--output', 'json')).toContain(snapshot!.split(' ')[0]!)
-})
-
 test('a leader with a failed feature hands over to a healthy voter', async () => {
   await inject('ingress throws')
   for (const server of cluster.servers) await restart(server)
@@ -137,4 +124,18 @@ test.each(optional)('while %s hangs or throws, the node responds, votes and name
   expect(await node.kubectl(['get', '--raw', '/metrics'])).toContain(`code="feature-failed",subject="${name}"`)
   await inject('')
   await until('all features run', async () => (await node.status())?.inactiveFeatures?.length === 0)
+})
+
+// This is last, because afterwards a node would install the release again whenever a test replaces its executable.
+test('an upgrade reaches a cluster that has neither a pod network nor backups', async () => {
+  await inject('network throws\nbackup throws')
+  for (const server of cluster.servers) await restart(server)
+  await untilWarning('node-without-runtime', scene.first.name)
+  const release = await scene.release('still-broken', { executable: faulty })
+  await scene.start(release)
+  const { snapshot } = await scene.until('Upgraded')
+  expect(await scene.checksums()).toEqual([await checksumOf(release)])
+  await inject('')
+  for (const server of cluster.servers) await server.ready()
+  expect(await node.ask('snapshot', 'list', '--output', 'json')).toContain(snapshot!.split(' ')[0]!)
 })
