@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { anonymousBytes, memoryBudget } from '../../../mesh/thread/memory-budget.ts'
+import { privilegedGroup } from '../../auth/authorizer.ts'
 import { ApiError } from '../../object/api-error.ts'
 import { tooManyRequests } from '../../object/status.ts'
 import type { WriteContext } from '../../resource/definition.ts'
@@ -91,7 +92,7 @@ export class MemoryGate {
   admitGrowth({ user, isTrusted }: WriteContext, growthBytes: number): void {
     if (growthBytes <= 0 || !this.#objectsExceed(objectsShare) || isTrusted) return
     if (user.groups.includes('system:nodes')) return
-    const hasReserve = !this.#objectsExceed(reserveShare) || user.groups.includes('system:masters')
+    const hasReserve = !this.#objectsExceed(reserveShare) || user.groups.includes(privilegedGroup)
     if (hasReserve && growthBytes <= smallWriteBytes) return
     const { budgetMiB, objectsMiB } = this.#noteRefusal()
     const cause = `the cluster's objects take ${objectsMiB} MiB, more than half of this node's memory budget of ${budgetMiB} MiB`
