@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { output } from '../lab/command.ts'
 import { fillRegistry } from './images.ts'
 
@@ -42,14 +43,15 @@ export async function build(): Promise<void> {
     if (Bun.which(program) === null) throw new Error(`${program} is missing, and Kubernetes' tests need it: ${advice}`)
   }
   mkdirSync(folder, { recursive: true })
-  if (!existsSync(built.ginkgo)) await go('build', '-o', built.ginkgo, 'github.com/onsi/ginkgo/v2/ginkgo')
+  if (!existsSync(built.ginkgo)) await go('build', unoptimised, '-o', built.ginkgo, 'github.com/onsi/ginkgo/v2/ginkgo')
   if (!existsSync(built.images)) await buildImages()
   if (!existsSync(built.kubectl))
-    await go('build', '-ldflags', linking, '-o', built.kubectl, 'k8s.io/kubernetes/cmd/kubectl')
+    await go('build', unoptimised, '-ldflags', linking, '-o', built.kubectl, 'k8s.io/kubernetes/cmd/kubectl')
   if (existsSync(built.tests)) return
   console.log("building Kubernetes' tests: half an hour on two cores, once")
   // Vetting would compile everything a second time.
-  await go('test', '-c', '-vet=off', '-ldflags', linking, '-o', `${built.tests}.new`, 'k8s.io/kubernetes/test/e2e')
+  const flags = [unoptimised, '-vet=off', '-ldflags', linking]
+  await go('test', '-c', ...flags, '-o', `${built.tests}.new`, 'k8s.io/kubernetes/test/e2e')
   renameSync(`${built.tests}.new`, built.tests)
 }
 
@@ -69,8 +71,8 @@ async function buildImages(): Promise<void> {
   const packages = ['agnhost', 'apparmor-loader', 'nonewprivs', 'regression-issue-74839'].map(
     (name) => `k8s.io/kubernetes/test/images/${name}`,
   )
-  await go('build', '-ldflags', '-s -w', '-o', programs, './sh', 'k8s.io/sample-apiserver', ...packages)
-  await go('build', '-ldflags', '-s -w', '-o', join(programs, 'etcd'), 'go.etcd.io/etcd/server/v3')
+  await go('build', unoptimised, '-ldflags', '-s -w', '-o', programs, './sh', 'k8s.io/sample-apiserver', ...packages)
+  await go('build', unoptimised, '-ldflags', '-s -w', '-o', join(programs, 'etcd'), 'go.etcd.io/etcd/server/v3')
   const upstream = (await go('list', '-m', '-f', '{{.Dir}}', 'k8s.io/kubernetes')).trim()
   await fillRegistry(fresh, { programs, sources: join(upstream, 'test/images') })
   renameSync(fresh, built.images)

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { output } from '../lab/command.ts'
 
 const source = join(import.meta.dir, 'go')
@@ -15,8 +16,8 @@ export async function gatewayPrograms() {
   const [tests, echo] = [join(folder, 'conformance.test'), join(folder, 'echo-basic')]
   mkdirSync(folder, { recursive: true })
   if (!existsSync(echo))
-    await go('build', '-ldflags', '-s -w', '-o', echo, 'sigs.k8s.io/gateway-api/conformance/echo-basic')
-  if (!existsSync(tests)) await go('test', '-c', '-vet=off', '-ldflags', '-s -w', '-o', tests, '.')
+    await go('build', unoptimised, '-ldflags', '-s -w', '-o', echo, 'sigs.k8s.io/gateway-api/conformance/echo-basic')
+  if (!existsSync(tests)) await go('test', '-c', unoptimised, '-vet=off', '-ldflags', '-s -w', '-o', tests, '.')
   const { Dir } = JSON.parse(await go('mod', 'download', '-json', 'sigs.k8s.io/gateway-api')) as { Dir: string }
   return { folder, tests, echo, definitions: join(Dir, 'config/crd/standard') }
 }

@@ -1,13 +1,14 @@
 import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { output } from '../lab/command.ts'
 
 /** Half an hour on two busy cores, once. */
 const buildMs = 3 * 3600_000
 
 /** The Go module in a folder beside this file. */
-function goModule(name: string, buildFlags: string[] = []) {
+function goModule(name: string) {
   const go = (...args: string[]) =>
     output(['go', '-C', join(import.meta.dir, name), ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })
   return {
@@ -16,7 +17,7 @@ function goModule(name: string, buildFlags: string[] = []) {
       const folder = cacheDirectory('operators')
       mkdirSync(folder, { recursive: true })
       const program = join(folder, basename(path))
-      await go('build', ...buildFlags, '-ldflags', '-s -w', '-o', program, path)
+      await go('build', unoptimised, '-ldflags', '-s -w', '-o', program, path)
       return program
     },
 
@@ -30,5 +31,5 @@ function goModule(name: string, buildFlags: string[] = []) {
 
 export const { builtProgram, moduleFolder } = goModule('go')
 
-/** CloudNativePG, Flux and Velero have over 3,000 packages, so they share one module and are not optimised. */
-export const addOns = goModule('add-ons', ['-gcflags=all=-N -l -dwarf=false'])
+/** CloudNativePG, Flux and Velero have over 3,000 packages, so they share one module. */
+export const addOns = goModule('add-ons')

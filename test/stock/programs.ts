@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { output } from '../lab/command.ts'
 
 /** A release behind the API, as programs are while a cluster is upgraded. */
@@ -27,7 +28,7 @@ export async function stockPrograms(): Promise<StockPrograms> {
   await Bun.write(join(folder, 'tools.go'), `//go:build tools\n\npackage stock\n\n${imports.join('')}`)
   await Bun.write(join(folder, 'go.mod'), await moduleFile(go))
   await go('mod', 'tidy')
-  await go('build', '-gcflags=all=-N -l -dwarf=false', '-ldflags', linking, '-o', 'bin/', ...packages)
+  await go('build', unoptimised, '-ldflags', linking, '-o', 'bin/', ...packages)
   return paths
 }
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
 import { build, built } from '../conformance/programs.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { writeImageArchive } from '../fixtures/images/archive.ts'
 import { busyboxRoot, path } from '../fixtures/images/root.ts'
 import { TestRegistry } from '../fixtures/registry/registry.ts'
@@ -44,9 +45,9 @@ export async function addStorageImages(): Promise<void> {
   const texts = [JSON.stringify(images), ...files.sort().map((name) => readFileSync(join(source, name), 'utf8'))]
   const stamp = join(built.images, `storage-${Bun.hash(texts.join()).toString(36)}`)
   if (existsSync(stamp)) return
-  await go('install', '-ldflags', '-s -w', 'tool', './...')
+  await go('install', unoptimised, '-ldflags', '-s -w', 'tool', './...')
   // With its own dependencies, which are older.
-  await go('install', '-ldflags', '-s -w', `${secretsStore}/cmd/secrets-store-csi-driver@v1.5.5`)
+  await go('install', unoptimised, '-ldflags', '-s -w', `${secretsStore}/cmd/secrets-store-csi-driver@v1.5.5`)
   const scratch = mkdtempSync(join(tmpdir(), 'skein-storage-'))
   const registry = await TestRegistry.start(5094, { storage: built.images })
   try {

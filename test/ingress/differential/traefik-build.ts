@@ -1,9 +1,11 @@
 /** Builds Traefik from its Go module, once. The module's own go.sum pins its dependencies. */
+
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory, fillOnce } from '../../../scripts/inputs/cache.ts'
 import { run } from '../../../scripts/inputs/run.ts'
 import { goToolchain } from '../../../scripts/payload/go-toolchain.ts'
+import { unoptimised } from '../../fixtures/go-flags.ts'
 import { traefikRelease } from './traefik-differences.ts'
 
 const traefikModule = `github.com/traefik/traefik/v3@v${traefikRelease}`
@@ -36,7 +38,7 @@ function compile(folder: string): void {
   run(['chmod', '-R', 'u+w', source], folder)
   addExtensionModule(source)
   removeDnsProviders(source)
-  const flags = ['-trimpath', '-buildvcs=false', '-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w']
+  const flags = ['-trimpath', '-buildvcs=false', unoptimised, '-ldflags=-s -w']
   run([go, 'build', ...flags, '-o', folder, './cmd/traefik'], source, variables)
   rmSync(source, { recursive: true })
 }
