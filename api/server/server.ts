@@ -31,7 +31,7 @@ import { NodeSessions } from './node-session.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
 import type { HttpVersion } from './request/http-version.ts'
-import { MemoryGate, type ProcessMemory } from './request/memory-gate.ts'
+import { MemoryGate, type ObjectsSize, type ProcessMemory } from './request/memory-gate.ts'
 import type { SiteHints } from './request/server-context.ts'
 import { Uploads } from './request/uploads.ts'
 import { WriteBatches } from './request/write-batches.ts'
@@ -101,6 +101,7 @@ export interface ApiServer {
   auditPolicyProblem(): string | undefined
   /** The memory budget in bytes, while writes are rejected because it is used up. */
   exhaustedMemoryBudget(): number | undefined
+  objectsNearLimit(): ObjectsSize | undefined
   /** One request without a socket, as this caller (of a client certificate; undefined: none). */
   handle(request: Request, user: UserInfo | undefined): Promise<Response>
   /** For the visitors of the page. */
@@ -182,6 +183,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     monitoring,
     auditPolicyProblem,
     exhaustedMemoryBudget: () => handler.serving.memory.exhaustedBudget(),
+    objectsNearLimit: () => handler.serving.memory.objectsNearLimit(),
     handle,
     gateway,
     serveNode: (tunnel, node) => nodeSessions.serve(tunnel, node),
@@ -249,7 +251,13 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   metrics.addSource(() => plugins.flatMap((plugin) => plugin.samples?.() ?? []))
   if (!options.omitsResourceMetrics) serveResourceMetrics(api.registry, podStreams, clock)
   const aggregation = new Aggregation({ registry: api.registry, podStreams, clock, authority })
-  const memory = new MemoryGate(clock, log, api.registry.cache.plainItems, options.memory)
+  const objects = api.registry.cache.plainItems
+  const memory = new MemoryGate(clock, log, objects, options.memory)
+  metrics.addGauge({
+    name: 'skein_api_objects_bytes',
+    help: 'Uncompressed size of all objects.',
+    read: () => objects.totalBytes,
+  })
   api.registry.admitGrowth = (context, growthBytes) => memory.admitGrowth(context, growthBytes)
   const ping: HealthCheck = { name: 'ping', live: true, check: () => undefined }
   return {

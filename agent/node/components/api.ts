@@ -31,7 +31,7 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
 import type { OverlayAddress } from '../../network/overlay-address.ts'
 import { refusedAddress } from '../status/refused-address.ts'
-import { auditPolicyInvalid, memoryBudgetExhausted } from '../status/warnings.ts'
+import { auditPolicyInvalid, memoryBudgetExhausted, objectsNearLimit } from '../status/warnings.ts'
 
 interface Needs {
   options: MemberOptions
@@ -146,9 +146,11 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const warnings = () => {
     const problem = server.auditPolicyProblem()
     const budgetBytes = [...servers].map((each) => each.exhaustedMemoryBudget()).find(Boolean)
+    const objects = server.objectsNearLimit()
     return [
       ...(problem === undefined ? [] : [auditPolicyInvalid(problem)]),
       ...(budgetBytes === undefined ? [] : [memoryBudgetExhausted(budgetBytes)]),
+      ...(objects === undefined ? [] : [objectsNearLimit(objects.bytes, objects.limitBytes)]),
     ]
   }
   return { gives, stop, warnings }

@@ -238,6 +238,21 @@ export const memoryBudgetExhausted = defineWarning(
   }),
 )
 
+export const objectsNearLimit = defineWarning(
+  {
+    code: 'objects-near-limit',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      "The cluster's objects take more than 80 % of this node's limit, which is half of its memory budget. Beyond the limit, the node rejects writes that add data, and may run out of memory when it starts.",
+    remedy: 'Delete objects that you do not need, or give the node more memory and restart the agent.',
+  },
+  (bytes: number, limitBytes: number) => ({
+    text: `the cluster's objects take ${Math.round(bytes / 2 ** 20)} MiB, and this node has room for ${Math.round(limitBytes / 2 ** 20)} MiB`,
+    remedy: 'delete objects that you do not need, or give the node more memory and restart the agent',
+  }),
+)
+
 export const auditPolicyInvalid = defineWarning(
   {
     code: 'audit-policy-invalid',

@@ -84,6 +84,20 @@ test('controllers, Leases, status, small patches and deletions continue meanwhil
   expect(responses.map(({ status }) => status)).toEqual([201, 200, 200, 200])
 })
 
+test('objects are reported before they reach their limit, even if no client of this node wrote them', async () => {
+  const client = t.client.resource(configmaps)
+  const names = Array.from({ length: 42 }, (_, index) => `near-${index}`)
+  for (const name of names) {
+    expect(t.server.objectsNearLimit()).toBeUndefined()
+    await client.create({ metadata: { name, namespace: 'default' }, data: { text: 'x'.repeat(1_000_000) } })
+  }
+  const metrics = await (await t.fetch('/metrics')).text()
+  const bytes = Number(/^skein_api_objects_bytes (\d+)/m.exec(metrics)![1])
+  expect(t.server.objectsNearLimit()).toEqual({ bytes, limitBytes: budgetBytes / 2 })
+  for (const name of names) await send('DELETE', `${maps}/${name}`)
+  expect(t.server.objectsNearLimit()).toBeUndefined()
+})
+
 test('objects that compress well are rejected once a start would have no room for them', async () => {
   const create = (name: string) => send('POST', maps, { metadata: { name }, data: { text: 'x'.repeat(1_000_000) } })
   use(0, 0)

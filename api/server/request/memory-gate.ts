@@ -28,6 +28,8 @@ const fullShare = 0.95
 const objectsShare = 0.5
 /** Up to this share, small writes may still add data, so that operators keep working. */
 const reserveShare = 0.52
+/** From this share of their limit on, the objects' size is reported. */
+const nearShare = 0.8
 const sampleMs = 50
 /** Longer than the allocator's delay before it returns free pages (`mesh/thread/runtime-settings.ts`). */
 const patienceMs = 8000
@@ -44,6 +46,12 @@ const smallWriteBytes = 1024
 const storingVerbs = new Set(['create', 'update', 'patch'])
 /** Leases keep their holders alive, and reviews are not stored. */
 const exemptGroups = new Set(['coordination.k8s.io', 'authentication.k8s.io', 'authorization.k8s.io'])
+
+/** The uncompressed size of all objects, and this node's limit for it. */
+export interface ObjectsSize {
+  bytes: number
+  limitBytes: number
+}
 
 /** Whether a request can add much to the stored objects, and the cluster keeps working without it. */
 function isDeferrable({ info, user, request }: Call): boolean {
@@ -107,6 +115,12 @@ export class MemoryGate {
     if (isRecent || this.#objectsExceed(objectsShare) || this.#isFull()) return this.#memory.budgetBytes
     this.#refusedMs = undefined
     return undefined
+  }
+
+  /** Also if the objects were written through other nodes, which may have more memory. */
+  objectsNearLimit(): ObjectsSize | undefined {
+    if (!this.#objectsExceed(objectsShare * nearShare)) return undefined
+    return { bytes: this.#objects.totalBytes, limitBytes: this.#memory.budgetBytes * objectsShare }
   }
 
   #isFull(): boolean {
