@@ -45,7 +45,7 @@ export function sharesOf(milli: number): number {
   return milli === 0 ? minShares : Math.min(262144, Math.max(minShares, Math.floor((milli * 1024) / 1000)))
 }
 
-/** cgroup v2's weight for v1's shares, as runc converts it. */
+/** cgroup v2's weight for v1's shares, as the kubelet converts it for a pod. */
 export function cpuWeight(shares: number): number {
   return Math.floor(1 + ((shares - 2) * 9999) / 262142)
 }
