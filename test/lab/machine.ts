@@ -91,7 +91,7 @@ export class Machine {
 
   private constructor(options: MachineOptions) {
     this.#options = options
-    this.directory = mkdtempSync(join(tmpdir(), `skein-machine-${options.name}-`))
+    this.directory = mkdtempSync(join(tmpdir(), `skein-machine-${process.pid}-${options.name}-`))
   }
 
   /** Makes its disk; start it by `boot`. Needs root, mmdebstrap, e2fsprogs and qemu-system-x86. */
@@ -147,6 +147,8 @@ export class Machine {
         ...((network?.host ?? lan?.router)?.command([]) ?? []),
         // In a session of its own, as a server of the lab is: the kernel shares the processors out by session.
         ...(lan ? ['setsid'] : []),
+        // It must not outlive a test that is killed.
+        ...['setpriv', '--pdeathsig', 'KILL'],
         'qemu-system-x86_64',
         '-nodefaults',
         '-no-reboot',
