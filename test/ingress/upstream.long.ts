@@ -8,7 +8,7 @@ test(
     await build()
     const cluster = await TestedCluster.open('ing', 1)
     try {
-      const report = await cluster.run({ name: 'ingress', focus: 'sig-network\\] Ingress', processes: 1 })
+      const report = await cluster.run({ name: 'ingress', focus: 'sig-network\\] (Default)?Ingress', processes: 1 })
       expect(report).toMatchObject({ passed: 6, failures: [] })
     } finally {
       await cluster.close()
