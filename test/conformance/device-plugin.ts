@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { writeImageArchive } from '../fixtures/images/archive.ts'
 import { TestRegistry } from '../fixtures/registry/registry.ts'
 import { built, go } from './programs.ts'
@@ -17,6 +18,7 @@ export async function addDevicePluginImage(): Promise<void> {
     mkdirSync(join(root, 'tmp'), { recursive: true })
     await go(
       'build',
+      unoptimised,
       '-ldflags',
       '-s -w',
       '-o',

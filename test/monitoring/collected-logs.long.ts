@@ -1,8 +1,10 @@
 /** OpenTelemetry's collector of files on a node's logs. Needs Go. */
+
 import { afterAll, expect, test } from 'bun:test'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
@@ -35,7 +37,17 @@ afterAll(async () => {
 
 test('a collector finds every line of every pod once, and kubectl logs reads over rotations', async () => {
   const program = join(cacheDirectory('monitoring'), 'collector')
-  const build = ['go', '-C', join(import.meta.dir, 'collector'), 'build', '-ldflags', '-s -w', '-o', program]
+  const build = [
+    'go',
+    '-C',
+    join(import.meta.dir, 'collector'),
+    'build',
+    unoptimised,
+    '-ldflags',
+    '-s -w',
+    '-o',
+    program,
+  ]
   await output(build, { env: { CGO_ENABLED: '0' }, timeoutMs: 3000_000 })
   lab = await Lab.forTest('logs')
   const server = await lab.server('own', { flags: ['--dht', 'none'], images: ['busybox'] })

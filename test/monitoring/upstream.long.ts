@@ -1,10 +1,12 @@
 /** Kubernetes' own tests of instrumentation and of autoscalers that need no cloud. A pattern chooses among them. */
+
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TestedCluster } from '../conformance/cluster.ts'
 import { build, built } from '../conformance/programs.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { writeImageArchive } from '../fixtures/images/archive.ts'
 import { copyLibraries, path, unpack } from '../fixtures/images/root.ts'
 import { TestRegistry } from '../fixtures/registry/registry.ts'
@@ -26,7 +28,7 @@ async function addConsumer(): Promise<void> {
     // It needs one module more than the tests do, in the version that Kubernetes names.
     cpSync(join(import.meta.dir, '../conformance/go'), join(scratch, 'go'), { recursive: true })
     for (const [program, folder] of Object.entries({ consumer: '', 'consume-cpu/consume-cpu': '/consume-cpu' })) {
-      const go = ['go', '-C', join(scratch, 'go'), 'build', '-mod=mod', '-o', join(root, program)]
+      const go = ['go', '-C', join(scratch, 'go'), 'build', unoptimised, '-mod=mod', '-o', join(root, program)]
       const source = `k8s.io/kubernetes/test/images/resource-consumer${folder}`
       await output([...go, source], { env: { CGO_ENABLED: '0' }, timeoutMs: 3600_000 })
     }
