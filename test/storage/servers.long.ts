@@ -88,14 +88,18 @@ test('the Secrets Store driver: its volume outlasts the agent, is back after a p
       slowMs,
     )
   }
+  const podDirectories = () => readdirSync(join(second.dataDirectory, 'worker/kubelet/pods'))
+  const uid = await first.kubectl(['get', 'pod', 'till', '-o', 'jsonpath={.metadata.uid}'])
+  expect(podDirectories()).toContain(uid)
   await first.kubectl(['delete', 'pod', 'till'])
-  expect(readdirSync(join(second.dataDirectory, 'worker/kubelet/pods'))).toEqual([])
+  expect(podDirectories()).not.toContain(uid)
   await first.kubectl(['delete', 'pod', 'vault'])
   await first.kubectl(['delete', 'daemonset', '-n', 'kube-system', 'csi-secrets-store', '--cascade=foreground'])
   await until(
     'no node lists the driver',
     async () => !(await first.kubectl(['get', 'csinodes', '-o', 'json'])).includes(csi.driver),
   )
+  expect(podDirectories()).toEqual([])
 })
 
 test('a program that a disk has lost comes from the other server', async () => {
