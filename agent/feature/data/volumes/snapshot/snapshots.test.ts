@@ -80,6 +80,16 @@ afterEach(async () => {
   time.restore()
 })
 
+test('a change of the volume does not rewrite a content that is ready', async () => {
+  await add('first')
+  await take()
+  const before = await contents()
+  await of(replicatedVolumes).patch('pv', { metadata: { labels: { changed: 'yes' } } }, { type: 'merge' })
+  await settle()
+  expect(before[0]!.status?.readyToUse).toBe(true)
+  expect(await contents()).toEqual(before)
+})
+
 test('a snapshot outlives its PVC, serves only its namespace, and is deleted when no PVC waits for it', async () => {
   expect(await installSnapshotApi(cluster.client)).toEqual([])
   await add('first')
