@@ -59,7 +59,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   [kubernetesBuild]: 45,
   // One seed for each topology. Together, their first six rounds have every step and feature.
-  'test/drill/drill': ['41', '82', '11', '58', '1071', '1375', '1167', '1183'].map((seed) => ({
+  'test/drill/drill': ['41', '82', '19', '58', '1007', '1375', '1167', '1183'].map((seed) => ({
     minutes: 45,
     variant: seed,
     environment: { SKEIN_SEED: seed },
