@@ -20,6 +20,7 @@ const excused: [RegExp, string][] = [
     'the server is a node too',
   ],
   [/^storage.sh:(96|112|113|118)$/, 'there is a storage class'],
+  [/^apply.sh:377$/, "there are Skein's own CRDs"],
   [/^(save-config.sh:6[02]|apply.sh:46[37]|generic-resources.sh:231)$/, 'their server gives pods no service account'],
   [/^generic-resources.sh:(177|18[014])$/, 'a file from the internet'],
   [/^convert.sh:/, 'the plugin kubectl-convert, which asks no server'],
