@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { join } from 'node:path'
 import { addStorageImages } from '../storage/programs.ts'
 import { TestedCluster } from './cluster.ts'
 import { addDevicePluginImage } from './device-plugin.ts'
@@ -6,6 +7,8 @@ import { addDevicePluginImage } from './device-plugin.ts'
 /** Of resource.k8s.io only v1 is served, as by Kubernetes unless it is told otherwise. */
 const ofBeta = /with v1beta\d API/
 const served = 'DRA && !Feature: containsAny OffByDefault'
+/** Their driver gives the runtime a host path in the kubelet's directory, which differs between the lab's servers. */
+const ofMetadata = 'DRA\\] metadata'
 
 test(
   "Kubernetes' tests of dynamic resource allocation pass, with its test driver and its sample device plugin",
@@ -15,9 +18,14 @@ test(
     await addDevicePluginImage()
     const cluster = await TestedCluster.open('devices', 2)
     try {
-      const focus = process.env.SKEIN_PATTERN ?? '.'
-      const together = await cluster.run({ name: 'devices', focus, labels: `${served} && !Serial`, processes: 4 })
-      const alone = await cluster.run({ name: 'devices-serial', focus, labels: `${served} && Serial`, processes: 1 })
+      const choice = { focus: process.env.SKEIN_PATTERN ?? '.', skip: ofMetadata }
+      const together = await cluster.run({ ...choice, name: 'devices', labels: `${served} && !Serial`, processes: 4 })
+      const alone = await cluster.run({
+        ...choice,
+        name: 'devices-serial',
+        labels: `${served} && Serial`,
+        processes: 1,
+      })
       expect(
         [...together.failures, ...alone.failures].filter((failure) => !ofBeta.test(JSON.stringify(failure))),
       ).toEqual([])
@@ -27,4 +35,22 @@ test(
     }
   },
   8 * 3600_000,
+)
+
+test(
+  "a driver's device metadata reaches the containers",
+  async () => {
+    await addStorageImages()
+    const cluster = await TestedCluster.open('metadata', 1)
+    try {
+      const kubelet = join(cluster.servers[0]!.dataDirectory, 'worker/kubelet')
+      const choice = { name: 'device-metadata', focus: ofMetadata, labels: served, processes: 3 }
+      const { passed, failures } = await cluster.run(choice, [`--kubelet-root-dir=${kubelet}`])
+      expect(failures).toEqual([])
+      expect(passed).toBeGreaterThan(0)
+    } finally {
+      await cluster.close()
+    }
+  },
+  4 * 3600_000,
 )
