@@ -108,3 +108,15 @@ test('a shared device may be handed out in fractions, on its steps', async () =>
   expect((await slice('3')).kind).toBe('ResourceSlice')
   expect(await slice('2500m')).toEqual([expect.stringContaining('validRange.step')])
 })
+
+test("a driver's controller selects the slices of one pool", async () => {
+  for (const name of ['upstairs', 'downstairs']) {
+    const spec = { driver: 'pools.example.org', allNodes: true, pool: { name, generation: 1, resourceSliceCount: 1 } }
+    await ask('POST', 'resourceslices', { metadata: { name }, spec })
+  }
+  const { items } = await ask(
+    'GET',
+    'resourceslices?fieldSelector=spec.driver=pools.example.org,spec.pool.name=upstairs',
+  )
+  expect(items.map(({ metadata }: Any) => metadata.name)).toEqual(['upstairs'])
+})

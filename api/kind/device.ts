@@ -91,7 +91,11 @@ const disabledInSlice: DisabledFields = {
 
 export const resourceSliceStrategy: Strategy = {
   hasGeneration: true,
-  fields: { 'spec.nodeName': atPath('spec.nodeName'), 'spec.driver': atPath('spec.driver') },
+  fields: {
+    'spec.nodeName': atPath('spec.nodeName'),
+    'spec.driver': atPath('spec.driver'),
+    'spec.pool.name': atPath('spec.pool.name'),
+  },
   prepareForCreate(object, view, context) {
     dropDisabled(disabledInSlice, object, undefined, context)
     prepareDevices(object, undefined, view)
