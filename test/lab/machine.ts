@@ -148,7 +148,8 @@ export class Machine {
         // In a session of its own, as a server of the lab is: the kernel shares the processors out by session.
         ...(lan ? ['setsid'] : []),
         // It must not outlive a test that is killed.
-        ...['setpriv', '--pdeathsig', 'KILL'],
+        'setpriv',
+        '--pdeathsig=KILL',
         'qemu-system-x86_64',
         '-nodefaults',
         '-no-reboot',
