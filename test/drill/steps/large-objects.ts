@@ -2,8 +2,10 @@ import { type Step, skipped } from '../contracts.ts'
 
 /** Together, more than a node keeps uncompressed. */
 const [count, objectBytes] = [8, 900_000]
+/** The newer ones stay uncompressed, so only this many of the oldest are read back. */
+const compressedCount = 2
 
-/** Large ConfigMaps make the nodes compress all older objects in memory. Every full peer must then serve them unchanged. */
+/** Large ConfigMaps make the nodes compress all older objects in memory. Every full peer must serve the oldest unchanged. */
 export const step: Step = {
   async run(world, { random, hold }) {
     const { admin, outside, round, tasks } = world
@@ -17,20 +19,17 @@ export const step: Step = {
       created.set(name, text)
     }
     await hold()
-    const isServedByAll = async (name: string, text: string) => {
+    const isIntact = async (name: string, text: string) => {
+      if (round.isRestored || round.isRolledBack) return true
       for (const peer of world.peers) {
         const { stdout } = await admin.read(`kubectl get configmap ${name} -o jsonpath={.data.text}`, peer)
         if (stdout !== text) return false
       }
       return true
     }
-    const mayBeLost = () => round.isRestored || round.isRolledBack
+    const oldest = [...created].slice(0, compressedCount)
     tasks.set(`read ${prefix} on every full peer, and delete it`, [
-      ...[...created].slice(0, 2).map(
-        ([name, text]) =>
-          async () =>
-            mayBeLost() || isServedByAll(name, text),
-      ),
+      ...oldest.map((object) => () => isIntact(...object)),
       () => admin.succeeds(`kubectl delete configmap ${names.join(' ')} --ignore-not-found --wait=false`),
     ])
     return created.size === 0 ? skipped : undefined
