@@ -44,7 +44,8 @@ export function isEqualJson(a: unknown, b: unknown): boolean {
   if (Array.isArray(a)) {
     return Array.isArray(b) && a.length === b.length && a.every((item, index) => isEqualJson(item, b[index]))
   }
-  if (a instanceof LongNumber) return b instanceof LongNumber && String(a) === String(b)
+  // A plain number above 2^53 is read back as a LongNumber with the same digits.
+  if (a instanceof LongNumber || b instanceof LongNumber) return JSON.stringify(a) === JSON.stringify(b)
   if (!isObject(a) || !isObject(b)) return false
   let count = 0
   for (const key of Object.keys(a)) {

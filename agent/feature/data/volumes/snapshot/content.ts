@@ -1,5 +1,4 @@
 /** Turns a VolumeSnapshotContent into an entry of its Volume: the part of a CSI driver and its sidecar. Pure. */
-import { exactNumber } from '../../../../../api/object/long-number.ts'
 import type { ReplicatedVolume, UserSnapshot } from '../../../../../api/object/volume-kind.ts'
 import { hasFinalizer, isDeleting, withFinalizer, withoutFinalizer } from '../../../../control/object/meta.ts'
 import { contentFinalizer, handleOf, releasedAnnotation, type VolumeSnapshotContent } from './kinds.ts'
@@ -49,7 +48,6 @@ export function nextContentStep({ content, volume, isBound, isRead, hasNode }: C
   if (orphaned) return { snapshots: all.map((one) => (one === entry ? imported : one)) }
   if (!entry.node) return { status: { readyToUse: false } }
   if (!hasNode(entry.node)) return failed(`the snapshot is on the node ${entry.node}, which has left the cluster`)
-  // A stored number of this size is read as a LongNumber, which a plain number never equals.
-  const creationTime = exactNumber(BigInt(Date.parse(entry.takenAt!)) * 1_000_000n) as number
+  const creationTime = Date.parse(entry.takenAt!) * 1e6
   return { status: { snapshotHandle, readyToUse: true, creationTime, restoreSize: entry.sizeBytes } }
 }
