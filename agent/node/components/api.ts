@@ -150,7 +150,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     return [
       ...(problem === undefined ? [] : [auditPolicyInvalid(problem)]),
       ...(budgetBytes === undefined ? [] : [memoryBudgetExhausted(budgetBytes)]),
-      ...(objects === undefined ? [] : [objectsNearLimit(objects.bytes, objects.limitBytes)]),
+      ...(objects === undefined ? [] : [objectsNearLimit(objects)]),
     ]
   }
   return { gives, stop, warnings }

@@ -1,3 +1,5 @@
+import { sizeText } from '../../../api/schema/size-text.ts'
+import type { ObjectsSize } from '../../../api/server/request/memory-gate.ts'
 import { defineWarning } from '../../framework/warning.ts'
 
 /** Sorted, so that all nodes give the same subject. */
@@ -247,8 +249,8 @@ export const objectsNearLimit = defineWarning(
       "The cluster's objects take more than 80 % of this node's limit, which is half of its memory budget. Beyond the limit, the node rejects writes that add data, and may run out of memory when it starts.",
     remedy: 'Delete objects that you do not need, or give the node more memory and restart the agent.',
   },
-  (bytes: number, limitBytes: number) => ({
-    text: `the cluster's objects take ${Math.round(bytes / 2 ** 20)} MiB, and this node has room for ${Math.round(limitBytes / 2 ** 20)} MiB`,
+  ({ bytes, limitBytes, largest }: ObjectsSize) => ({
+    text: `the cluster's objects take ${sizeText(bytes, 'binary')} (${sizeText(largest.bytes, 'binary')} in ${largest.namespace ? `the namespace ${largest.namespace}` : 'cluster-scoped objects'}), and this node has room for ${sizeText(limitBytes, 'binary')}`,
     remedy: 'delete objects that you do not need, or give the node more memory and restart the agent',
   }),
 )

@@ -6,6 +6,12 @@ const minItemBytes = 1024
 /** Compressing this much takes about 2 ms. */
 const bytesPerTurn = 512 * 1024
 
+export interface NamespaceSize {
+  /** Empty for the cluster-scoped objects. */
+  namespace: string
+  bytes: number
+}
+
 /**
  * The objects that were written last, which stay uncompressed. Beyond a limit, the store compresses the oldest, a few in
  * each turn of the event loop. A small cluster never reaches that limit.
@@ -17,6 +23,7 @@ export class PlainItems {
   readonly #items = new Set<Item>()
   #sizeBytes = 0
   #totalBytes = 0
+  readonly #namespaceBytes = new Map<string, number>()
   #isScheduled = false
 
   constructor(store: Pick<Store, 'compress'>, maxBytes: number) {
@@ -29,8 +36,14 @@ export class PlainItems {
     return this.#totalBytes
   }
 
+  largestNamespace(): NamespaceSize {
+    let largest = { namespace: '', bytes: 0 }
+    for (const [namespace, bytes] of this.#namespaceBytes) if (bytes > largest.bytes) largest = { namespace, bytes }
+    return largest
+  }
+
   add(item: Item): void {
-    this.#totalBytes += item.sizeBytes
+    this.#count(item.namespace, item.sizeBytes)
     if (item.sizeBytes < minItemBytes) return
     this.#items.add(item)
     this.#sizeBytes += item.sizeBytes
@@ -38,8 +51,15 @@ export class PlainItems {
   }
 
   delete(item: Item): void {
-    this.#totalBytes -= item.sizeBytes
+    this.#count(item.namespace, -item.sizeBytes)
     this.#unlist(item)
+  }
+
+  #count(namespace: string, growthBytes: number): void {
+    this.#totalBytes += growthBytes
+    const bytes = (this.#namespaceBytes.get(namespace) ?? 0) + growthBytes
+    if (bytes === 0) this.#namespaceBytes.delete(namespace)
+    else this.#namespaceBytes.set(namespace, bytes)
   }
 
   #unlist(item: Item): void {
@@ -50,6 +70,7 @@ export class PlainItems {
     this.#items.clear()
     this.#sizeBytes = 0
     this.#totalBytes = 0
+    this.#namespaceBytes.clear()
   }
 
   #schedule(): void {

@@ -93,7 +93,11 @@ test('objects are reported before they reach their limit, even if no client of t
   }
   const metrics = await (await t.fetch('/metrics')).text()
   const bytes = Number(/^skein_api_objects_bytes (\d+)/m.exec(metrics)![1])
-  expect(t.server.objectsNearLimit()).toEqual({ bytes, limitBytes: budgetBytes / 2 })
+  expect(t.server.objectsNearLimit()).toMatchObject({ bytes, limitBytes: budgetBytes / 2 })
+  // Slightly less than 80 % does not end the warning.
+  await send('DELETE', `${maps}/${names.pop()}`)
+  const { namespace, bytes: namespaceBytes } = t.server.objectsNearLimit()!.largest
+  expect([namespace, Math.round(namespaceBytes / 1e6)]).toEqual(['default', 41])
   for (const name of names) await send('DELETE', `${maps}/${name}`)
   expect(t.server.objectsNearLimit()).toBeUndefined()
 })

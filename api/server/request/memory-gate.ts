@@ -5,6 +5,7 @@ import { anonymousBytes, memoryBudget } from '../../../mesh/thread/memory-budget
 import { privilegedGroup } from '../../auth/authorizer.ts'
 import { ApiError } from '../../object/api-error.ts'
 import { tooManyRequests } from '../../object/status.ts'
+import type { NamespaceSize, PlainItems } from '../../resource/cache/plain-items.ts'
 import type { WriteContext } from '../../resource/definition.ts'
 import type { Call } from './call.ts'
 
@@ -28,8 +29,8 @@ const fullShare = 0.95
 const objectsShare = 0.5
 /** Up to this share, small writes may still add data, so that operators keep working. */
 const reserveShare = 0.52
-/** From this share of their limit on, the objects' size is reported. */
-const nearShare = 0.8
+/** The objects' size is reported from the first share of their limit on, until it falls below the second. */
+const [nearShare, clearShare] = [0.8, 0.75]
 const sampleMs = 50
 /** Longer than the allocator's delay before it returns free pages (`mesh/thread/runtime-settings.ts`). */
 const patienceMs = 8000
@@ -51,6 +52,7 @@ const exemptGroups = new Set(['coordination.k8s.io', 'authentication.k8s.io', 'a
 export interface ObjectsSize {
   bytes: number
   limitBytes: number
+  largest: NamespaceSize
 }
 
 /** Whether a request can add much to the stored objects, and the cluster keeps working without it. */
@@ -67,21 +69,17 @@ function isDeferrable({ info, user, request }: Call): boolean {
 export class MemoryGate {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #log: Pick<Logger, 'warn'>
-  readonly #objects: { totalBytes: number }
+  readonly #objects: PlainItems
   readonly #memory: ProcessMemory
   #wasFull = false
+  #isNearLimit = false
   #waiting = 0
   #sampledMs = Number.NEGATIVE_INFINITY
   #nextCollectionMs = Number.NEGATIVE_INFINITY
   #warnedMs = Number.NEGATIVE_INFINITY
   #refusedMs: number | undefined
 
-  constructor(
-    clock: Pick<Clock, 'monotonicMs'>,
-    log: Pick<Logger, 'warn'>,
-    objects: { totalBytes: number },
-    memory = ownMemory,
-  ) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, log: Pick<Logger, 'warn'>, objects: PlainItems, memory = ownMemory) {
     this.#clock = clock
     this.#log = log
     this.#objects = objects
@@ -119,8 +117,10 @@ export class MemoryGate {
 
   /** Also if the objects were written through other nodes, which may have more memory. */
   objectsNearLimit(): ObjectsSize | undefined {
-    if (!this.#objectsExceed(objectsShare * nearShare)) return undefined
-    return { bytes: this.#objects.totalBytes, limitBytes: this.#memory.budgetBytes * objectsShare }
+    this.#isNearLimit = this.#objectsExceed(objectsShare * (this.#isNearLimit ? clearShare : nearShare))
+    if (!this.#isNearLimit) return undefined
+    const limitBytes = this.#memory.budgetBytes * objectsShare
+    return { bytes: this.#objects.totalBytes, limitBytes, largest: this.#objects.largestNamespace() }
   }
 
   #isFull(): boolean {
