@@ -16,6 +16,11 @@ export function joinTopic(clusterKey: string): Buffer {
   return createHash('sha256').update('skein join topic').update(clusterKey).digest()
 }
 
+/** The topic of a restored cluster's members, for as long as they await a former member. */
+export function rejoinTopic(clusterKey: string): Buffer {
+  return createHash('sha256').update('skein rejoin topic').update(clusterKey).digest()
+}
+
 /** Keeps the NAT mapping open while the join waits, and detects a member that has gone. */
 const keepAliveMs = 5000
 
@@ -26,6 +31,8 @@ interface SwarmJoinOptions {
   host?: string
   /** Members met otherwise, such as on the local network. */
   more?: () => ReadonlyMap<PeerKey, PeerAddresses>
+  /** Default `joinTopic`. */
+  topicOf?: typeof joinTopic
   log: Logger
 }
 
@@ -38,7 +45,7 @@ export class SwarmJoinDialler implements JoinDialler {
   }
 
   async dial(token: JoinToken, keys: ReturnType<typeof tokenKeyPair>, signal: AbortSignal): Promise<NoiseSecretStream> {
-    const { dht, host, log, more } = this.#options
+    const { dht, host, log, more, topicOf = joinTopic } = this.#options
     const { rendezvous } = token.endpoints
     const direct = new DirectTransport({ keyPair: keys, hostAddresses: stableAddresses, log })
     const transport = new SwarmTransport({
@@ -62,7 +69,7 @@ export class SwarmJoinDialler implements JoinDialler {
         return (given) => transport.dial(peer, addresses, given)?.then(({ stream }) => stream)
       })
       const canSearch = rendezvous.length > 0 || dht !== 'none'
-      if (canSearch) dials.push((given) => orAtCandidate(transport.dialTopic(joinTopic(token.clusterKey), given)))
+      if (canSearch) dials.push((given) => orAtCandidate(transport.dialTopic(topicOf(token.clusterKey), given)))
       const stream = await firstToOpen({
         dials,
         streamOf: (opened) => opened,

@@ -55,6 +55,7 @@ export class SwarmNode {
   readonly #cache: DiscoveryCache
   /** From which address the kernel sent to these hosts when they came into use. */
   readonly #sources = new Map<string, string | undefined>()
+  #topics: readonly Buffer[]
   #opened: Promise<Opened> | undefined
   #current: Opened | undefined
   /** Found out by a probe from outside. */
@@ -70,6 +71,7 @@ export class SwarmNode {
     this.#owner = owner
     this.#cache = options.cache ?? new DiscoveryCache()
     this.dht = options.dht
+    this.#topics = options.topics ?? []
   }
 
   /** Resolves once the port is had; what others see of this node is found out meanwhile. */
@@ -111,6 +113,13 @@ export class SwarmNode {
   useDht(dht: Dht): void {
     this.dht = dht
     this.#reopen('the DHT changed')
+  }
+
+  setExtraTopics(extra: readonly Buffer[]): void {
+    const topics = [...(this.#options.topics ?? []), ...extra]
+    if (Bun.deepEquals(topics, this.#topics)) return
+    this.#topics = topics
+    this.#current?.announcer.setTopics(topics)
   }
 
   peersChanged(): void {
@@ -199,7 +208,8 @@ export class SwarmNode {
   }
 
   #announce(open: OpenNode, port: number, aliases: Ipv6Aliases): Opened {
-    const { keyPair, topics, candidates, log } = this.#options
+    const { keyPair, candidates, log } = this.#options
+    const topics = this.#topics
     const { node } = open
     const own = open.publicAddress && formatEndpoint(open.publicAddress)
     let isTested = false

@@ -1,11 +1,12 @@
 import { afterEach, expect, test } from 'bun:test'
 import HyperDHT from 'hyperdht'
+import { until } from '../../test/lab/until.ts'
 import { systemClock } from '../clock/clock.ts'
 import { newToken, tokenKeyPair } from '../identity/token.ts'
 import type { Links, PeerAddresses } from '../link/links.ts'
 import { openLinks } from '../link/open-links.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { joinTopic, SwarmJoinDialler } from './join-dialler.ts'
+import { joinTopic, rejoinTopic, SwarmJoinDialler } from './join-dialler.ts'
 import { Rendezvous } from './rendezvous.ts'
 import type { SwarmOptions } from './swarm-options.ts'
 import { SwarmTransport } from './swarm-transport.ts'
@@ -152,6 +153,49 @@ test('a node with a token finds a member by the topic of the cluster, and is han
   expect(stream.remotePublicKey.toString('hex')).toBe(member.key)
   stream.destroy()
 }, 120_000)
+
+test('a search for a restored cluster dials only the members that await a node', async () => {
+  const meeting = await rendezvous()
+  const token = newToken('ab'.repeat(32), { members: [], rendezvous: [meeting] })
+  const guests = { isAllowed: () => true, accept: (stream) => stream.on('error', () => {}) }
+  const member = await node([meeting], { topics: [joinTopic(token.clusterKey)], guests })
+  const finds = (topicOf) =>
+    new SwarmJoinDialler({ dht: 'none', host: '127.0.0.1', topicOf, log: silentLogger })
+      .dial(token, tokenKeyPair(token), AbortSignal.timeout(20_000))
+      .then(
+        (stream) => {
+          stream.destroy()
+          return true
+        },
+        () => false,
+      )
+  await until('the member is announced', () => finds(joinTopic))
+  expect(await finds(rejoinTopic)).toBe(false)
+  member.transport.setExtraTopics([rejoinTopic(token.clusterKey)])
+  await until('the member is announced as restored', () => finds(rejoinTopic))
+  expect(await finds(joinTopic)).toBe(true)
+}, 120_000)
+
+test('a join reaches the one member that is still running', async () => {
+  const meeting = await rendezvous()
+  const token = newToken('ab'.repeat(32), { members: [], rendezvous: [meeting] })
+  const topics = [joinTopic(token.clusterKey)]
+  const asked = new Set<number>()
+  // The first nine members that are dialled ignore the handshake.
+  for (let index = 0; index < 10; index++) {
+    const isAllowed = () => [...asked.add(index)].indexOf(index) === 9
+    await node([meeting], { topics, guests: { isAllowed, accept: (stream) => stream.on('error', () => {}) } })
+  }
+  const dialler = new SwarmJoinDialler({ dht: 'none', host: '127.0.0.1', log: silentLogger })
+  const dial = () => dialler.dial(token, tokenKeyPair(token), AbortSignal.timeout(20_000)).catch(() => undefined)
+  await until('one search tries all members', async () => {
+    asked.clear()
+    const stream = await dial()
+    stream?.destroy()
+    return stream !== undefined
+  })
+  expect(asked.size).toBe(10)
+}, 180_000)
 
 test('a port that is taken: one sentence', async () => {
   const a = await node([])

@@ -135,6 +135,11 @@ export class SwarmTransport implements LinkTransport {
     return dialTopic({ node, relays, keyPair: this.#options.keyPair, topic, network: this.network }, signal)
   }
 
+  /** Announces this node under these topics, in addition to those of its options. */
+  setExtraTopics(topics: readonly Buffer[]): void {
+    this.#node.setExtraTopics(topics)
+  }
+
   /** Pings the DHT, the rendezvous servers and the public members now. */
   async probe(): Promise<Observations> {
     const { node } = await this.#node.opened

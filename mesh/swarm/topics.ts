@@ -10,7 +10,8 @@ import type { NetworkWatch } from './netcheck/network-watch.ts'
 import { bothRandom, dhtObstacle, obstacleText } from './netcheck/obstacles.ts'
 import type { RelayDirectory } from './relay-directory.ts'
 
-const maxParallelDials = 16
+/** One member is enough, and each dial costs its member a handshake. The number doubles while none responds. */
+const parallelDials = { first: 2, max: 16, doublingMs: 1500 }
 
 interface TopicDial {
   node: DhtNode
@@ -70,7 +71,12 @@ async function search(
   const { promise, resolve, reject } = Promise.withResolvers<NoiseSecretStream>()
   const abort = () => reject(signal.reason)
   signal.addEventListener('abort', abort)
-  const swarm = openSwarm({ dht: node, keyPair, relayThrough, maxParallel: maxParallelDials })
+  const swarm = openSwarm({ dht: node, keyPair, relayThrough, maxParallel: parallelDials.first })
+  const widening = setInterval(() => {
+    if (swarm.peers.size === 0) return
+    swarm.maxParallel = Math.min(parallelDials.max, 2 * swarm.maxParallel)
+    swarm._attemptClientConnections()
+  }, parallelDials.doublingMs)
   let isOver = false
   swarm.on('connection', (stream) => {
     if (isOver) return closeQuietly(stream)
@@ -93,6 +99,7 @@ async function search(
     return await promise
   } finally {
     isOver = true
+    clearInterval(widening)
     signal.removeEventListener('abort', abort)
     // Dials that are under way may still open; no more are begun.
     swarm.maxParallel = 0

@@ -21,6 +21,8 @@ declare module 'hyperswarm' {
     /** Includes the connections that are still opening. */
     readonly _allConnections: Iterable<NoiseSecretStream>
     maxParallel: number
+    /** Begins as many queued connections as `maxParallel` allows. */
+    _attemptClientConnections(): void
     on(event: 'connection', listener: (stream: NoiseSecretStream) => void): this
     on(event: 'update', listener: () => void): this
     join(topic: Buffer, options: { server: boolean; client: boolean }): unknown

@@ -82,6 +82,11 @@ export class RejoinService {
     this.#clusterKey = clusterKeyPair(options.liveKeyring.current).publicKey.toString('hex')
   }
 
+  /** Whether any former member may still dial. */
+  get isAwaiting(): boolean {
+    return this.#records.some((former) => this.#mayDial(former))
+  }
+
   isAllowed(guestKey: Buffer): boolean {
     return this.#formerOf(guestKey) !== undefined
   }
@@ -102,15 +107,20 @@ export class RejoinService {
       .finally(() => messages.close())
   }
 
-  #formerOf(guestKey: Buffer): FormerMember | undefined {
+  get #records(): FormerMember[] {
     const { membership, liveKeyring } = this.#options
-    if (liveKeyring.current.operations.lineageSeed === undefined) return undefined
-    const former = membership.former.find(({ member }) => this.#guestKeyOf(member).equals(guestKey))
-    if (former === undefined) return undefined
-    const { key, name } = former.member
+    return liveKeyring.current.operations.lineageSeed === undefined ? [] : membership.former
+  }
+
+  #formerOf(guestKey: Buffer): FormerMember | undefined {
+    return this.#records.find((former) => this.#guestKeyOf(former.member).equals(guestKey) && this.#mayDial(former))
+  }
+
+  #mayDial({ member: { key, name }, hasReturned }: FormerMember): boolean {
+    const { membership } = this.#options
     // A node that was admitted and has not announced itself may have lost the response.
     const isUnfinished = membership.node(key) !== undefined && membership.revisionOf(stateKeys.addressesOf(key)) === 0
-    return isUnfinished || membership.awaitedNamed(name)?.key === key ? former : undefined
+    return isUnfinished || (!hasReturned && membership.awaitedNamed(name)?.key === key)
   }
 
   #guestKeyOf(member: Member): Buffer {

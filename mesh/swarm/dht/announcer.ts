@@ -106,6 +106,12 @@ export class Announcer {
   /** HyperDHT calls this whenever any interface changes, a pod's included. `SwarmNode` reports the relevant changes. */
   refresh(): void {}
 
+  /** The records of a topic that is left out expire. */
+  setTopics(topics: readonly Buffer[]): void {
+    this.#closest.setTopics(topics)
+    if (this.#timer !== undefined) this.#closest.search()
+  }
+
   /** Writes what is missing or outdated at every node in use. */
   renew(): void {
     for (const entry of this.#entries.values()) this.#visit(entry)
@@ -144,7 +150,7 @@ export class Announcer {
     this.#entries = place({ publicKey, rendezvous, closest, topics, isLarge, isPublic: !this.#node.firewalled })
     for (const [name, entry] of this.#entries) {
       const old = before.get(name)
-      if (old?.isHome === entry.isHome && old.topics.length === entry.topics.length) this.#entries.set(name, old)
+      if (old?.isHome === entry.isHome && Bun.deepEquals(old.topics, entry.topics)) this.#entries.set(name, old)
       else this.#visit(entry)
     }
     for (const { address, isHome } of before.values()) {

@@ -13,7 +13,7 @@ const afterLoss = { firstMs: 5000, maxMs: 3600_000, factor: 3 }
 
 /** The DHT nodes closest to this node's key and to its topics. The searches also keep the routing table filled. */
 export class ClosestNodes {
-  readonly topics: Map<Buffer, Address[]>
+  topics = new Map<Buffer, Address[]>()
   readonly #node: DhtNode
   readonly #target: Buffer
   readonly #changed: () => void
@@ -30,7 +30,7 @@ export class ClosestNodes {
   constructor(node: DhtNode, target: Buffer, topics: readonly Buffer[], changed: () => void) {
     this.#node = node
     this.#target = target
-    this.topics = new Map(topics.map((topic) => [topic, []]))
+    this.setTopics(topics)
     this.#changed = changed
     node.once('close', () => clearTimeout(this.#timer))
   }
@@ -43,6 +43,11 @@ export class ClosestNodes {
   /** A search does not visit every node. */
   get isLarge(): boolean {
     return this.#found.length >= searchWidth
+  }
+
+  /** A new topic has no nodes until the next search. */
+  setTopics(topics: readonly Buffer[]): void {
+    this.topics = new Map(topics.map((topic) => [topic, this.topics.get(topic) ?? []]))
   }
 
   /** Searches at once, or again after the search that is under way. */
@@ -86,8 +91,10 @@ export class ClosestNodes {
       this.#node.clearTable()
       if (await this.#node.bootstrapping?.first()) found = await this.#find(this.#target)
     }
-    for (const topic of this.topics.keys()) {
-      this.topics.set(topic, found.length >= searchWidth ? await this.#find(topic) : found)
+    // `setTopics` may replace the map meanwhile.
+    const { topics } = this
+    for (const topic of topics.keys()) {
+      topics.set(topic, found.length >= searchWidth ? await this.#find(topic) : found)
     }
     if (this.#node.destroyed) return
     this.#found = found

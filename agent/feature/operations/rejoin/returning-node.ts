@@ -8,7 +8,7 @@ import { type JoinToken, parseToken, TokenError } from '../../../../mesh/identit
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { dhtOf, parseDht } from '../../../../mesh/swarm/dht-choice.ts'
 import { hostOf, isGlobal } from '../../../../mesh/swarm/endpoint.ts'
-import { SwarmJoinDialler } from '../../../../mesh/swarm/join-dialler.ts'
+import { joinTopic, rejoinTopic, SwarmJoinDialler } from '../../../../mesh/swarm/join-dialler.ts'
 import { WebSocketJoinDialler } from '../../../../mesh/websocket/join-dialler.ts'
 import type { ClusterSettings, NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { MemberOptions } from '../../../cluster/flags.ts'
@@ -118,19 +118,20 @@ export class ReturningNode {
     const endpoints = { members: addresses.filter((endpoint) => !mesh.isInside(hostOf(endpoint))), rendezvous: [] }
     const keys = rejoinKeyPair(clusterKey, mesh.links.self)
     // A restored node at the address of a former public node is a rendezvous again.
-    const diallers = this.#diallers(endpoints.members.filter((endpoint) => isGlobal(hostOf(endpoint))))
+    const publicMembers = endpoints.members.filter((endpoint) => isGlobal(hostOf(endpoint)))
+    const diallers = this.#diallers(rejoinTopic, publicMembers)
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(dialTimeoutMs)])
     const stream = await dialMember({ clusterKey, secret: '', endpoints }, keys, diallers, signal)
     return await requestRejoin(stream, nodeKey, () => this.#role.describe())
   }
 
   /** Every path by which this node has found its cluster before, and through these further rendezvous. */
-  #diallers(more: readonly string[], dhtOfToken?: string): JoinDialler[] {
+  #diallers(topicOf: typeof joinTopic, more: readonly string[], dhtOfToken?: string): JoinDialler[] {
     const { mesh, log } = this.#node
     const { rendezvous: own } = mesh.meshOptions
     const rendezvous = [...new Set([...more, ...own, ...mesh.remembered.rendezvous, ...mesh.swarm.rendezvous])]
     const dht = this.#node.options.mesh.dht ?? parseDht(dhtOfToken) ?? dhtOf(mesh.finding)
-    const swarm = new SwarmJoinDialler({ dht, more: () => mesh.neighbours, log })
+    const swarm = new SwarmJoinDialler({ dht, more: () => mesh.neighbours, topicOf, log })
     const through = (rendezvous: string[]): JoinDialler => ({
       dial: (token, keys, signal) => swarm.dial({ ...token, endpoints: { members: [], rendezvous } }, keys, signal),
     })
@@ -162,7 +163,7 @@ export class ReturningNode {
         nodeKey,
         name: assignment.nodeName,
         replace: false,
-        diallers: this.#diallers(token.endpoints.rendezvous, token.dht),
+        diallers: this.#diallers(joinTopic, token.endpoints.rendezvous, token.dht),
         log,
         signal: AbortSignal.any([this.#signal, AbortSignal.timeout(tokenTimeoutMs)]),
         retrying: (message) => {

@@ -6,6 +6,7 @@ import { keySets, lockoutCount } from '../../../../mesh/identity/keys/key-sets.t
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { missingKeysReason, type OwnCluster } from '../../../../mesh/identity/rejoin/rejoin.ts'
+import { rejoinTopic } from '../../../../mesh/swarm/join-dialler.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
@@ -41,8 +42,13 @@ export async function start(node: Needs): Promise<Started> {
   void node.mesh.consensus.pair.overruled.then(() => giveUpLog(node)).catch(node.ended)
   const kept = await keptSnapshot(directory)
   const isKept = () => kept !== undefined && Date.now() - kept.savedMs < keptWarningMs && existsSync(kept.file)
+  const stopAnnouncing = announceWhileAwaiting(node)
   return {
     ...started,
+    stop() {
+      stopAnnouncing()
+      return started.stop()
+    },
     admin: [...started.admin, ...invitationHandlers(sources)],
     warnings: () => [
       ...awaitedWarnings(sources),
@@ -50,6 +56,14 @@ export async function start(node: Needs): Promise<Started> {
       ...(isKept() ? [newerStateKept(kept!.file)] : []),
     ],
   }
+}
+
+/** Under the join topic, each node of a cluster that has lost its quorum would find and dial all the others. */
+function announceWhileAwaiting({ mesh, cluster, liveKeyring }: Needs): () => void {
+  const topic = rejoinTopic(clusterKeyPair(liveKeyring.current).publicKey.toString('hex'))
+  const announce = () => mesh.swarm.setExtraTopics(mesh.rejoins?.isAwaiting ? [topic] : [])
+  announce()
+  return cluster.membership.onChange(announce)
 }
 
 /** Both servers of a pair continued alone. This one saves its state, and comes back as a node without a log. */
