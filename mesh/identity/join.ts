@@ -11,6 +11,7 @@ import {
   JoinMessages,
   type JoinResponse,
   type MemberProof,
+  NoResponse,
   signConnection,
 } from './join-protocol.ts'
 import type { NodeKey } from './node-key.ts'
@@ -112,7 +113,9 @@ async function converse(stream: NoiseSecretStream, { token, nodeKey, name, repla
   const messages = new JoinMessages(stream)
   try {
     const { handshakeHash } = stream
-    const { proof = '', laterProofs = [] } = await messages.receive<MemberProof>().catch(() => {
+    const { proof = '', laterProofs = [] } = await messages.receive<MemberProof>().catch((error) => {
+      // A member that does not know the token closes the connection. A silent one is only busy.
+      if (error instanceof NoResponse) throw error
       throw new TokenNotKnown(
         'a member responded but does not know the token (it is invalid, or expired more than a week ago): create a new token with skein token add on a member',
       )

@@ -82,7 +82,11 @@ export class JoinService {
       signConnection('cluster', handshakeHash, joinKeyPair(set).secretKey),
     )
     messages.send({ format: 1, proof: proof!, laterProofs })
-    const request = await messages.receive<JoinRequest>(firstWordMs)
+    const request = await messages.receive<JoinRequest>(firstWordMs).catch((error) => {
+      // A node dials several members, and closes all connections but the first.
+      if (!stream.destroyed) throw error
+    })
+    if (request === undefined) return
     const { nodeKey = '', signature = '', name = '', replace = false } = request
     if (!isSignedConnection('node', handshakeHash, signature, nodeKey)) throw new Error('it did not prove its key')
     const token = stream.remotePublicKey.toString('hex')
