@@ -75,11 +75,13 @@ class LinkTunnels implements ListedTunnels {
       reset: (reason) => (isOpen ? tunnel.wasReset(reason) : reject(decodeRefusal(reason))),
     })
     const tunnel = new TunnelStream(stream)
+    // With a negative delay, Bun writes a warning that is not JSON into the log.
+    const leftMs = Math.max(0, endMs - performance.now())
     const timer = setTimeout(() => {
       const late = `${this.#nameOf(peer)} did not accept a tunnel for ${request.purpose} in ${deadlineMs} ms`
       stream.reset(late)
       reject(new Error(late))
-    }, endMs - performance.now())
+    }, leftMs)
     try {
       await promise
       isOpen = true
