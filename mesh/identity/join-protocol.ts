@@ -72,9 +72,6 @@ function signed(role: string, handshakeHash: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`skein join ${role} `), handshakeHash])
 }
 
-/** The connection is open, but a message did not arrive in time. */
-export class NoResponse extends Error {}
-
 /** The messages of one join connection, read one at a time. */
 export class JoinMessages {
   readonly #stream: NoiseSecretStream
@@ -99,7 +96,7 @@ export class JoinMessages {
       await new Promise<void>((resolve) => {
         this.#wake = resolve
         const timer = setTimeout(() => {
-          this.#ended(new NoResponse('the other end does not respond'))
+          this.#ended(new Error('the other end does not respond'))
         }, withinMs)
         this.#stream.once('close', () => clearTimeout(timer))
       })

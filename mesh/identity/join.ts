@@ -11,7 +11,6 @@ import {
   JoinMessages,
   type JoinResponse,
   type MemberProof,
-  NoResponse,
   signConnection,
 } from './join-protocol.ts'
 import type { NodeKey } from './node-key.ts'
@@ -21,7 +20,7 @@ import { type JoinToken, tokenKeyPair } from './token.ts'
 export interface JoinDialler {
   /**
    * Connects to any member with the token's key pair. Rejects with one sentence when none is reached; TokenNotKnown when
-   * all who answer are of another cluster. The member's end is proved afterwards, over the connection.
+   * all who answer are of another cluster or refuse the key. The member's end is proved afterwards, over the connection.
    */
   dial(token: JoinToken, keys: ReturnType<typeof tokenKeyPair>, signal: AbortSignal): Promise<NoiseSecretStream>
 }
@@ -113,13 +112,7 @@ async function converse(stream: NoiseSecretStream, { token, nodeKey, name, repla
   const messages = new JoinMessages(stream)
   try {
     const { handshakeHash } = stream
-    const { proof = '', laterProofs = [] } = await messages.receive<MemberProof>().catch((error) => {
-      // A member that does not know the token closes the connection. A silent one is only busy.
-      if (error instanceof NoResponse) throw error
-      throw new TokenNotKnown(
-        'a member responded but does not know the token (it is invalid, or expired more than a week ago): create a new token with skein token add on a member',
-      )
-    })
+    const { proof = '', laterProofs = [] } = await messages.receive<MemberProof>()
     const expected = token.joinKey ?? token.clusterKey
     if (![proof, ...laterProofs].some((each) => isSignedConnection('cluster', handshakeHash, each, expected))) {
       throw new Error('the responding node is not in the cluster that issued the token')

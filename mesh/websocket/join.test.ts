@@ -173,6 +173,28 @@ describe('who does not get in is told why, and changes nothing', () => {
     expect(names()).toEqual([])
   })
 
+  test('a nearer node that does not know the token does not hide the member that does', async () => {
+    const refused = Promise.withResolvers<void>()
+    const nobody = { isAllowed: () => false, accept: () => {} }
+    const neighbour = new WebSocketListener({
+      ...nobody,
+      host: '127.0.0.1',
+      port: 0,
+      keyPair: keyPair(),
+      guests: { ...nobody, keyPair: clusterKeyPair(keyring) },
+      log: silentLogger,
+    })
+    const dialler = new WebSocketJoinDialler()
+    const endpoints = { members: [`127.0.0.1:${neighbour.port}`], rendezvous: [] }
+    const near = { dial: (token, ...rest) => dialler.dial({ ...token, endpoints }, ...rest).finally(refused.resolve) }
+    const far = { dial: (...given) => refused.promise.then(() => dialler.dial(...given)) }
+    const warnings = []
+    const log = { ...silentLogger, warn: (text) => warnings.push(text) }
+    const outcome = await refusal(join(await member.token(), 'node-2', 2, { diallers: [near, far], log }))
+    await neighbour.close()
+    expect([outcome, warnings]).toEqual(['joined', []])
+  })
+
   test('of another cluster than that of who answers', async () => {
     const token = parseToken(await member.token())
     const foreign = formatToken({ ...token, clusterKey: publicKey(9) })
