@@ -9,6 +9,7 @@ import type { Membership } from '../../mesh/identity/membership.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import { lineageOf } from '../../mesh/identity/rejoin/invitation.ts'
+import type { RejoinService } from '../../mesh/identity/rejoin/serve-rejoins.ts'
 import type { JoinService } from '../../mesh/identity/serve-joins.ts'
 import { closeQuietly } from '../../mesh/link/first-to-open.ts'
 import type { PeerKey } from '../../mesh/link/links.ts'
@@ -32,7 +33,7 @@ export class Mesh extends NodeMesh {
   /** The members, and the services that admit new and former nodes. All are set once the store is open. */
   membership: Membership | undefined
   joins: JoinService | undefined
-  rejoins: GuestService | undefined
+  rejoins: RejoinService | undefined
   /** Serves the clients of `skein connect`. */
   userGuests: GuestService | undefined
   /** On the leader: the edge nodes that have just failed a probe. */

@@ -1,9 +1,9 @@
 import { expect, jest, test } from 'bun:test'
 import { PassThrough } from 'node:stream'
 import { silentLogger } from '../logger/logger.ts'
-import { joinCluster } from './join.ts'
+import { type JoinDialler, joinCluster } from './join.ts'
 
-function firstReason(dial): Promise<unknown> {
+function firstReason(dial: JoinDialler['dial']): Promise<unknown> {
   const ending = new AbortController()
   const joining = joinCluster({
     token: { clusterKey: '01'.repeat(32), secret: '02'.repeat(32), endpoints: { members: [], rendezvous: [] } },
@@ -27,7 +27,7 @@ test('a member that is too busy to respond does not make the token invalid', asy
   const silent = new PassThrough()
   const isRead = new Promise((resolve) => silent.once('resume', resolve))
   jest.useFakeTimers()
-  const reason = firstReason(async () => silent)
+  const reason = firstReason(async () => silent as never)
   await isRead
   jest.advanceTimersByTime(15_000)
   jest.useRealTimers()

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
+import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import HyperDHT from 'hyperdht'
 import { until } from '../../test/lab/until.ts'
 import { systemClock } from '../clock/clock.ts'
@@ -157,9 +158,9 @@ test('a node with a token finds a member by the topic of the cluster, and is han
 test('a search for a restored cluster dials only the members that await a node', async () => {
   const meeting = await rendezvous()
   const token = newToken('ab'.repeat(32), { members: [], rendezvous: [meeting] })
-  const guests = { isAllowed: () => true, accept: (stream) => stream.on('error', () => {}) }
+  const guests = { isAllowed: () => true, accept: (stream: NoiseSecretStream) => stream.on('error', () => {}) }
   const member = await node([meeting], { topics: [joinTopic(token.clusterKey)], guests })
-  const finds = (topicOf) =>
+  const finds = (topicOf: typeof joinTopic) =>
     new SwarmJoinDialler({ dht: 'none', host: '127.0.0.1', topicOf, log: silentLogger })
       .dial(token, tokenKeyPair(token), AbortSignal.timeout(20_000))
       .then(

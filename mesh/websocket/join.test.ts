@@ -3,7 +3,7 @@ import { keyPair } from 'hypercore-crypto'
 import { systemClock } from '../clock/clock.ts'
 import { removeMember } from '../identity/admission.ts'
 import { clusterKeyPair, joinKeyPair } from '../identity/cluster-key.ts'
-import { JoinRefused, joinCluster } from '../identity/join.ts'
+import { type JoinDialler, JoinRefused, joinCluster } from '../identity/join.ts'
 import { createKeyring, type Keyring } from '../identity/keyring.ts'
 import { LiveKeyring } from '../identity/keys/live-keyring.ts'
 import { encodeRecord, stateKeys } from '../identity/member.ts'
@@ -100,7 +100,7 @@ function join(
   text: string,
   name: string,
   seed: number,
-  more: { replace?: boolean; signal?: AbortSignal; diallers?: WebSocketJoinDialler[]; log?: Logger } = {},
+  more: { replace?: boolean; signal?: AbortSignal; diallers?: JoinDialler[]; log?: Logger } = {},
 ) {
   return joinCluster({
     token: parseToken(text),
@@ -186,10 +186,12 @@ describe('who does not get in is told why, and changes nothing', () => {
     })
     const dialler = new WebSocketJoinDialler()
     const endpoints = { members: [`127.0.0.1:${neighbour.port}`], rendezvous: [] }
-    const near = { dial: (token, ...rest) => dialler.dial({ ...token, endpoints }, ...rest).finally(refused.resolve) }
-    const far = { dial: (...given) => refused.promise.then(() => dialler.dial(...given)) }
-    const warnings = []
-    const log = { ...silentLogger, warn: (text) => warnings.push(text) }
+    const near: JoinDialler = {
+      dial: (token, ...rest) => dialler.dial({ ...token, endpoints }, ...rest).finally(refused.resolve),
+    }
+    const far: JoinDialler = { dial: (...given) => refused.promise.then(() => dialler.dial(...given)) }
+    const warnings: string[] = []
+    const log = { ...silentLogger, warn: (text: string) => void warnings.push(text) }
     const outcome = await refusal(join(await member.token(), 'node-2', 2, { diallers: [near, far], log }))
     await neighbour.close()
     expect([outcome, warnings]).toEqual(['joined', []])
