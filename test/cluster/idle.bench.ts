@@ -11,7 +11,7 @@
  *   --failovers 5     how often the scenes cut the leader's power
  *   --lease           also measure while an operator renews a Lease every 2 s
  *   --scenes          also time a DaemonSet, the loss of the leader and a power cut of all servers
- *   --favour-voters   give the voters a larger share of the CPU for the DaemonSet and the failovers
+ *   --favour-voters   give the voters and the rendezvous a larger share of the CPU
  *   --detail          the largest flows, and wake-ups by thread
  *   --before FILE     also measure this executable, and print ratios
  *   --executable FILE measure this executable instead of dist/skein
@@ -142,7 +142,11 @@ async function measure(nodes: number, executable: string | undefined): Promise<M
   try {
     console.log(`${nodes} nodes in ${cluster.sites.length} sites, ${executable ?? 'dist/skein'}`)
     let joined = 1
-    const progress = () => ++joined % 10 === 0 && console.log(`  ${joined} nodes have joined`)
+    const progress = async () => {
+      if (++joined % 10 > 0) return
+      console.log(`  ${joined} nodes have joined`)
+      if (values['favour-voters']) await cluster.favourVoters()
+    }
     console.log(`  all have joined after ${rounded(await secondsOf(() => cluster.start(progress)))} s`)
     if (layout.podsPerNode > 0)
       await timeLoad(cluster, 'the pods are ready', () => runIdlePods(cluster, layout.podsPerNode))

@@ -124,6 +124,10 @@ export class Lab {
     this.#serveRendezvous(name, host, `${address}:${port}`, [], executable)
   }
 
+  get rendezvousPids(): number[] {
+    return [...this.#rendezvous.values()].map(({ child }) => child.pid)
+  }
+
   /** The same with IPv6 too. */
   async dualStackRendezvous(name: string, number: number, port: number): Promise<void> {
     const segment = await this.segment()

@@ -89,7 +89,7 @@ export class SiteCluster {
   }
 
   /** Starts the first server and joins the others, a few at a time. Only the first server gets a kubeconfig. */
-  async start(joined?: (server: Server) => void): Promise<void> {
+  async start(joined?: (server: Server) => unknown): Promise<void> {
     const [first, ...waiting] = this.servers as [Server, ...Server[]]
     await first.up(this.#options.acceptsOldNodes ? ['--disable-secrets-encryption'] : [])
     if (this.#options.voters) await first.ask('node', 'voters', '1')
@@ -100,7 +100,7 @@ export class SiteCluster {
         if (!server.disk) await output(['cp', '-al', join(first.dataDirectory, 'payload'), server.dataDirectory])
         await server.start(['--join', token])
         await this.untilReady([server])
-        joined?.(server)
+        await joined?.(server)
       }
     }
     const results = await Promise.allSettled(Array.from({ length: concurrentStarts }, joinNext))
@@ -113,13 +113,13 @@ export class SiteCluster {
   }
 
   /**
-   * Gives the voters nine times the CPU share of other agents, until they restart. The leader works for all nodes, and an
-   * equal share of two cores among fifty agents is far less than any real server has.
+   * Gives the voters and the rendezvous nine times the CPU share of other agents, until they restart. They work for all
+   * nodes, and an equal share of two cores among fifty agents is far less than any real server has.
    */
   async favourVoters(): Promise<void> {
     const { voters } = await this.leadership()
-    for (const { name, pid } of this.servers)
-      if (voters.includes(name)) await writeFile(`/proc/${pid}/autogroup`, '-20')
+    const pids = this.servers.filter(({ name }) => voters.includes(name)).map(({ pid }) => pid)
+    for (const pid of [...pids, ...this.lab.rendezvousPids]) await writeFile(`/proc/${pid}/autogroup`, '-20')
   }
 
   async untilReady(servers = this.servers): Promise<void> {
