@@ -63,7 +63,8 @@ async function podsReachEachOther(): Promise<void> {
 async function boot(kernelParameters = ''): Promise<void> {
   // Compiling Debian's AppArmor profiles for desktop programs takes minutes in emulation, and firewalld's start may too.
   const emulated = 'systemd.mask=apparmor.service systemd.default_timeout_start_sec=900'
-  await machine.boot(bootMs, `${emulated} ${kernelParameters}`)
+  // A server's network manager pulls in this target, which starts Skein after firewalld. Side by side, firewalld would time out.
+  await machine.boot(bootMs, `${emulated} systemd.wants=network.target ${kernelParameters}`)
   await machine.output('systemctl is-active firewalld')
   await machine.until('fail2ban-client set sshd banip 192.0.2.1 && nft list ruleset', /set addr-set-sshd/)
 }
@@ -74,7 +75,7 @@ beforeAll(async () => {
     '/usr/local/bin/kubectl': Bun.which('kubectl')!,
     '/var/lib/skein/images/busybox.tar': makeImages(['busybox'])[0]!,
   }
-  machine = await Machine.create({ name: 'debian-13', system: 'trixie', files, init: 'systemd' })
+  machine = await Machine.create({ name: 'debian-13', system: 'trixie', files, init: 'systemd', processors: 1 })
   await boot('cgroup_disable=memory')
   expect(await machine.output('nft list table inet firewalld')).toContain('flags owner')
 })

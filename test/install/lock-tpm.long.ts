@@ -27,6 +27,8 @@ async function bootWith(chip: string): Promise<void> {
   rmSync(socket, { force: true })
   mkdirSync(join(folder, chip), { recursive: true })
   tpm = Bun.spawn([
+    'setpriv',
+    '--pdeathsig=KILL',
     'swtpm',
     'socket',
     '--tpm2',

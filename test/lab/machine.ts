@@ -238,11 +238,13 @@ export class Machine {
   /** Runs a script again until it succeeds and prints what is wanted; gives that. Throws with the last answer. */
   async until(script: string, wanted: RegExp, timeoutMs = 900_000): Promise<string> {
     for (const endMs = performance.now() + timeoutMs; ; ) {
+      const startMs = performance.now()
       const { exitCode, stdout } = await this.run(script)
       if (exitCode === 0 && wanted.test(stdout)) return stdout.replace(/\n$/, '')
       if (performance.now() > endMs)
         throw new Error(`not ${wanted} in time: ${script}\nexit code ${exitCode}\n${stdout}`)
-      await Bun.sleep(500)
+      // An emulated kubectl takes seconds. Without a pause, it would take the CPU from the work that the test waits for.
+      await Bun.sleep(Math.min(10_000, 500 + performance.now() - startMs))
     }
   }
 
