@@ -1,8 +1,10 @@
-import { expect, test } from 'bun:test'
+import { test } from 'bun:test'
 import { fuzz } from './fuzz.ts'
 
-test('random work on the store and on a plain map gives the same, 200 seeds', async () => {
-  const seeds = Array.from({ length: 200 }, (_, seed) => seed + 1000)
-  for (const seed of seeds) await fuzz(seed, 400)
-  expect(seeds.length).toBe(200)
-}, 1_800_000)
+const seeds = Array.from({ length: Number(process.env.SEEDS ?? 200) }, (_, index) => 1000 + index)
+
+test.each(seeds)(
+  'the store agrees with a plain map under random operations, seed %d',
+  (seed) => fuzz(seed, 400),
+  300_000,
+)
