@@ -44,9 +44,11 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
     await office.ask('node', 'voters', '1')
     await office.kubectl(['create', 'namespace', 'retail'])
     await office.kubectl(['label', 'namespace', 'retail', 'skein.local/autonomy=site'])
-    for (const server of [shop, stolen, older]) await server.up(['--join', await office.token()])
+    for (const server of [shop, stolen]) await server.up(['--join', await office.token()])
     await till.start(['--join', await office.token('--edge')])
     await till.ready()
+    // Afterwards, because an uplink of 0.3.0 would not give the edge node the key that verifies invitations.
+    await older.up(['--join', await office.token()])
     await office.ask('snapshot', 'save', snapshot())
 
     await stolen.end('SIGKILL')
@@ -71,7 +73,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
   test(
     'awaits its members, and refuses the node that was removed after the snapshot',
     async () => {
-      expect(await awaited()).toEqual(['shop', 'stolen', 'older', 'till'])
+      expect(await awaited()).toEqual(['shop', 'stolen', 'till', 'older'])
       await stolen.start()
       await warns(office, 'shop is awaited since the restore or recovery: it asks to rejoin, and has a newer state')
       await warns(stolen, 'rejoin-pending')
