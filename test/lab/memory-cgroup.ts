@@ -20,8 +20,18 @@ export class MemoryCgroup {
     return Number(/^oom_kill (\d+)/m.exec(events)![1])
   }
 
-  /** Its processes must have ended. */
+  /** Processes that still run return to the test's own cgroup. */
   remove(): void {
+    const own = (isUnified ? /^0::(.*)/m : /^\d+:memory:(.*)/m).exec(readFileSync('/proc/self/cgroup', 'utf8'))![1]!
+    const next = () => readFileSync(this.processesFile, 'utf8').split('\n', 1)[0]
+    for (let pid = next(); pid; pid = next()) {
+      try {
+        writeFileSync(join(this.#path, '..', own, 'cgroup.procs'), pid)
+      } catch (error) {
+        // It may have ended meanwhile.
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+      }
+    }
     rmdirSync(this.#path)
   }
 }

@@ -34,8 +34,10 @@ export const budgets: Record<string, number | Budget[]> = {
   'agent/feature/data/volumes/test/simulator/simulator': 20,
   'mesh/branch/test/simulation': 20,
   'mesh/site-log/test/simulation': 20,
+  'mesh/hypercore-store/test/fuzz': scaled(10, { SEEDS: '50' }),
   'mesh/hypercore-store/test/power-cut': 20,
   'mesh/raft/test/simulator/simulator': 20,
+  'test/clients/clients': 30,
   'test/cluster/cgroup-v2': 45,
   'test/cluster/churn': scaled(20, { SKEIN_CHURN_PODS: '500' }),
   'test/cluster/hardware': 45,
@@ -58,8 +60,8 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/kubectl-scripts': 45,
   'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   [kubernetesBuild]: 45,
-  // One seed for each topology. Together, their first six rounds have every step and feature.
-  'test/drill/drill': ['41', '82', '19', '58', '1007', '1375', '1167', '1183'].map((seed) => ({
+  // One seed for each topology. Together, their first six rounds have every step and feature (test/drill/seeds.test.ts).
+  'test/drill/drill': ['41', '82', '19', '58', '1037', '1375', '1167', '1183'].map((seed) => ({
     minutes: 45,
     variant: seed,
     environment: { SKEIN_SEED: seed },
@@ -76,6 +78,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/install/lock-tpm': 45,
   'test/install/network-managers': 45,
   'test/install/reboot': 45,
+  'test/install/upgrade': 15,
   'test/monitoring/scaling': 45,
   'test/monitoring/upstream': 45,
   'test/operators/cert-manager': 20,
@@ -84,6 +87,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/operators/import': 20,
   'test/operators/import-charts': 20,
   'test/operators/prometheus': 20,
+  'test/operators/sites': 15,
   'test/operators/velero': 20,
   'test/outside/recovery': 20,
   'test/stock/stock': 45,
