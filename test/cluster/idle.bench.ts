@@ -131,7 +131,7 @@ async function playScenes(cluster: SiteCluster, { leader }: Measurement): Promis
   }
   if (values['favour-voters']) await cluster.favourVoters()
   await timeLoad(cluster, 'a DaemonSet is ready', () => runDaemonSet(cluster))
-  const { nodesSeconds, podsSeconds } = await loseAllPower(cluster)
+  const { nodesSeconds, podsSeconds } = await loseAllPower(cluster, values['favour-voters'])
   console.log(
     `  all lose power: nodes are ready after ${rounded(nodesSeconds)} s, pods after ${rounded(podsSeconds)} s`,
   )

@@ -81,11 +81,21 @@ export async function loseLeader(
 }
 
 /** Cuts the power of all servers. Returns the seconds from power-on until the nodes and the DaemonSet's pods are ready. */
-export async function loseAllPower(cluster: SiteCluster): Promise<{ nodesSeconds: number; podsSeconds: number }> {
+export async function loseAllPower(
+  cluster: SiteCluster,
+  favoursVoters = false,
+): Promise<{ nodesSeconds: number; podsSeconds: number }> {
   const old = new Set(await cluster.eventually('the pods are listed', () => readyContainers(cluster, 'daemon')))
+  const { voters } = await cluster.leadership()
   await cluster.powerOffAll()
   const nodesSeconds = await secondsOf(async () => {
     for (const server of cluster.servers) await server.start()
+    if (favoursVoters) {
+      // An agent sets its own priority when it starts, before it serves its status.
+      for (const server of cluster.servers.filter(({ name }) => voters.includes(name)))
+        await cluster.eventually(`${server.name} has started`, () => server.status())
+      await cluster.favourVoters(voters)
+    }
     await cluster.untilReady()
   })
   const areRestarted = async () =>

@@ -116,8 +116,8 @@ export class SiteCluster {
    * Gives the voters and the rendezvous nine times the CPU share of other agents, until they restart. They work for all
    * nodes, and an equal share of two cores among fifty agents is far less than any real server has.
    */
-  async favourVoters(): Promise<void> {
-    const { voters } = await this.leadership()
+  async favourVoters(known?: string[]): Promise<void> {
+    const voters = known ?? (await this.leadership()).voters
     const pids = this.servers.filter(({ name }) => voters.includes(name)).map(({ pid }) => pid)
     for (const pid of [...pids, ...this.lab.rendezvousPids]) await writeFile(`/proc/${pid}/autogroup`, '-20')
   }
