@@ -1,4 +1,3 @@
-import { networkInterfaces } from 'node:os'
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { Address } from 'hyperdht'
 import { Ipv6Aliases, isAlias } from '../udx/ipv6-aliases.ts'
@@ -11,6 +10,7 @@ import { formatEndpoint, isGlobal, resolveEndpoints } from './endpoint.ts'
 import { Ipv6Rendezvous } from './ipv6/ipv6-rendezvous.ts'
 import { publicEndpoints } from './ipv6/public-endpoints.ts'
 import { type OpenNode, openNode } from './open-node.ts'
+import { isOwnSocket } from './own-socket.ts'
 import { probe } from './reachability.ts'
 import { RelayDirectory } from './relay-directory.ts'
 import { hasRoute, routeSource } from './route-source.ts'
@@ -367,12 +367,6 @@ export class SwarmNode {
       await Bun.sleep(reopenPauseMs)
     }
   }
-}
-
-/** Who sends there reaches the socket on `port` of this machine: at home everybody has the same addresses. */
-export function isOwnSocket({ host, port }: Address, ownPort: number): boolean {
-  if (port !== ownPort) return false
-  return Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === host))
 }
 
 async function closeNode({ node, relays, rendezvous }: Opened): Promise<void> {

@@ -9,7 +9,7 @@ import { endpointsOf } from '../dht/bootstrap-nodes.ts'
 import type { Dht } from '../dht-choice.ts'
 import { type Endpoint, formatEndpoint, isGlobal, isGlobalIpv6, resolveEndpoints, resolveIpv6 } from '../endpoint.ts'
 import { openNode } from '../open-node.ts'
-import { isOwnSocket } from '../swarm-node.ts'
+import { isOwnSocket } from '../own-socket.ts'
 import { type Contact, type DhtObservations, natOf, type Observations, type Sighting } from './facts.ts'
 import { observeHost } from './host-observations.ts'
 
