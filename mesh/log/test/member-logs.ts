@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { Duplex } from 'streamx'
 import { systemClock } from '../../clock/clock.ts'
 import { silentLogger } from '../../logger/logger.ts'
+import { StoreError } from '../../store/store.ts'
 import type { CommittedBlock } from '../committed-log.ts'
 import { MemberLog } from '../member-log.ts'
 import { Operations } from '../operations/operations.ts'
@@ -123,10 +124,20 @@ export class TestLogs {
 
   /** Waits until a node has delivered what was committed anywhere. */
   async caughtUp(id: string): Promise<string[]> {
-    const index = await this.logs.get(id)!.readIndex()
+    const index = await this.#readIndex(id)
     const blocks = this.delivered.get(id)!
     while ((blocks.at(-1)?.index ?? -1) + 1 < index) await Bun.sleep(2)
     return texts(blocks)
+  }
+
+  /** A read has a deadline of seconds, which a busy machine can miss. */
+  async #readIndex(id: string, attempts = 5): Promise<number> {
+    try {
+      return await this.logs.get(id)!.readIndex()
+    } catch (error) {
+      if (attempts === 1 || !(error instanceof StoreError && error.code === 'NoQuorum')) throw error
+      return this.#readIndex(id, attempts - 1)
+    }
   }
 
   #feedStream(id: string, from: number, avoid: readonly string[]): { peer: string; stream: Duplex } {
