@@ -1,3 +1,5 @@
+// The steps import the lab.
+import '../lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { type Budget, budgets } from '../../scripts/testing/release/budgets.ts'
 import { loadSteps } from './contracts.ts'
