@@ -43,6 +43,12 @@ export class Election {
     else if (state.now >= (this.#turnAt ?? Number.POSITIVE_INFINITY)) this.#askForPreVotes()
   }
 
+  /** Without a leader, there is nobody whom a stall could make look silent, so the election timeout runs on. */
+  stalled(ticks: number): void {
+    const { state } = this.#components
+    if (state.leader === null && state.role !== 'candidate') state.timerAt -= ticks - 1
+  }
+
   /**
    * The leader failed its probe or resigned. The other voters find that out at about the same time, so the first round of
    * pre-votes avoids a split vote: voters take turns in the order of their ids, and yield to a better candidate.

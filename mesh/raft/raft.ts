@@ -89,6 +89,7 @@ export class Raft {
   /** The process did not run for this long. Call it before the late tick. */
   stalled(ticks: number): void {
     this.parts.suspicion.stalled(ticks)
+    this.parts.election.stalled(ticks)
   }
 
   /** A message for this node arrived; old, doubled and reordered ones are harmless. */

@@ -14,6 +14,8 @@ export interface DeadlineTimerOptions {
 
 /** Keeps a timer from firing just before its deadline, and limits how often it can fire. */
 const marginTicks = 0.02
+/** More late ticks in a row are no stall but a slow process. It would wait forever for a tick that is on time. */
+const maxLateTicks = 10
 
 /**
  * Supplies the core with time, and sleeps until the core's next deadline. The core's time stops while the timer is more
@@ -25,6 +27,7 @@ export class DeadlineTimer {
   /** The moment up to which the core was told the time. */
   #toldMs: number
   #dueMs = Number.POSITIVE_INFINITY
+  #lateInARow = 0
   #cancel: (() => void) | undefined
 
   constructor(core: Timed, options: DeadlineTimerOptions) {
@@ -44,7 +47,8 @@ export class DeadlineTimer {
     const ticks = this.#takeTicks()
     this.stop()
     if (lateTicks > 1) this.#core.stalled(lateTicks)
-    this.#core.tick(lateTicks > 1, ticks)
+    this.#lateInARow = lateTicks > 1 ? this.#lateInARow + 1 : 0
+    this.#core.tick(lateTicks > 1 && this.#lateInARow <= maxLateTicks, ticks)
   }
 
   /** Call after the effects were taken. A deadline that has moved back costs one idle tick, which is cheaper than a new timer for each input. */

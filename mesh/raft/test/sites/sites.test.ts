@@ -168,3 +168,47 @@ test('a leader that restarts quickly does not slow down the next failover', () =
   }
   expect(Math.max(failover(), failover(), failover())).toBeLessThan(1000)
 })
+
+/** Each iteration of every voter's event loop takes this long from now on, so that all its timers are late. */
+function overloaded(seed: number, iterationMs: number): Sites {
+  const sites = new Sites({ seed, roundTripMs: 1 })
+  for (const site of [sites.leader!, ...sites.followers]) {
+    sites.setLine(site, { roundTripMs: 2 * iterationMs })
+    site.raft.setElectionTicks((20 * iterationMs) / 100)
+    const iterate = (): void => {
+      site.stall(iterationMs)
+      sites.schedule.after(iterationMs + 0.001, iterate)
+    }
+    sites.schedule.after(sites.random() * iterationMs, iterate)
+  }
+  sites.run(iterationMs)
+  return sites
+}
+
+test.each(seeds(5))('overloaded voters elect a leader after a common restart, and keep it (seed %d)', (seed) => {
+  const sites = overloaded(seed, 2000)
+  sites.run(20_000)
+  for (const site of sites.all) {
+    site.restart()
+    const { state } = site.raft.parts
+    state.timerAt = state.now
+    state.drawTimeout()
+  }
+  sites.run(240_000)
+  const { leader, term } = sites
+  expect(leader).toBeDefined()
+  sites.every(3000, () => sites.site('l1').write())
+  sites.run(600_000)
+  expect([sites.leader?.id, sites.term]).toEqual([leader!.id, term])
+})
+
+test.each(seeds(5))('overloaded voters replace a dead leader (seed %d)', (seed) => {
+  const sites = overloaded(seed, 300)
+  sites.leader!.isOff = true
+  let isWritten = false
+  sites.site('l1').write(() => {
+    isWritten = true
+  })
+  sites.run(60_000)
+  expect(isWritten).toBe(true)
+})
