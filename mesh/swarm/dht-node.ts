@@ -12,6 +12,7 @@ import HyperDHT, {
   type RequestOptions,
   type Session,
 } from 'hyperdht'
+import { receiveBacklogMs } from '../udx/datagram-socket.ts'
 import { isAlias } from '../udx/ipv6-aliases.ts'
 import type { UDXStream } from '../udx/stream.ts'
 import type { BootstrapNodes } from './dht/bootstrap-nodes.ts'
@@ -23,6 +24,10 @@ import { HandshakeLimiter } from './handshake-limiter.ts'
 
 /** Of HyperDHT's commands. */
 const peerHandshake = 0
+/** The mode, in the second byte of a handshake's value, with which a dial begins. */
+const fromClient = 0
+/** A dial passes its rendezvous about ten times, and its requests are repeated after a second. */
+const maxBacklogMs = 300
 /** Anybody's values, kept for two days: we need none, and 65,536 of them are 190 MB. */
 const putCommands = [6, 8]
 /** The link's pings cover a relay's control connection: they use the same sockets, and notice when the relay fails. */
@@ -145,11 +150,14 @@ export class DhtNode extends HyperDHT {
   }
 
   override onrequest(request: Request): boolean {
-    const { command, target, from } = request
+    const { command, target, from, value } = request
     if (putCommands.includes(command)) return false
     if (command === peerHandshake && target !== null && this.#isServer(target)) {
       // As lost: who means it asks again.
       if (!this.#limiter.tryAcquire(from.host, performance.now())) return true
+    } else if (command === peerHandshake && value?.[1] === fromClient && receiveBacklogMs() > maxBacklogMs) {
+      // An overloaded home drops new dials, so that those under way can finish.
+      return true
     }
     return super.onrequest(request)
   }

@@ -113,6 +113,7 @@ declare module 'hyperdht' {
   export interface Request {
     command: number
     target: Buffer | null
+    value: Buffer | null
     from: Address
   }
 

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { receiveBuffer, sendBuffer, tuneSocket } from './socket-options.ts'
+import { backlogMs, receiveBuffer, sendBuffer, tuneSocket } from './socket-options.ts'
 import { type Target, targetOf, UdpSender } from './udp-sender.ts'
 
 /** What a UDXSocket needs of UDP, with the traps of Bun.udpSocket (1.4.5) closed. */
@@ -21,6 +21,12 @@ interface Waiting {
   host: string
   ttl: number
 }
+
+/** The socket whose handler is running. dht-rpc knows only the IPv4 socket, also for datagrams from its IPv6 twin. */
+let receiving: DatagramSocket | undefined
+
+/** Inside the handler of a datagram: how far its socket's reader is behind. */
+export const receiveBacklogMs = (): number => (receiving === undefined ? 0 : backlogMs(receiving.fd))
 
 export class DatagramSocket {
   readonly family: 4 | 6
@@ -50,6 +56,7 @@ export class DatagramSocket {
       flags: (flags.ipv6Only ? 8 : 0) | (flags.reuseAddress ? 16 : 0),
       socket: {
         data: (_socket: BunSocket, bytes: Buffer, fromPort: number, fromHost: string) => {
+          receiving = this
           try {
             this.#receive(handler, bytes, fromPort, fromHost)
           } catch (error) {
@@ -58,6 +65,7 @@ export class DatagramSocket {
               throw error
             })
           }
+          receiving = undefined
         },
         drain: () => this.#drain(),
         // Without a handler an ICMP error is an uncaught exception.

@@ -14,12 +14,16 @@ const IPV6_ADDR_PREFERENCES = 72
 const IPV6_PREFER_SRC_PUBLIC = 2
 /** Sets "don't fragment" and ignores the kernel's idea of the path's MTU: we probe ourselves. */
 const PMTUDISC_PROBE = 3
+/** Requests of ioctl (linux/sockios.h). */
+const SIOCINQ = 0x541b
+const SIOCGSTAMP = 0x8906
 
 const bufferBytes = 1024 * 1024
 
 const libc = dlopen('libc.so.6', {
   setsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   getsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.ptr], returns: FFIType.i32 },
+  ioctl: { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 },
 }).symbols
 
 function set(fd: number, level: number, option: number, value: number): boolean {
@@ -46,6 +50,17 @@ export function tuneSocket(fd: number, family: 4 | 6): void {
   // The kernel's default holds 100 packets: a burst would be lost before we are woken.
   set(fd, SOL_SOCKET, SO_RCVBUF, bufferBytes)
   set(fd, SOL_SOCKET, SO_SNDBUF, bufferBytes)
+}
+
+/**
+ * How long ago the datagram that was read last arrived, or 0 if no other is waiting. The kernel records arrival times from
+ * the first call on.
+ */
+export function backlogMs(fd: number): number {
+  const [arrival, nextBytes] = [new BigInt64Array(2), new Int32Array(1)]
+  if (libc.ioctl(fd, SIOCGSTAMP, arrival) !== 0) return 0
+  libc.ioctl(fd, SIOCINQ, nextBytes)
+  return nextBytes[0] === 0 ? 0 : Date.now() - Number(arrival[0]! * 1000n + arrival[1]! / 1000n)
 }
 
 export const receiveBuffer = {
