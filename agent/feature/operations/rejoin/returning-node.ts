@@ -49,6 +49,8 @@ export interface ReturningRole {
 const checkMs = 10_000
 /** The pause between two searches is a tenth of the time for which nothing has changed, as between two dials of a link. */
 const maxPauseMs = { searching: 600_000, awaited: 120_000 }
+/** All members lose quorum together, and each search dials them all. This keeps the cluster to one search in two seconds. */
+const pausePerMemberMs = 2000
 const dialTimeoutMs = 30_000
 const tokenTimeoutMs = 60_000
 /** Lets the response to the command leave first. */
@@ -99,7 +101,9 @@ export class ReturningNode {
       return
     }
     const nowMs = performance.now()
-    if (this.#sinceMs === undefined) [this.#sinceMs, this.#nextSearchMs] = [nowMs, nowMs + checkMs / 2]
+    // The wait for the next check adds half of its interval, on average.
+    const turnMs = Math.max(checkMs, this.#node.mesh.membership!.members.length * pausePerMemberMs) - checkMs / 2
+    if (this.#sinceMs === undefined) [this.#sinceMs, this.#nextSearchMs] = [nowMs, nowMs + (1 - Math.random()) * turnMs]
     if (nowMs < this.#nextSearchMs || this.#isJoiningWithToken || this.#moving) return
     const outcome = await this.#search().catch(({ message }: Error) => {
       this.#node.log.debug('no restored cluster was found', { error: message })
@@ -107,7 +111,7 @@ export class ReturningNode {
     if (outcome && 'joined' in outcome) return await this.#move(outcome.joined, [])
     if (outcome && outcome.waiting !== this.#waiting) [this.#sinceMs, this.#waiting] = [nowMs, outcome.waiting]
     const limitMs = maxPauseMs[outcome ? 'awaited' : 'searching']
-    this.#nextSearchMs = nowMs + Math.min(limitMs, (nowMs - this.#sinceMs) / 10)
+    this.#nextSearchMs = nowMs + Math.min(limitMs, Math.max(turnMs, (nowMs - this.#sinceMs) / 10))
   }
 
   async #search() {
