@@ -1,13 +1,15 @@
 /**
  * One whole node beside kube-apiserver with etcd, in one run and taking turns; the last line has Skein's ratios.
  *
- *     scripts/bench api [--runs 5] [--before EXECUTABLE]
+ *     scripts/bench api [--runs 5] [--before EXECUTABLE] [--upstream DIRECTORY-WITH-KUBE-APISERVER-AND-ETCD]
  */
 import { parseArgs } from 'node:util'
 import { compare } from './comparison/comparison.ts'
 import { creates, fanOut, getsByHttp1, getsByHttp2, listOfAll, statusPatches, updates } from './comparison/loads.ts'
 
-const { values } = parseArgs({ options: { runs: { type: 'string', default: '5' }, before: { type: 'string' } } })
+const { values } = parseArgs({
+  options: { runs: { type: 'string', default: '5' }, before: { type: 'string' }, upstream: { type: 'string' } },
+})
 const runs = Number(values.runs)
 /** Both kinds of creates together make the 90 MB that are listed. */
 const createsOfRun = Math.round(13_500 / runs)
@@ -22,5 +24,5 @@ const loads = {
   'create by 256': creates(256, createsOfRun),
   'LIST of 90 MB': listOfAll,
 }
-console.log(`api: ${await compare({ servers: 1, runs, loads, before: values.before })}`)
+console.log(`api: ${await compare({ servers: 1, runs, loads, before: values.before, upstream: values.upstream })}`)
 process.exit(0)

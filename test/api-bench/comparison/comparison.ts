@@ -13,16 +13,18 @@ interface Comparison {
   loads: Record<string, Load>
   /** An executable of another build, which takes part too. */
   before?: string
+  /** A directory with `kube-apiserver` and `etcd`. By default, kube-apiserver is built with Go. */
+  upstream?: string
 }
 
 /** Puts each load on all contenders in turns, and prints medians. Gives Skein's ratios to the last of the others, as text. */
-export async function compare({ servers, runs, loads, before }: Comparison): Promise<string> {
+export async function compare({ servers, runs, loads, before, upstream }: Comparison): Promise<string> {
   if (!Bun.which('h2load') || !Bun.which('wrk')) throw new Error('this needs: apt-get install nghttp2-client wrk')
   const contenders: Contender[] = []
   try {
     contenders.push(await startSkeinNodes('skein', servers))
     if (before) contenders.push(await startSkeinNodes('before', servers, before))
-    if (Bun.which('go')) contenders.push(await startUpstreamServers(servers))
+    if (upstream || Bun.which('go')) contenders.push(await startUpstreamServers(servers, upstream))
     else console.log('Go is not installed: kube-apiserver cannot be built, and is left out')
     for (const contender of contenders) await prepare(contender)
     if (servers === 1 && availableParallelism() > 1) {
