@@ -18,6 +18,8 @@ export class Election {
   /** A voter that finds no quorum adds a pause to its election timeout. */
   #leaderlessSince: number | undefined
   #pauseTicks = 0
+  /** A term has begun, and its winner may yet be heard. */
+  #awaitsWinner = false
 
   constructor(components: ComponentInterfaces) {
     this.#components = components
@@ -43,10 +45,10 @@ export class Election {
     else if (state.now >= (this.#turnAt ?? Number.POSITIVE_INFINITY)) this.#askForPreVotes()
   }
 
-  /** Without a leader, there is nobody whom a stall could make look silent, so the election timeout runs on. */
+  /** Without a leader or an election, a stall can make nobody look silent, so the election timeout runs on. */
   stalled(ticks: number): void {
     const { state } = this.#components
-    if (state.leader === null && state.role !== 'candidate') state.timerAt -= ticks - 1
+    if (state.leader === null && !this.#awaitsWinner) state.timerAt -= ticks - 1
   }
 
   /**
@@ -67,6 +69,7 @@ export class Election {
     const { state } = this.#components
     state.leader = null
     this.#firstRoundUntil = 0
+    this.#awaitsWinner = false
     this.#leaderlessSince ??= state.now
     const backsOff = this.#otherVoters().every((id) => state.takesSlowHeartbeats(id))
     this.#pauseTicks = backsOff ? state.retryTicks(state.now - this.#leaderlessSince, 0, 0) : 0
@@ -147,6 +150,7 @@ export class Election {
     const { state } = this.#components
     const granted = message.term === state.term && this.mayVoteFor(message.from) && state.log.isUpToDate(message.last)
     if (granted) {
+      this.#awaitsWinner = true
       state.votedFor = message.from
       state.timerAt = state.now
     }
@@ -174,6 +178,7 @@ export class Election {
   }
 
   heardLeader(): void {
+    this.#awaitsWinner = false
     this.endBackoff()
     this.#endFirstRound()
     this.#components.state.timerAt = this.#components.state.now
@@ -273,6 +278,7 @@ export class Election {
     const { state, suspicion } = this.#components
     // The timer did not run while the leader's heartbeats were slow.
     if (state.leaderTicks > 0) state.timerAt = state.now
+    this.#awaitsWinner = true
     state.term = term
     state.votedFor = null
     state.leaderTicks = 0
@@ -312,6 +318,7 @@ export class Election {
 
   #lead(): void {
     const { state, replication, reads, heartbeats } = this.#components
+    this.#awaitsWinner = false
     state.role = 'leader'
     state.leader = state.id
     state.timerAt = state.now

@@ -118,6 +118,17 @@ describe('after a stall', () => {
     expect(group.raft('1').status.role).toBe('pre-candidate')
   })
 
+  test('the delay counts toward the election timeout, unless the node waits for the result of an election', () => {
+    const group = groupOf(3)
+    const last = group.raft('2').parts.state.log.last
+    group.run('2', (raft) => raft.step({ type: 'request-vote', from: '1', to: '2', term: 1, last, transfer: false }))
+    for (const id of ['2', '3']) {
+      group.run(id, (raft) => raft.stalled(100))
+      ticks(group, id, 2)
+    }
+    expect([group.raft('2').status.role, group.raft('3').status.role]).toEqual(['follower', 'pre-candidate'])
+  })
+
   test('a message read in between prevents it', () => {
     const group = groupOf(3)
     group.elect('1')
