@@ -53,8 +53,8 @@ export function tuneSocket(fd: number, family: 4 | 6): void {
 }
 
 /**
- * How long ago the datagram that was read last arrived, or 0 if no other is waiting. The kernel records arrival times from
- * the first call on.
+ * How long ago the datagram that was read last arrived, or 0 if no other is waiting. From the first call until the socket
+ * closes, the kernel reads the clock for each packet that the host receives.
  */
 export function backlogMs(fd: number): number {
   const [arrival, nextBytes] = [new BigInt64Array(2), new Int32Array(1)]

@@ -49,8 +49,8 @@ export interface ReturningRole {
 const checkMs = 10_000
 /** The pause between two searches is a tenth of the time for which nothing has changed, as between two dials of a link. */
 const maxPauseMs = { searching: 600_000, awaited: 120_000 }
-/** All members lose quorum together, and each search dials them all. This keeps the cluster to one search in two seconds. */
-const pausePerMemberMs = 2000
+/** All nodes lose quorum together, and each search dials every member, so a larger cluster pauses longer. */
+const pausePerNodeMs = 2000
 const dialTimeoutMs = 30_000
 const tokenTimeoutMs = 60_000
 /** Lets the response to the command leave first. */
@@ -101,8 +101,7 @@ export class ReturningNode {
       return
     }
     const nowMs = performance.now()
-    // The wait for the next check adds half of its interval, on average.
-    const turnMs = Math.max(checkMs, this.#node.mesh.membership!.members.length * pausePerMemberMs) - checkMs / 2
+    const turnMs = Math.min(this.#node.mesh.membership!.nodes.length * pausePerNodeMs, maxPauseMs.awaited)
     if (this.#sinceMs === undefined) [this.#sinceMs, this.#nextSearchMs] = [nowMs, nowMs + (1 - Math.random()) * turnMs]
     if (nowMs < this.#nextSearchMs || this.#isJoiningWithToken || this.#moving) return
     const outcome = await this.#search().catch(({ message }: Error) => {
