@@ -3,13 +3,15 @@
  *
  *     scripts/bench memory [--focus REGEXP] [--processes 6] [--minutes N] [--rest-minutes 11] [--heap DIRECTORY]
  *
- * The tests run once, or repeatedly for `--minutes`. With `--heap`, the first server runs from source, and its heap is
- * summarized and saved before and after the tests. Snapshots take memory, so such a run compares only the live heap.
+ * The tests run once, or repeatedly for `--minutes`. The first server's memory is divided as in `scripts/bench resident`.
+ * With `--heap`, that server runs from source, and its heap is summarized and saved before and after the tests. Snapshots
+ * take memory, so such a run compares only the live heap.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { probedExecutable } from '../api-bench/profile/probed-node.ts'
-import { Lab } from '../lab/lab.ts'
+import { type AllocatorDump, residentMemory } from '../api-bench/profile/resident-memory.ts'
+import { builtExecutable, Lab } from '../lab/lab.ts'
 import { processUse, untilMemoryRests } from '../lab/process-use.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
@@ -28,7 +30,7 @@ const { values } = parseArgs({
   },
 })
 const pods = 30
-const probed = values.heap ? probedExecutable({ dumpsJit: false }) : undefined
+const probed = probedExecutable({ dumpsJit: false, compiled: values.heap ? undefined : builtExecutable })
 
 const rest = (): Promise<void> =>
   values['rest-minutes'] ? Bun.sleep(Number(values['rest-minutes']) * 60_000) : untilMemoryRests()
@@ -45,9 +47,10 @@ function reportResident(when: string, servers: readonly Server[]): number {
 async function measureAtRest(when: 'before' | 'after', servers: readonly Server[]): Promise<number> {
   await rest()
   const residentMb = reportResident(`at rest ${when} the tests`, servers)
-  if (!probed) return residentMb
+  console.table(residentMemory(servers[0]!.pid!, (await (await probed.probe('allocator')).json()) as AllocatorDump))
+  if (!values.heap) return residentMb
   const snapshot = await (await probed.probe('heap')).text()
-  await Bun.write(join(values.heap!, `${when}.heapsnapshot`), snapshot)
+  await Bun.write(join(values.heap, `${when}.heapsnapshot`), snapshot)
   const { liveMb, text } = summarizeHeap(JSON.parse(snapshot))
   console.log(text)
   return Math.round(liveMb)
@@ -69,7 +72,7 @@ async function measureAlone(): Promise<string> {
 }
 
 async function measureTested(): Promise<string> {
-  const cluster = await TestedCluster.open('memory', 3, 'network', false, probed?.executable)
+  const cluster = await TestedCluster.open('memory', 3, 'network', false, probed.executable)
   try {
     const before = await measureAtRest('before', cluster.servers)
     const begin = performance.now()
@@ -87,7 +90,7 @@ async function measureTested(): Promise<string> {
       }
     } while (minutes() < Number(values.minutes))
     const after = await measureAtRest('after', cluster.servers)
-    const sizes = probed
+    const sizes = values.heap
       ? `live before ${before} MB, live after ${after} MB`
       : `three ${before} MB, tested ${tested} MB, rested ${after} MB`
     return `${sizes}, ratio ${(after / before).toFixed(2)}, passed ${passed}, failed ${failed}`
@@ -98,7 +101,7 @@ async function measureTested(): Promise<string> {
 
 await build()
 console.log('resident, and in brackets without the pages of files, which the kernel may drop')
-const parts = probed ? [measureTested()] : [measureAlone(), measureTested()]
+const parts = values.heap ? [measureTested()] : [measureAlone(), measureTested()]
 // Each removes its lab, also when the other has failed.
 await Promise.allSettled(parts)
 console.log(`memory: ${(await Promise.all(parts)).join(', ')}`)
