@@ -40,7 +40,7 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   /** Loads its admission plugins. They are in force whether or not the feature runs. */
   admission?(): Promise<{ admissionPlugins(registry: Registry, levels: LevelCheck): AdmissionPlugin[] }>
   /**
-   * Loads the module that says what puts it in use. A full peer loads its `start` and its controllers only then. Only for an optional
+   * Loads the module that says what puts it in use. A node loads its `start` and its controllers only then. Only for an optional
    * feature that no other one needs, and that reports nothing while it is unused.
    */
   use?(): Promise<{ use(node: never): Use }>
@@ -82,6 +82,8 @@ export type OnEdgeNode =
   | 'same'
   | {
       note: string
+      /** In place of the feature's `use`. It finds only the objects that the node may see. */
+      use?: Feature['use']
       /** Absent if nothing of the feature runs there. */
       load?(): Promise<FeatureModule<never, unknown>>
     }

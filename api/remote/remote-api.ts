@@ -19,6 +19,7 @@ export interface RemoteApiOptions extends PeerOptions {
 export interface RemoteApi {
   /** Always acts as the node, also after `as` and `fenced`. */
   readonly client: Client
+  readonly replica: Replica
   /** The peer that keeps the replica current. */
   readonly peer: string | undefined
   /** Why the cache file is out of date. */
@@ -38,7 +39,7 @@ export async function openRemoteApi(options: RemoteApiOptions): Promise<RemoteAp
   const loaded = loading.promise
   // Nobody has to wait for it.
   loaded.catch(() => {})
-  replica.listen(() => loading.resolve())
+  void replica.loaded.then(loading.resolve)
   const tokens = new PodTokens(replica, options.clock)
   const cache = path === undefined ? undefined : new DiskCache({ ...options, path }, replica, tokens)
   cache?.open()
@@ -52,6 +53,7 @@ export async function openRemoteApi(options: RemoteApiOptions): Promise<RemoteAp
   }
   return {
     client,
+    replica,
     loaded,
     get peer() {
       return connection.peer

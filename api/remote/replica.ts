@@ -25,6 +25,8 @@ export class Replica {
   readonly #byDigest = new Map<string, Entry>()
   readonly #changedAt = new Map<string, number>()
   readonly #listeners = new Set<(changes: ObjectChange[]) => void>()
+  /** Resolves with the first state. */
+  readonly loaded = new Promise<void>((resolve) => this.listen(() => resolve()))
 
   get entries(): Entry[] {
     return [...this.#byDigest.values()]

@@ -2,8 +2,10 @@
 import '../lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
+import { ingressNamespacesAnnotation } from '../../api/object/edge-node.ts'
 import { runtimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { Lab } from '../lab/lab.ts'
+import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import type { FeatureActivity } from '../memory/feature-probe.ts'
 
@@ -33,33 +35,51 @@ const maxUnusedBytes = 32_000
 const foldersOf = (list: Record<string, string>): string[] => Object.values(list).flatMap((names) => names.split(' '))
 const except = (folders: string[], allowed: string[]): string[] => folders.filter((one) => !allowed.includes(one))
 
-test('an empty cluster runs only the listed features, and the others start at their first use', async () => {
+/** Makes the server run from source, because the executable's names are minified. */
+async function attachProbe(server: Server): Promise<() => Promise<FeatureActivity>> {
+  const probe = join(import.meta.dir, '../memory/feature-probe.ts')
+  const fromSource = [process.execPath, `--preload=${probe}`, join(import.meta.dir, '../../agent/main.ts')]
+  await Bun.write(server.executable, `#!/bin/sh\nexec ${fromSource.map(Bun.$.escape).join(' ')} "$@"\n`)
+  const unix = join(server.directory, 'probe.sock')
+  // With the settings in place, the agent does not execute itself again.
+  server.env = { ...runtimeSettings, FEATURE_PROBE: unix }
+  return async () => (await (await fetch('http://localhost/', { unix })).json()) as FeatureActivity
+}
+
+function expectOnlyListed({ loaded, working, loadedBytes }: FeatureActivity, alsoWorking: string[] = []): void {
+  expect(except(working, [...foldersOf(mayWork), ...alsoWorking])).toEqual([])
+  expect(except(loaded, [...foldersOf(mayWork), ...foldersOf(mayLoad)])).toEqual([])
+  const large = Object.keys(loadedBytes).filter((folder) => loadedBytes[folder]! > maxUnusedBytes)
+  expect(except(large, [...loaded, ...working])).toEqual([])
+}
+
+test('full peers and edge nodes run only the listed features, and the others start at their first use', async () => {
   const lab = await Lab.forTest('unused')
   try {
-    const server = await lab.server('s1', { flags: ['--dht', 'none'], images: [] })
-    const probe = join(import.meta.dir, '../memory/feature-probe.ts')
-    const fromSource = [process.execPath, `--preload=${probe}`, join(import.meta.dir, '../../agent/main.ts')]
-    // The executable's names are minified.
-    await Bun.write(server.executable, `#!/bin/sh\nexec ${fromSource.map(Bun.$.escape).join(' ')} "$@"\n`)
-    const unix = join(server.directory, 'probe.sock')
-    // With the settings in place, the agent does not execute itself again.
-    server.env = { ...runtimeSettings, FEATURE_PROBE: unix }
-    await server.up()
-    const activity = async () => (await (await fetch('http://localhost/', { unix })).json()) as FeatureActivity
+    const peer = await lab.publicServer('s1', 1, { images: [] })
+    const edge = await lab.publicServer('s2', 2, { images: [] })
+    const [ofPeer, ofEdge] = [await attachProbe(peer), await attachProbe(edge)]
+    await peer.up()
+    const idlePeer = await ofPeer()
+    expect(idlePeer.working).toEqual(expect.arrayContaining(['alerts', 'failover']))
+    expectOnlyListed(idlePeer)
+    await edge.start(['--join', await peer.token('--edge')])
+    await edge.ready()
+    const idleEdge = await ofEdge()
+    expect(idleEdge.working).toContain('edge')
+    expectOnlyListed(idleEdge, ['edge'])
 
-    const { loaded, working, loadedBytes } = await activity()
-    expect(working).toEqual(expect.arrayContaining(['alerts', 'failover']))
-    expect(except(working, foldersOf(mayWork))).toEqual([])
-    expect(except(loaded, [...foldersOf(mayWork), ...foldersOf(mayLoad)])).toEqual([])
-    const large = Object.keys(loadedBytes).filter((folder) => loadedBytes[folder]! > maxUnusedBytes)
-    expect(except(large, loaded)).toEqual([])
-
-    await server.ask('dns', 'list')
-    await server.kubectl(['create', 'ingress', 'shop', '--class=other', '--rule=shop.internal/=shop:80,tls=shop-tls'])
-    await server.kubectl(['create', 'service', 'nodeport', 'shop', '--tcp=80'])
-    const used = ['ingress', 'load-balancer', 'site-certificates', 'site-dns']
-    await until('the used features are loaded', async () => except(used, (await activity()).loaded).length === 0)
-    expect(except((await activity()).loaded, loaded)).toEqual(used)
+    await peer.ask('dns', 'list')
+    await peer.kubectl(['annotate', 'node', 's2', `${ingressNamespacesAnnotation}=default`])
+    await peer.kubectl(['create', 'ingress', 'shop', '--class=other', '--rule=shop.internal/=shop:80,tls=shop-tls'])
+    await peer.kubectl(['create', 'service', 'nodeport', 'shop', '--tcp=80'])
+    for (const [activity, idle, used] of [
+      [ofPeer, idlePeer, ['ingress', 'load-balancer', 'site-certificates', 'site-dns']],
+      [ofEdge, idleEdge, ['ingress']],
+    ] as const) {
+      await until('the used features are loaded', async () => except([...used], (await activity()).loaded).length === 0)
+      expect(except((await activity()).loaded, idle.loaded)).toEqual([...used])
+    }
   } finally {
     await lab.close()
   }

@@ -54,7 +54,7 @@ if (Bun.isMainThread && process.argv[2] === 'start') {
       const loadedBytes: FeatureActivity['loadedBytes'] = {}
       for (const [folder, files] of Map.groupBy(all, (file) => folderIn(file)))
         if (folder) loadedBytes[folder] = files.reduce((sum, file) => sum + Bun.file(file).size, 0)
-      const files = all.filter((file) => /\/(start|controllers)\.ts$/.test(file))
+      const files = all.filter((file) => /\/(start|edge|edge-start|controllers)\.ts$/.test(file))
       const loaded = new Set(files.flatMap((file) => folderIn(file) ?? []))
       return Response.json({
         loaded: [...loaded].sort(),

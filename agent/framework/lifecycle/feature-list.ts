@@ -76,3 +76,8 @@ export class FeatureList<Peer, Edge> {
 export function loaderOf({ load, edge }: Feature, role: Role): Feature['load'] | undefined {
   return role === 'peer' || edge === 'same' ? load : edge.load
 }
+
+/** Returns undefined if the feature starts with the node in this role. */
+export function useOf({ use, edge }: Feature, role: Role): Feature['use'] {
+  return role === 'peer' || edge === 'same' ? use : edge.use
+}

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { SiteSwitch } from '../../../api/client/site-switch.ts'
+import { Replica } from '../../../api/remote/replica.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
@@ -119,4 +120,20 @@ test('an informer starts with its first object, and a later one is synced with i
   await late.synced()
   expect([events, late.list().length]).toEqual([['yes'], 1])
   for (const informer of [early, late]) informer.stop()
+})
+
+test('on an edge node, an informer is not synced before the first state has arrived', async () => {
+  const replica = new Replica()
+  const open = (name: string) =>
+    createInformerOnUse(replica, server.client, secrets, { namespace: 'default', name, log })
+  const [used, unused, stopped] = [open('yes'), open('no'), open('yes')]
+  const counts = Promise.all([used, unused].map((one) => one.synced().then(() => one.list().length)))
+  stopped.stop()
+  expect(await failureOf(stopped.synced())).toMatchObject({ message: 'the informer of secrets was stopped' })
+  // The replica does not get this one, so an informer that lists it was started without a reason.
+  await createSecret('no')
+  const object = (await createSecret('yes')) as never
+  replica.apply({ revision: 1, entries: [{ resource: 'secrets', digest: 'a', object }], removed: [] })
+  expect(await counts).toEqual([1, 0])
+  for (const informer of [used, unused]) informer.stop()
 })

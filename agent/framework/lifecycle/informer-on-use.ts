@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { UsingObjects } from '../feature.ts'
-import { type CacheSource, onFirstObject } from './first-use.ts'
+import { type CacheSource, onFirstObject } from './first-object.ts'
 
 export type InformerOnUse<T extends KubernetesObject> = Pick<
   Informer<T>,
@@ -21,7 +21,7 @@ interface Options extends Omit<UsingObjects, 'resource'> {
 /**
  * An informer for objects that most clusters lack, in a feature that must always run. It starts with the first object, and is
  * empty and synced until then.
- * @param registry of the API that `client` reads. An edge node has none, so its informer starts at once.
+ * @param registry of the API that `client` reads. Without one, the informer starts at once.
  */
 export function createInformerOnUse<T extends KubernetesObject>(
   registry: CacheSource | undefined,
@@ -33,6 +33,7 @@ export function createInformerOnUse<T extends KubernetesObject>(
   const create = (): Informer<T> => createInformer(client, resource, { namespace, fieldSelector, labelSelector, log })
   if (registry === undefined) return create()
   const handlers: InformerHandler<T>[] = []
+  const stopped = Promise.withResolvers<'stopped'>()
   let informer: Informer<T> | undefined
   const stopWaiting = onFirstObject({ resource, namespace, name, matches }, registry, () => {
     informer = create()
@@ -42,9 +43,15 @@ export function createInformerOnUse<T extends KubernetesObject>(
     get: (key) => informer?.get(key),
     list: (namespace) => informer?.list(namespace) ?? [],
     addHandler: (handler) => (informer ? informer.addHandler(handler) : void handlers.push(handler)),
-    synced: async () => informer?.synced(),
+    async synced() {
+      // An edge node without a cache file does not know yet whether there is such an object.
+      if ('loaded' in registry && (await Promise.race([registry.loaded, stopped.promise])) === 'stopped')
+        throw new Error(`the informer of ${resource.resource} was stopped`)
+      await informer?.synced()
+    },
     stop() {
       stopWaiting()
+      stopped.resolve('stopped')
       informer?.stop()
     },
   }

@@ -9,7 +9,7 @@ import { release } from '../release.ts'
 import { type LeadershipSource, startRunnables } from '../runnable.ts'
 import { type ComponentName, type InactiveFeature, type NodeStatus, StatusBoard } from '../status.ts'
 import { WarningCollector } from '../warning-collector.ts'
-import { type FeatureList, type ListEntry, loaderOf } from './feature-list.ts'
+import { type FeatureList, type ListEntry, loaderOf, useOf } from './feature-list.ts'
 import { awaitFirstUse, type UseSources } from './first-use.ts'
 import { IsolatedReports } from './isolated-reports.ts'
 import { inactivityWarnings, type OptionalFeature, OptionalFeatures } from './optional-features.ts'
@@ -25,9 +25,6 @@ interface Context {
 const startPatienceMs = 3000
 /** How long it waits for an optional feature to stop. systemd kills the agent after 30 s. */
 const stopPatienceMs = 20_000
-
-/** An edge node has no copy of the state in which to look for a use. */
-const useOf = (feature: Feature, role: Role): Feature['use'] => (role === 'peer' ? feature.use : undefined)
 
 /** Starts and stops a node's features, and combines their status, warnings, metrics and admin calls. */
 export class RunningFeatures implements RunningNode {
@@ -123,7 +120,7 @@ export class RunningFeatures implements RunningNode {
       return inactive && `the feature ${name} is not running: ${inactive.message || 'it is still starting'}`
     }
     try {
-      const { use } = await feature.use!()
+      const { use } = await useOf(feature, this.#context.role)!()
       if (awaitFirstUse(use(node as never), node as UseSources, this.admin, start)) this.#deferred.add(name)
     } catch (error) {
       this.#context.log.warn('cannot tell whether a feature is in use; starting it', {

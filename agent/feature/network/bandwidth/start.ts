@@ -9,7 +9,7 @@ import { msUntilNextInterval } from '../../../../mesh/clock/interval-boundary.ts
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
-import type { CacheSource } from '../../../framework/lifecycle/first-use.ts'
+import type { CacheSource } from '../../../framework/lifecycle/first-object.ts'
 import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { counter, gauge } from '../../../framework/metrics.ts'
 import type { Peers } from '../../../framework/peer-rpc.ts'
@@ -81,9 +81,9 @@ export async function start({ mesh, localApi, attribution: { bulk }, ...node }: 
 
 /** An edge node follows the limits, but cannot change them. */
 export async function startOnEdge(
-  node: Omit<Needs, 'localApi'> & { siteClient(user: string): Client },
+  node: Omit<Needs, 'localApi'> & { siteClient(user: string): Client; apiReplica: CacheSource },
 ): Promise<Started> {
-  return { ...(await start({ ...node, localApi: { client: node.siteClient } })), admin: [] }
+  return { ...(await start({ ...node, localApi: { client: node.siteClient, registry: node.apiReplica } })), admin: [] }
 }
 
 function metricsOf(policy: SitePolicy): MetricSample[] {

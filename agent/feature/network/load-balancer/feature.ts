@@ -20,6 +20,7 @@ export const loadBalancer = defineFeature({
   load: () => import('./start.ts'),
   edge: {
     note: "Announces a pool address if no full peer on its network does. Never announces the API's address.",
+    use: async () => ({ use: (await import('./use.ts')).useOnEdge }),
     load: () => import('./edge.ts'),
   },
 })

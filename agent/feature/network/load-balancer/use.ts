@@ -21,3 +21,5 @@ export const use = (node: { options: ValueOf<typeof loadBalancerFlags>; routingS
   branch: node.routingSwitch,
   calls: [addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall],
 })
+
+export const useOnEdge = (): Use => ({ objects: [{ resource: configmaps, namespace: 'kube-system', name: planName }] })

@@ -9,7 +9,7 @@ import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
-import type { CacheSource } from '../../../framework/lifecycle/first-use.ts'
+import type { CacheSource } from '../../../framework/lifecycle/first-object.ts'
 import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { portMappingConfigMap as name, settingsNamespace } from '../../../framework/settings.ts'
@@ -43,8 +43,10 @@ export async function start(
   return { ...started, admin: [...(started.admin ?? []), set] }
 }
 
-export async function startOnEdge(node: Needs & { siteClient(user: string): Client }): Promise<Started> {
-  return keepMapped(node, node.siteClient(user))
+export async function startOnEdge(
+  node: Needs & { siteClient(user: string): Client; apiReplica: CacheSource },
+): Promise<Started> {
+  return keepMapped(node, node.siteClient(user), node.apiReplica)
 }
 
 /** The setting is read from this node's own copy, so it also holds after a start without quorum. */

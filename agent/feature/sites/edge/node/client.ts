@@ -1,6 +1,7 @@
 import { dirname } from 'node:path'
 import { type ClientFactory, SiteSwitch } from '../../../../../api/client/site-switch.ts'
 import { openRemoteApi } from '../../../../../api/remote/remote-api.ts'
+import type { Replica } from '../../../../../api/remote/replica.ts'
 import { createPrivateDirectory } from '../../../../../mesh/identity/private-file.ts'
 import { countedClient } from '../../../../framework/client-metrics.ts'
 import type { Started } from '../../../../framework/feature.ts'
@@ -9,6 +10,7 @@ import { edgeCacheOutdated } from '../protocol/warnings.ts'
 import type { EdgeMesh, EdgeMeshSources } from './edge-mesh.ts'
 
 interface Gives {
+  apiReplica: Replica
   siteClient: ClientFactory
   siteSwitch: SiteSwitch
   routingSwitch: SiteSwitch
@@ -34,7 +36,7 @@ export async function start({
   const unwatch = uplink.onChange(() => api.wake())
   const siteSwitch = new SiteSwitch((user) => countedClient(api.client, user))
   return {
-    gives: { siteClient: siteSwitch.client, siteSwitch, routingSwitch: siteSwitch },
+    gives: { apiReplica: api.replica, siteClient: siteSwitch.client, siteSwitch, routingSwitch: siteSwitch },
     warnings: () => (api.cacheProblem === undefined ? [] : [edgeCacheOutdated(api.cacheProblem)]),
     async stop() {
       unwatch()
