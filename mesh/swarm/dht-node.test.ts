@@ -21,6 +21,8 @@ test('a home with a backlog drops new dials, serves those under way, and then ta
     await Promise.all([home.fullyBootstrapped(), client.fullyBootstrapped()])
     const address = { host, port: home.io.serverSocket!.address().port }
     const routed = spyOn((home as unknown as { _router: { onpeerhandshake(): void } })._router, 'onpeerhandshake')
+    const warnings: unknown[] = []
+    home.log = { ...home.log, warn: (_, fields) => warnings.push(fields) }
     const [fromClient, fromServer] = [0, 1]
     const handshake = (mode: number) => {
       const request = { command: 0, target: Buffer.alloc(32), value: Buffer.of(0, mode, 1, 0) }
@@ -31,13 +33,14 @@ test('a home with a backlog drops new dials, serves those under way, and then ta
     await Bun.sleep(200)
     routed.mockClear()
 
-    const dial = handshake(fromClient)
+    const dials = [handshake(fromClient), handshake(fromClient)]
     handshake(fromServer).catch(() => {})
     const pings = Array.from({ length: 40 }, () => client.ping(address))
     Bun.sleepSync(400)
-    await Promise.all([dial, ...pings])
+    await Promise.all([...dials, ...pings])
     const modes = (routed.mock.calls as unknown as [{ value: Buffer }][]).map(([{ value }]) => value[1])
     expect([...new Set(modes)]).toEqual([fromServer, fromClient])
+    expect(warnings).toEqual([{ droppedSinceStart: 1 }])
   } finally {
     await Promise.all([home.destroy({ force: true }), client.destroy({ force: true })])
   }

@@ -12,6 +12,7 @@ import HyperDHT, {
   type RequestOptions,
   type Session,
 } from 'hyperdht'
+import { type Logger, silentLogger } from '../logger/logger.ts'
 import { receiveBacklogMs } from '../udx/datagram-socket.ts'
 import { isAlias } from '../udx/ipv6-aliases.ts'
 import type { UDXStream } from '../udx/stream.ts'
@@ -28,6 +29,7 @@ const peerHandshake = 0
 const fromClient = 0
 /** A dial passes its rendezvous about ten times, and its requests are repeated after a second. */
 const maxBacklogMs = 300
+const overloadLogIntervalMs = 600_000
 /** Anybody's values, kept for two days: we need none, and 65,536 of them are 190 MB. */
 const putCommands = [6, 8]
 /** The link's pings cover a relay's control connection: they use the same sockets, and notice when the relay fails. */
@@ -52,6 +54,9 @@ export class DhtNode extends HyperDHT {
   homesOf: (publicKey: Buffer) => Address[] = () => []
   /** Takes over when the routing table is empty. `bootstrapNodes` then holds only nodes that are known to answer. */
   bootstrapping: BootstrapNodes | undefined
+  log: Logger = silentLogger
+  #droppedDials = 0
+  #nextOverloadLogMs = 0
   readonly #timeout = new RequestTimeout(this)
   readonly #searches = new WeakMap<Session, DeferredSearch>()
   readonly #limiter = new HandshakeLimiter()
@@ -157,6 +162,7 @@ export class DhtNode extends HyperDHT {
       if (!this.#limiter.tryAcquire(from.host, performance.now())) return true
     } else if (command === peerHandshake && value?.[1] === fromClient && receiveBacklogMs() > maxBacklogMs) {
       // An overloaded home drops new dials, so that those under way can finish.
+      this.#noteDroppedDial()
       return true
     }
     return super.onrequest(request)
@@ -171,6 +177,15 @@ export class DhtNode extends HyperDHT {
   /** Whether packets of this stream go by a relay just now. */
   isRelayed(raw: UDXStream): boolean {
     return raw.remoteHost !== null && this.#relayEnds.has(`${raw.remoteHost}:${raw.remotePort}`)
+  }
+
+  #noteDroppedDial(): void {
+    this.#droppedDials++
+    if (performance.now() < this.#nextOverloadLogMs) return
+    this.#nextOverloadLogMs = performance.now() + overloadLogIntervalMs
+    this.log.warn('this rendezvous is overloaded and delays new connections; give it more CPU if this repeats', {
+      droppedSinceStart: this.#droppedDials,
+    })
   }
 
   /** Other handshakes are only passed on. */

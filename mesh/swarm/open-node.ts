@@ -85,6 +85,7 @@ async function openPublic(options: OpenNodeOptions, publicHost: string, port: nu
   if (port === 0) throw new Error('a node with a public address needs a fixed UDP port')
   const udx = new UDX({ isBlocked: isInside, aliases })
   const node = DhtNode.bootstrapper(port, publicHost, { host, bootstrap: [], keyPair, udx })
+  node.log = log
   node.bootstrapping = new BootstrapNodes(node, bootstrap)
   await bind(node, host, port)
   const socket = node.io.serverSocket as unknown as UDXSocket

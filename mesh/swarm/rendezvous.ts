@@ -114,6 +114,7 @@ export class Rendezvous {
     const { host, address, bootstrap, isInside, ipv6 } = this.#options
     const udx = new UDX({ isBlocked: isInside, aliases: this.#aliases })
     const node = DhtNode.bootstrapper(port, address, { host, bootstrap, udx })
+    node.log = this.#options.log
     try {
       await node.bind()
     } catch (error) {
