@@ -9,12 +9,21 @@ export async function unpackOnce(path: string, directory: string): Promise<void>
   const archive = await readFile(path)
   const marker = join(directory, `complete-${Bun.SHA256.hash(archive, 'hex')}`)
   if (existsSync(marker)) return
-  await new OwnDirectory(dirname(directory)).remove(directory)
-  await mkdir(directory, { mode: 0o700 })
-  await unpackArchive({ path, offsetBytes: 0, sizeBytes: archive.length }, directory)
-  for (const name of await readdir(directory, { recursive: true })) {
-    const file = await open(join(directory, name))
-    await file.sync().finally(() => file.close())
+  const empty = async (): Promise<void> => {
+    await new OwnDirectory(dirname(directory)).remove(directory)
+    await mkdir(directory, { mode: 0o700 })
   }
-  await writeFile(marker, '')
+  await empty()
+  try {
+    await unpackArchive({ path, offsetBytes: 0, sizeBytes: archive.length }, directory)
+    for (const name of await readdir(directory, { recursive: true })) {
+      const file = await open(join(directory, name))
+      await file.sync().finally(() => file.close())
+    }
+    await writeFile(marker, '')
+  } catch (error) {
+    // A partial copy would keep the last free space of a full disk.
+    await empty()
+    throw error
+  }
 }

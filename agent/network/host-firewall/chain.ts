@@ -65,8 +65,14 @@ export interface Placement {
 /**
  * Plans where to put the allow rules in a chain. An accept in another table cannot undo a drop, so the rules go into
  * the chain that drops, after the host's own specific refusals. A chain that refuses nothing needs no rules.
+ * @param isKept whether one of Skein's rules stays although it is not wanted
  */
-export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: AllowRule[]): Placement {
+export function placementIn(
+  chain: HostChain,
+  others: ReadonlyMap<string, HostChain>,
+  wanted: AllowRule[],
+  isKept?: (rule: string) => boolean,
+): Placement {
   const end = chain.rules.findIndex((rule) => refuses(rule, others))
   const needed =
     end >= 0 || chain.refusesRest ? new Map(wanted.map((allowRule) => [textOf(allowRule), allowRule])) : new Map()
@@ -74,6 +80,7 @@ export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostCh
   for (const [index, { id, own }] of chain.rules.entries()) {
     if (own === undefined) continue
     if ((end < 0 || index < end) && needed.delete(own)) continue
+    if (isKept?.(own) && !wanted.some((allowRule) => textOf(allowRule) === own)) continue
     remove.push(id)
   }
   return { remove, add: [...needed.values()], before: end < 0 ? undefined : chain.rules[end]!.id }

@@ -137,6 +137,25 @@ test('a table that only its owner may change is reported with the rules to add, 
   }
 })
 
+test('a restart keeps the ports of the previous run open, until their owner closes them', async () => {
+  const isOpen = (port: number) => node.sh('nft list chain inet firewall input').includes(`tcp dport ${port} `)
+  const admit = (...ports: number[]) =>
+    firewall.admit(
+      'proxy',
+      ports.map((port) => ({ protocol: 'tcp', port })),
+    )
+  admit(80)
+  await until('the port is open', () => isOpen(80))
+  await firewall.stop()
+  firewall = new HostFirewall({ nftables: rules.nftables, instance: 'test', ...allowRules, log })
+  await firewall.start()
+  expect(isOpen(80)).toBe(true)
+  admit(80)
+  admit(443)
+  await until('the other port is open', () => isOpen(443))
+  expect(isOpen(80)).toBe(false)
+})
+
 test('nothing is left in the end', async () => {
   const { forward, input } = { forward: [], input: [] }
   await firewall.stop()

@@ -54,7 +54,7 @@ const restShare = 20
 const maxRestMs = 15_000
 /** After a failure, when nothing changes. */
 const retryMs = 60_000
-/** For so long after a start, firewalld keeps what the run before admitted: its owners have not all asked again yet. */
+/** For so long after a start, the previous run's ports stay open, because their owners may not have asked again yet. */
 const startingMs = 60_000
 
 type AllowRules = Record<Hook, AllowRule[]>
@@ -75,6 +75,8 @@ export class HostFirewall {
   #warnings: Warning[] = []
   /** By owner: what else must get to this host. */
   readonly #admitted = new Map<string, AllowRule[]>()
+  /** The rules that owners have asked for during the start, as texts. */
+  readonly #claimed = new Set<string>()
   #stopLegacyChecks: (() => void) | undefined
   #startingTimer: ReturnType<typeof setTimeout> | undefined
   readonly #reconciler = new Reconciler({
@@ -119,6 +121,7 @@ export class HostFirewall {
   admit(owner: string, allowRules: AllowRule[]): void {
     if (Bun.deepEquals(allowRules, this.#admitted.get(owner) ?? [])) return
     this.#admitted.set(owner, allowRules)
+    if (this.#startingTimer) for (const allowRule of allowRules) this.#claimed.add(textOf(allowRule))
     this.changed()
   }
 
@@ -202,7 +205,7 @@ export class HostFirewall {
     }
     for (const { hook, place: at, name, family, chain, others, owner } of chains) {
       if (owner !== 'nobody') continue
-      const placement = placementIn(chain, others, rulesOfFamily(wanted[hook], family))
+      const placement = placementIn(chain, others, rulesOfFamily(wanted[hook], family), this.#inherited(hook))
       const script = placementScript(at, placement, this.#mark)
       if (script !== undefined) await place(name, hook, placement, () => this.#options.nftables.run(script))
     }
@@ -210,7 +213,7 @@ export class HostFirewall {
       try {
         const program = await legacyProgram(family)
         for (const { hook, chain, others } of await legacyChains(program, this.#mark)) {
-          const placement = placementIn(chain, others, rulesOfFamily(wanted[hook], family))
+          const placement = placementIn(chain, others, rulesOfFamily(wanted[hook], family), this.#inherited(hook))
           await place(`${legacyName(family)} ${chain.name}`, hook, placement, async () => {
             for (const call of placementCalls(chain.name, placement, this.#mark)) await iptables(program, ...call)
           })
@@ -219,6 +222,10 @@ export class HostFirewall {
         found.push(this.#unreadable(`${legacyName(family)}: ${firstLine(error as Error)}`))
       }
     }
+  }
+
+  #inherited(hook: Hook): (rule: string) => boolean {
+    return (rule) => hook === 'input' && this.#startingTimer !== undefined && !this.#claimed.has(rule)
   }
 
   /** What Skein's policies in firewalld's table let through. */

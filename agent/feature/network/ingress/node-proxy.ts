@@ -16,7 +16,7 @@ import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { ClusterRanges } from '../../../network/address/cluster-ranges.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
-import { type ProxyState, runsProxy, stateAnnotation } from '../../../network/ownership/ingress-state.ts'
+import { type ProxyState, proxyStateOf, runsProxy, stateAnnotation } from '../../../network/ownership/ingress-state.ts'
 import { EndpointUpdates } from './endpoint-updates.ts'
 import { AgentSockets } from './haproxy/agent-sockets.ts'
 import { machineResources } from './haproxy/capacity.ts'
@@ -154,7 +154,8 @@ export class NodeProxy {
   }
 
   overview(): Overview[] {
-    return [...(this.#plans ?? [])].flatMap((one) => overviewOf(one, this.#objects))
+    const failure = this.#failure ? { nodeName: this.#options.nodeName, message: this.#failure } : undefined
+    return [...(this.#plans ?? [])].flatMap((one) => overviewOf(one, this.#objects, failure))
   }
 
   lead(client: Client | undefined): void {
@@ -194,6 +195,7 @@ export class NodeProxy {
         if (error instanceof NotLoaded && (await this.#learn(error, plan))) continue
         // The plan is still reported, because the other nodes may be able to serve it.
         this.#plans = plans
+        if (this.reloads === 0) await this.#adoptEarlierProxy(plan)
         throw error
       }
       this.#plans = plans
@@ -249,18 +251,29 @@ export class NodeProxy {
       await this.#haproxy.load(configuration)
     }
     await this.#endpoints.loaded(plan, configuration)
-    // Opens these ports in the host firewall, so that they are reachable like NodePorts and load balancers.
-    this.#options.network.admit(
-      'proxy',
-      [...ports.keys()].map((port) => ({ protocol: 'tcp', port })),
-    )
     const taken = wanted.flatMap(([port]) => (holders.has(port) ? { port, by: holders.get(port)! } : []))
-    this.#state = { ports: [...ports.keys()], taken, readsIngressRoutes: true }
+    this.#setState({ ports: [...ports.keys()], taken, readsIngressRoutes: true })
     this.#unloadable.keepOnly(plan, configuration)
     this.#isPolling = plan.ports.size > 0
     if (this.#isPolling) this.#poller.wakeAfter(pollMs)
     else this.#busy.clear()
     return true
+  }
+
+  /** The previous agent's HAProxy keeps serving its routes until this agent can replace it. */
+  async #adoptEarlierProxy(plan: Plan): Promise<void> {
+    const node = (await this.#haproxy.isListening()) ? this.#objects.get(nodes, this.#options.nodeName) : undefined
+    const earlier = proxyStateOf(node ?? {})
+    this.#setState({ ...earlier, ports: earlier.ports.filter((port) => plan.ports.has(port)) })
+  }
+
+  /** Opens the ports in the host firewall, so that they are reachable like NodePorts and load balancers. */
+  #setState(state: ProxyState): void {
+    this.#state = state
+    this.#options.network.admit(
+      'proxy',
+      state.ports.map((port) => ({ protocol: 'tcp', port })),
+    )
   }
 
   async #describeMachine(): Promise<Machine> {

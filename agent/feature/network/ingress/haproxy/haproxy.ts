@@ -75,6 +75,11 @@ export class Haproxy {
     return true
   }
 
+  /** Also true of a process that an earlier agent started. */
+  isListening(): Promise<boolean> {
+    return this.#answeringSocket().then(Boolean, () => false)
+  }
+
   get directory(): string {
     return this.#options.directory
   }

@@ -15,7 +15,13 @@ import { gatewayAddresses, problemsOf } from './conditions.ts'
 import { unreadyBackends } from './unready.ts'
 import { whyUnserved } from './unserved.ts'
 
-export function overviewOf({ site, plan, covers }: SitePlan, objects: Objects): Overview[] {
+/** @param failure why this node cannot apply its routes */
+export function overviewOf(
+  { site, plan, covers }: SitePlan,
+  objects: Objects,
+  failure?: { nodeName: string; message: string },
+): Overview[] {
+  const isAffected = failure && (!site || site === siteOf(objects.get(nodes, failure.nodeName)))
   const proxies = new Proxies(objects, site)
   const problems = Map.groupBy(problemsOf(plan, proxies), ({ object }) => object)
   const ready = objects.list(nodes).filter((node) => isReady(node) && (!site || siteOf(node) === site))
@@ -36,6 +42,7 @@ export function overviewOf({ site, plan, covers }: SitePlan, objects: Objects): 
     addresses,
     problems: [
       ...(problems.get(object)?.map(({ message }) => message) ?? []),
+      ...(isAffected ? [`${failure.nodeName} cannot apply routes: ${failure.message}`] : []),
       ...unserved(object, addresses),
       ...unreadyBackends(object, objects, !problems.has(object)),
     ],
