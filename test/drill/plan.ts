@@ -153,3 +153,6 @@ function* shorterPlans(plan: Plan): Generator<Plan> {
   }
   for (const index of plan.features.keys()) yield { ...plan, features: plan.features.toSpliced(index, 1) }
 }
+
+/** A release plays at least these rounds of each of its seeds, however long they take. */
+export const releaseRounds = 6

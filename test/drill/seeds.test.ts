@@ -3,14 +3,14 @@ import '../lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { type Budget, budgets } from '../../scripts/testing/release/budgets.ts'
 import { loadSteps } from './contracts.ts'
-import { features, firstBoundSeed, planOf, topologies } from './plan.ts'
+import { features, firstBoundSeed, planOf, releaseRounds, topologies } from './plan.ts'
 
 const steps = await loadSteps()
 const everything = [...Object.keys(topologies), ...Object.keys(features), ...steps.map(({ name }) => name)]
 
 function coverageOf(seed: number) {
   const { topology, features, rounds } = planOf(seed, steps)
-  const names = rounds.slice(0, 6).flatMap((round) => round.map(({ name }) => name))
+  const names = rounds.slice(0, releaseRounds).flatMap((round) => round.map(({ name }) => name))
   return { seed, topology, covered: [topology, ...features, ...names] }
 }
 
