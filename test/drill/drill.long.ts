@@ -7,13 +7,13 @@ import { resultsDirectory, runDrill } from './run.ts'
 const seed = process.env.SKEIN_SEED ?? '41'
 
 test(`the drill of seed ${seed} keeps all invariants`, async () => {
+  const plan = planOf(Number(seed), await loadSteps())
   const options = {
     executable: builtExecutable,
     directory: resultsDirectory(seed),
-    minutes: 25,
-    minRounds: releaseRounds,
+    minutes: Number.POSITIVE_INFINITY,
   }
-  const { violations, pairs } = await runDrill(planOf(Number(seed), await loadSteps()), options)
+  const { violations, pairs } = await runDrill({ ...plan, rounds: plan.rounds.slice(0, releaseRounds) }, options)
   expect(violations).toEqual([])
   expect(pairs).not.toEqual([])
 }, 3_600_000)

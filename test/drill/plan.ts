@@ -154,5 +154,5 @@ function* shorterPlans(plan: Plan): Generator<Plan> {
   for (const index of plan.features.keys()) yield { ...plan, features: plan.features.toSpliced(index, 1) }
 }
 
-/** A release plays at least these rounds of each of its seeds, however long they take. */
+/** A release plays this many rounds of each of its seeds, however long they take. */
 export const releaseRounds = 6

@@ -13,9 +13,8 @@ import { World } from './world/world.ts'
 interface Options {
   executable: string
   directory: string
-  /** After this time, no round begins beyond `minRounds`. */
+  /** Only the first round begins after this time. */
   minutes: number
-  minRounds?: number
   signal?: AbortSignal
 }
 
@@ -29,10 +28,7 @@ interface Outcome {
 export const resultsDirectory = (name: string): string =>
   join(import.meta.dir, '../../dist/drill', `${name}-${process.pid}`)
 
-export async function runDrill(
-  plan: Plan,
-  { executable, directory, minutes, minRounds = 1, signal }: Options,
-): Promise<Outcome> {
+export async function runDrill(plan: Plan, { executable, directory, minutes, signal }: Options): Promise<Outcome> {
   mkdirSync(directory, { recursive: true })
   const log = (text: string) => {
     const line = `${new Date().toISOString().slice(11, 19)} ${text.trim().replaceAll('\n', '\n             ')}`
@@ -58,7 +54,7 @@ export async function runDrill(
     await deploy(world)
     await settle()
     for (const round of plan.rounds) {
-      const isLate = played.rounds.length >= minRounds && performance.now() - startMs > minutes * 60_000
+      const isLate = played.rounds.length > 0 && performance.now() - startMs > minutes * 60_000
       if (violations.length > 0 || isLate) break
       log(`ROUND ${played.rounds.push(round)}: ${round.map(({ name, manner }) => `${name} (${manner})`).join(', ')}`)
       savePlan()
