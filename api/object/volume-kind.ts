@@ -93,6 +93,8 @@ export interface VolumeState {
    * not fenced the former primary of a `copied` volume.
    */
   promotion?: { from: string; forced?: boolean; podsDeleted?: boolean; accepted?: boolean }
+  /** The messages of failovers on a site's branch, whose events are not merged. Main records them as events, and removes them. */
+  unreportedFailovers?: string[]
   /** The last epoch whose primary was chosen by a person or a failover, whatever data the other holders have. */
   confirmedEpoch?: number
   /** The least epoch of the next promotion. A site's log that was given up may have used the epochs below it. */

@@ -68,6 +68,7 @@ const status = object(
       { from: name },
       { forced: typed.flag, podsDeleted: typed.flag, accepted: typed.flag },
     ),
+    unreportedFailovers: typed.listOf(typed.text),
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
     behindSince: typed.mapOf(typed.text),

@@ -23,6 +23,9 @@ import { describeLoss } from '../decision/promote.ts'
 import { askNodes, isPrimaryFenced } from './node-view.ts'
 import { claimKeysOf, type VolumeView, writeState } from './volume-view.ts'
 
+/** For each volume. Beyond it, main reports only the latest failovers of a cut. */
+const maxUnreportedFailovers = 8
+
 /** Whether the pod is on a former primary. Other pods on a wrong node are waiting for a handover. */
 export function isLeftBehind({ spec, status }: Pod, { primary, promotion }: VolumeState): boolean {
   if (!spec?.nodeName || spec.nodeName === primary) return false
@@ -57,6 +60,12 @@ export async function reconcileFailover(
   }
   if (status.promotion && !status.promotion.podsDeleted) {
     await writeState(writer, volume, { ...status, promotion: { ...status.promotion, podsDeleted: true } })
+    return undefined
+  }
+  const { unreportedFailovers, ...reported } = status
+  if (unreportedFailovers && !view.context.branch) {
+    for (const message of unreportedFailovers) view.event(writer, volume, 'Warning', 'FailedOver', message)
+    await writeState(writer, volume, reported)
     return undefined
   }
   return nodes.get(status.primary)?.health === 'ready' ? undefined : failOverSet(view, volume, writer)
@@ -109,16 +118,18 @@ async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: W
     return Math.max(2000, primary.forMs / 4)
   }
   for (const [index, { state, loss }] of result.promoted.entries()) {
-    await writeState(writer, set[index]!, state)
-    view.event(
-      writer,
-      set[index]!,
-      'Warning',
-      'FailedOver',
-      `${result.to} took over from ${from}: ${describeLoss(loss)}`,
-    )
+    const { branch, clock, log } = view.context
+    const message = `${result.to} took over from ${from}: ${describeLoss(loss)}`
+    await writeState(writer, set[index]!, branch ? withUnreported(state, message, clock.nowMs()) : state)
+    view.event(writer, set[index]!, 'Warning', 'FailedOver', message)
+    log.warn('a volume has failed over', { volume: nameOf(set[index]!), outcome: message })
   }
   return undefined
+}
+
+function withUnreported(state: VolumeState, message: string, nowMs: number): VolumeState {
+  const dated = `At ${new Date(nowMs).toISOString().slice(0, 19)}Z, while the site was cut off, ${message}`
+  return { ...state, unreportedFailovers: [...(state.unreportedFailovers ?? []), dated].slice(-maxUnreportedFailovers) }
 }
 
 /** A pod that is tied to the dead node, by a selector or a local volume, gains nothing from a failover. */

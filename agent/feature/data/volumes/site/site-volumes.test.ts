@@ -6,6 +6,7 @@ import { sites } from '../../../../../api/object/site-kind.ts'
 import { replicatedVolumes, siteOwnerOf, type VolumeRecord } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
+  events,
   namespaces,
   nodes,
   persistentvolumeclaims,
@@ -135,6 +136,23 @@ test.each(['main', 'a branch'])('%s fails a copied volume over only once its pri
   await scene.pass(4)
   expect((await scene.volume()).status).toMatchObject({ primary: 'node-1', epoch: 2 })
   expect((await scene.of(pods).list()).items.map(({ metadata }) => metadata!.uid)).not.toContain(uid)
+})
+
+test('main reports a failover that happened on a branch', async () => {
+  await start()
+  await scene.killPrimary()
+  await openBranch('node-1')
+  await fence()
+  await scene.pass(40)
+  expect(recorded()!.status.primary).toBe('node-1')
+  // The merge drops the events of a branch.
+  for (const event of (await scene.of(events).list()).items) await scene.of(events).delete(nameOf(event))
+  await scene.cluster.changeLeader()
+  await scene.pass(2)
+  expect(await scene.events()).toMatch(
+    /FailedOver: At .*cut off, node-1 took over from node-0: it lacks any writes after/,
+  )
+  expect(recorded()!.status.unreportedFailovers).toBeUndefined()
 })
 
 test('a copy that lost its primary long before the verdict is beyond maxLoss', async () => {
