@@ -68,8 +68,9 @@ export async function promoteCopies(world: World, name: string): Promise<boolean
     if (volume.primary !== name || !hasCopy) continue
     const command = `skein volumes promote ${pvcText(volume)} --yes`
     const { ok, text } = await world.admin.run(command)
-    // Nobody fences a server that has not rejoined since a restore or recovery.
-    const needsForce = world.round.isRestored && text.includes('make sure that it is off and add --force')
+    // Nobody fences a server that has not rejoined since a restore or recovery, or the pods of a volume with manual failover.
+    const isUnfenced = world.round.isRestored || volume.policy?.failover === 'manual'
+    const needsForce = isUnfenced && text.includes('make sure that it is off and add --force')
     if (!ok && !(needsForce && (await world.admin.succeeds(`${command} --force`)))) isDone = false
   }
   return isDone
