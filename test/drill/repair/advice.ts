@@ -62,6 +62,7 @@ function restoreNewerBackup({ world, command }: Advice): void {
 async function restoreLost({ world: { admin, tasks, peers, bound }, command }: Advice): Promise<void> {
   if ([...tasks.keys()].some((name) => /^(join|replace) /.test(name))) return
   const { ok, text } = await admin.run(command)
+  for (const cancel of text.match(/skein volumes convert \S+ --cancel/g) ?? []) await admin.run(cancel)
   if (!ok && text.includes('--node')) await admin.run(`${command} --node ${(bound?.servers ?? peers).at(-1)!.name}`)
 }
 

@@ -1,6 +1,7 @@
 import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../../../mesh/tunnel/refusal.ts'
+import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
 import type { HolderReport } from '../../decision/holder-report.ts'
 import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'
@@ -47,17 +48,33 @@ export async function checkRestore(
   const possibleHolders = context.possibleHolders()
   const named = [nodeName, ...possibleHolders, ...(state ? namedNodes(state) : own ? [own] : [])]
   const need = restoreNeed({ isRequested, lostNode })
+  const pvc = `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`
+  if (lostNode && !isReplicated) await checkNoConversion(context, name, pvc)
   const from = async (asked: string[]) => {
     const evidence = await evidenceFrom(context, { volume: name, state, folderNode: own }, asked)
-    chosen(
-      choose(inventoryOf({ ...evidence, possibleHolders, backup: {} }), need),
-      `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`,
-    )
+    chosen(choose(inventoryOf({ ...evidence, possibleHolders, backup: {} }), need), pvc)
     return Math.max(0, ...evidence.reports.flatMap(({ volume, epoch }) => (volume === name ? epoch : [])))
   }
   // The objects may be older than the data, so all members are asked. That is spared while a named holder is awaited.
   await from(named)
   return from([...named, ...members])
+}
+
+/** A conversion whose node is lost never ends, and its empty copies would be taken for newer data. */
+async function checkNoConversion(context: SourceContext, name: string, pvc: string): Promise<void> {
+  const state = (await context.client.resource(replicatedVolumes).get(name).catch(ignoreNotFound))?.status
+  if (!state || state.populated) return
+  const others = namedNodes(state).filter((node) => node !== state.primary)
+  const { reports, isAwaited } = await evidenceFrom(context, { volume: name, state }, others)
+  const images = reports.filter(({ volume }) => volume === name)
+  if (state.purged) {
+    if (images.length > 0) throw new Error('its cancelled conversion is being removed: try again')
+    return
+  }
+  // In a restored cluster, the conversion may have finished after the snapshot.
+  const mayHaveData = images.some(({ newest, primaryEpoch, isUnchecked }) => newest || primaryEpoch || isUnchecked)
+  if (mayHaveData || others.some(isAwaited)) return
+  throw new Error(`${state.primary} was lost during its conversion: run skein volumes convert ${pvc} --cancel first`)
 }
 
 /** Throws with the reason unless a place can be used. */
