@@ -38,7 +38,7 @@ test('a volume whose server is lost during a conversion is restored by following
   }
   const logs = () => kept.kubectl(['logs', 'app-0']).catch(() => '')
   const volumes = (...args: string[]) =>
-    kept.skein(['volumes', ...args, '--data-dir', this.dataDirectory]).then(({ stdout, stderr }) => stdout + stderr)
+    kept.skein(['volumes', ...args, '--data-dir', kept.dataDirectory]).then(({ stdout, stderr }) => stdout + stderr)
   await kept.kubectl(['cordon', 's1'])
   await kept.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(claim('data'), set) })
   await untilEqual('the pod runs', logs, 'empty\n')
