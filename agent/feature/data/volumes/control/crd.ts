@@ -89,7 +89,7 @@ const status = object(
   },
 )
 
-export const revision = 3
+export const revision = 4
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },
