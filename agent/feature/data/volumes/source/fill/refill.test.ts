@@ -96,6 +96,18 @@ test('a PV from before a conversion or a move does not get its backup', async ()
   expect(await outcome(folderOn('s3'), true)).toContain('promote shop/data --to s3')
 })
 
+test.each([
+  [[{}], 'convert shop/data --cancel'],
+  [[{ newest }], '--from-orphan pv'],
+  [[{ primaryEpoch: 1 }], '--from-orphan pv'],
+  [[{ isUnchecked: true }], '--from-orphan pv'],
+  [undefined, 'skein node remove s2'],
+])('after the loss of a converting node, a copy that reports %j leads to the advice "%s"', async (s2, advice) => {
+  const context = contextOf({ folderNode: 's1', ...(s2 ? { reports: { s2 } } : { nodes: ['s2'] }) })
+  context.stored.volume.status.populated = false
+  await expect(checkRestore(context as never, 'pv', true)).rejects.toThrow(advice)
+})
+
 test('a lost volume begins again above every known epoch, with the size of its backup', async () => {
   const context = contextOf({ reports: { s2: [{ epoch: 4 }] } })
   await refill(context as never, 'pv', source, '2Ki')
