@@ -6,7 +6,7 @@ export const witnessPollMs = 30_000
 const maxKept = 8
 
 /** `witness/KEY@HOST:PORT/LOG/NODE/NODE`. A pairing thus fixes its register, whatever each node knows of settings and members. */
-const namePattern = /^witness\/(\w{64})@([^/]+)\/(\w{32})\/(\w{64})\/(\w{64})$/
+const namePattern = /^witness\/(\w+)@([^/]+)\/(\w+)\/(\w+)\/(\w+)$/
 
 /** The arbiter for people, such as `witness 192.0.2.1:49741`. */
 export function describeArbiter(name: string): string {
@@ -41,7 +41,7 @@ export class Witnesses {
   named(name: string): Arbiter | undefined {
     if (this.#arbiters.has(name)) return this.#arbiters.get(name)
     const [, key, endpoint, log, ...nodes] = namePattern.exec(name) ?? []
-    if (!endpoint || !log) return undefined
+    if (!endpoint || log?.length !== 32 || [key, ...nodes].some((each) => each?.length !== 64)) return undefined
     const signer = signerOf(this.#seed)
     const others = nodes.filter((node) => node !== signer.key)
     if (others.length !== 1) return undefined

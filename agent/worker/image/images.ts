@@ -197,10 +197,8 @@ export class Images {
 
   /** containerd keeps a download that has the wrong digest, and would resume it at the next pull. */
   async #forgetDamaged(message: string): Promise<boolean> {
-    const ref = /failed commit on ref "([^"]+)": (?:commit failed: )?unexpected commit (?:digest|size)/.exec(
-      message,
-    )?.[1]
-    if (ref === undefined) return false
+    const ref = /failed commit on ref "([^"]+)"/.exec(message)?.[1]
+    if (ref === undefined || !/unexpected commit (?:digest|size)/.test(message)) return false
     // What cannot be forgotten fails again, and says so.
     await this.#connection.content.abort({ ref }, { headers: containerdHeaders, timeoutMs: 5000 }).catch(() => {})
     return true

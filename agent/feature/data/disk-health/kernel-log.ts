@@ -26,9 +26,10 @@ export function ioErrorOf(record: string): { disk: string; seconds: number } | u
 
 /** Parses a record that says that ext4 has made a device read-only or has mounted it again. Pure. */
 export function ext4ChangeOf(record: string): { device: string; isReadOnly: boolean } | undefined {
-  const [, device, what] =
-    /^[0-7],[^;]*;EXT4-fs \(([^)]+)\): (Remounting filesystem read-only|mounted filesystem)/.exec(record) ?? []
-  return device === undefined ? undefined : { device, isReadOnly: what !== 'mounted filesystem' }
+  const [, device, message] = /^[0-7],[^;]*;EXT4-fs \(([^)]+)\): (.*)/.exec(record) ?? []
+  if (!device || !message) return undefined
+  const isReadOnly = message.startsWith('Remounting filesystem read-only')
+  return isReadOnly || message.startsWith('mounted filesystem') ? { device, isReadOnly } : undefined
 }
 
 /** Counts each disk's I/O errors in the kernel log. Reading it does not affect other readers. */
