@@ -27,8 +27,8 @@ const change = {
 
 /** Unused features start too. */
 const allInUse = {
-  file: 'agent/framework/lifecycle/running-features.ts',
-  texts: { "role === 'peer' ? feature.use : undefined": 'undefined' },
+  file: 'agent/framework/lifecycle/feature-list.ts',
+  texts: { "role === 'peer' || edge === 'same' ? use : edge.use": 'undefined' },
 }
 
 let cluster: SiteCluster
