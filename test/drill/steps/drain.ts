@@ -7,8 +7,9 @@ export const step: Step = {
     if (!name) return skipped
     await command(`kubectl drain ${name} --ignore-daemonsets --delete-emptydir-data --timeout=40s`)
     await hold()
+    // A lost server's replacement inherits the cordon. With a selector, the command also succeeds for a removed node.
     world.tasks.set(`uncordon ${name}`, [
-      async () => !world.named(name) || world.admin.succeeds(`kubectl uncordon ${name}`),
+      () => world.admin.succeeds(`kubectl uncordon -l kubernetes.io/hostname=${name}`),
     ])
   },
 }
