@@ -1,9 +1,11 @@
 import { expect, test } from 'bun:test'
 import { fuzzLink } from './fuzz.ts'
 
-test('2,000 seeds of connections that come and go, and of ends that restart', () => {
+const seeds = Number(process.env.SEEDS ?? 2000)
+
+test(`${seeds} seeds of connections that come and go, and of ends that restart`, () => {
   const failures: string[] = []
-  for (let seed = 1; seed <= 2000; seed++) {
+  for (let seed = 1; seed <= seeds; seed++) {
     const { failure } = fuzzLink(seed)
     if (failure !== undefined) failures.push(`SEED=${seed}: ${failure}`)
   }

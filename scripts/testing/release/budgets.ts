@@ -33,6 +33,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'agent/feature/data/volumes/copy/power-cuts': scaled(20, { SKEIN_POWER_CUTS: '20' }),
   'agent/feature/data/volumes/test/simulator/simulator': 20,
   'mesh/branch/test/simulation': 20,
+  'mesh/link/test/fuzz': scaled(10, { SEEDS: '500' }),
   'mesh/site-log/test/simulation': 20,
   'mesh/hypercore-store/test/fuzz': scaled(10, { SEEDS: '50' }),
   'mesh/hypercore-store/test/power-cut': 20,
