@@ -9,7 +9,8 @@ from kubernetes.stream import portforward, stream
 kubeconfig, pod, port, size = sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4])
 config.load_kube_config(kubeconfig)
 api = client.CoreV1Api()
-block = bytes(range(256)) * 4096
+# It must fit into the socket pair of the client's port forwarding, whose thread otherwise deadlocks with sendall.
+block = bytes(range(256)) * 256
 
 
 def blocks():
