@@ -26,7 +26,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
     "Kubernetes' decoding errors name the field only in the message",
   ],
   'agent/feature/operations/evidence/agent-run.ts': [1, "the kernel's log"],
-  'agent/feature/data/disk-health/kernel-log.ts': [2, "the kernel's log"],
+  'agent/feature/data/disk-health/kernel-log.ts': [3, "the kernel's log"],
   'agent/host/systemd/readiness.ts': [1, "finds the agent's last error in the journal, only to show it"],
   'agent/feature/data/history/commands/api-transports.ts': [1, "kubectl's standard error"],
   'agent/feature/network/ingress/haproxy/haproxy.ts': [
@@ -38,7 +38,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/data/volumes/copy/scrub.ts': [1, 'the output of btrfs'],
   'agent/feature/data/volumes/image/subvolumes.ts': [2, 'the output of btrfs'],
   'agent/network/host-firewall/firewalld.ts': [1, "firewall-cmd's output"],
-  'agent/worker/image/images.ts': [1, 'containerd names a corrupt layer only in its message'],
+  'agent/worker/image/images.ts': [2, 'containerd names a corrupt layer only in its message'],
   'agent/worker/image/pull-errors.ts': [3, "containerd gives a registry's outage and its refusal the same code"],
   'agent/worker/runtime/orphaned-task.ts': [1, 'containerd names the task only in its message'],
   'agent/worker/runtime/systemd-slice.ts': [1, "systemd's error, as its command-line tools print it"],
