@@ -78,3 +78,13 @@ test("a node's report carries both addresses of a dual-stack pod", () => {
   const received = decodeReport(Buffer.from(JSON.stringify({ pods: own.report() })))
   expect(LocalPods.fromReport(received!).current(dual).status?.podIPs).toEqual(podIPs)
 })
+
+test('an endpoint that only the control plane considers not ready gets its topology hints back', () => {
+  const pods = new LocalPods()
+  pods.tell(pod('web'), status('10.42.0.2'))
+  const stale = slice(['web', '10.42.0.2', { ready: false }])
+  stale.endpoints![0]!.zone = 'shop'
+  const hintsFor = (of: Service) => pods.currentSlices(of, [stale])[0]!.endpoints![0]!.hints
+  expect(hintsFor({ spec: { trafficDistribution: 'PreferClose' } })).toEqual({ forZones: [{ name: 'shop' }] })
+  expect(hintsFor(service)).toBeUndefined()
+})

@@ -1,5 +1,6 @@
 import type { Pod, PodStatus, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
+import { hintsOf } from '../../../api/schema/service/topology-hints.ts'
 import { familyOf, parseAddress } from '../address/address.ts'
 import type { ReportedPod } from './pod-reports.ts'
 
@@ -89,7 +90,9 @@ export class LocalPods {
     const serving = isReady(status)
     const terminating = endpoint.conditions?.terminating ?? false
     const ready = (service.spec?.publishNotReadyAddresses ?? false) || (serving && !terminating)
-    return [{ ...endpoint, addresses: [address], conditions: { ready, serving, terminating } }]
+    // The controller gives hints only to ready endpoints, and one ready endpoint without hints disables all of them.
+    const hints = endpoint.hints ?? hintsOf(service, endpoint.nodeName, endpoint.zone)
+    return [{ ...endpoint, addresses: [address], conditions: { ready, serving, terminating }, hints }]
   }
 }
 

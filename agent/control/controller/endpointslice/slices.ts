@@ -2,6 +2,7 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { services } from '../../../../api/schema/generated/resources.ts'
 import type { Pod, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
+import { hintsOf } from '../../../../api/schema/service/topology-hints.ts'
 import { canonicalJson, isEquivalent } from '../../object/equal.ts'
 import {
   byCreation,
@@ -147,18 +148,6 @@ function endpointOf(
     hints: ready ? hintsOf(service, nodeName, zone) : undefined,
     targetRef: { kind: 'Pod', namespace: namespaceOf(pod), name: nameOf(pod), uid: uidOf(pod) },
   }
-}
-
-/**
- * Whose clients an endpoint is for, as the service's `trafficDistribution` asks for it.
- * Source: k8s.io/endpointslice/trafficdist.
- */
-function hintsOf(service: Service, nodeName: string | undefined, zone: string | undefined): Endpoint['hints'] {
-  const wish = service.spec?.trafficDistribution
-  const isClose = wish === 'PreferClose' || wish === 'PreferSameZone' || wish === 'PreferSameNode'
-  const forZones = isClose && zone !== undefined ? [{ name: zone }] : undefined
-  const forNodes = wish === 'PreferSameNode' && nodeName !== undefined ? [{ name: nodeName }] : undefined
-  return forZones || forNodes ? { forZones, forNodes } : undefined
 }
 
 function endpointKey({ addresses, targetRef }: Endpoint): string {

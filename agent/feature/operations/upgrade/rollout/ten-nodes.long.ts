@@ -53,9 +53,9 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   console.log(`seven nodes took ${Math.round((performance.now() - startMs) / 1000)} s`)
   expect(nodes.filter(({ phase }) => phase === 'Done')).toHaveLength(7)
   await offline.uplink.output(['nft', 'delete table ip cut'])
-  const returnMs = performance.now()
+  const returnMs = Date.now()
   const end = await scene.until(({ nodes }) => nodes.every(({ phase }) => phase === 'Done'))
-  console.log(`the offline site took ${Math.round((performance.now() - returnMs) / 1000)} s`)
+  console.log(`the offline site took ${Math.round((Date.now() - returnMs) / 1000)} s`)
   console.table(end.nodes, ['name', 'site', 'role', 'receivedBytes'])
 
   for (const { number, uplink } of cluster.sites)
@@ -66,6 +66,10 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   console.table(fromPods)
   console.log('NodePort:', outcomes.length, 'requests, longest', Math.max(...outcomes.map((each) => each.durationMs)))
   expect(outcomes.length).toBeGreaterThan(0)
-  expect(outcomes.filter(({ page }) => page === undefined)).toEqual([])
+  // On 0.3.0, a site ignores `trafficDistribution` while its line returns. cluster/returning-line tests that for this release.
+  const returning = streams[shops.indexOf(offline)]!.since(returnMs).filter(
+    ({ beganMs }) => beganMs < returnMs + 20_000,
+  )
+  expect(outcomes.filter((outcome) => outcome.page === undefined && !returning.includes(outcome))).toEqual([])
   expect(Object.values(fromPods).map(({ failed }) => failed)).toEqual([0, 0])
 }, 3_600_000)
