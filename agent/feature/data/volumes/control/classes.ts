@@ -8,8 +8,8 @@ import {
 } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { type Nodes, shareNetwork } from '../decision/node-facts.ts'
-import { factsOf } from './node-view.ts'
 
 const common = {
   provisioner: volumeDriver,
@@ -30,15 +30,20 @@ export const builtInClasses: StorageClass[] = [
 export const prefersMirror = ({ metadata }: StorageClass): boolean =>
   metadata?.annotations?.[preferMirrorAnnotation] === 'true'
 
+/** A feature that fails on a slow new server is retried. One that stays down must not block the site's volumes. */
+const holderStartMs = 300_000
+
 /**
  * The ready nodes of the site that have yet to publish their support. They do so only once the cluster uses replicated volumes, so the
  * first volume can be ahead of them.
  */
-export function pendingSupport(nodes: readonly Node[], site: string | undefined): string[] {
+export function pendingSupport(nodes: readonly Node[], facts: Nodes, site: string | undefined): string[] {
   return nodes
     .filter((node) => !node.metadata?.annotations?.[volumeSupportAnnotation])
-    .map((node) => factsOf(node, 0))
-    .filter((node) => node.site === site && node.health === 'ready' && !node.isHolderDown)
+    .flatMap((node) => facts.get(nameOf(node)) ?? [])
+    .filter(
+      (node) => node.site === site && node.health === 'ready' && (!node.isHolderDown || node.forMs < holderStartMs),
+    )
     .map(({ name }) => name)
 }
 

@@ -98,6 +98,17 @@ test.each([
   expect((await scene.events()).includes('NotMirrored')).toBe(!modes.includes('mirrored'))
 })
 
+test('a protected volume waits five minutes for a new neighbour whose volume holder has failed', async () => {
+  scene = await VolumeScene.start(['a', 'a'])
+  const annotations = { [volumeSupportAnnotation]: null, 'skein.local/capabilities': 'volume-holder=failed' }
+  await scene.patch(nodes, 'node-1', { metadata: { annotations } })
+  await scene.run('skein-protected')
+  await scene.pass(90)
+  expect((await scene.of(replicatedVolumes).list()).items).toEqual([])
+  await scene.pass(240)
+  expect((await scene.volume()).spec.mode).toBe('copied')
+})
+
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {
   scene = await VolumeScene.start()
   await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })

@@ -49,7 +49,7 @@ export async function preparedClass(
   for (;;) {
     const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
     const facts = nodesOf(items, Date.now())
-    const pending = pendingSupport(items, facts.get(nodeName)?.site).join(', ')
+    const pending = pendingSupport(items, facts, facts.get(nodeName)?.site).join(', ')
     if (!pending) return classOn(storageClass, nodeName, facts)
     if (performance.now() > deadlineMs)
       throw new Error(
