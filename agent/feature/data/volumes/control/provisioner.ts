@@ -95,7 +95,7 @@ function fail({ writer, claim }: Request, message: string): undefined {
   return undefined
 }
 
-/** There is no deadline, because the mode that would be chosen without these nodes is permanent. */
+/** The mode that would be chosen without these nodes is permanent, so only a failed volume holder has a deadline. */
 function awaitsSupport({ view, writer, claim }: Request, site: string | undefined): boolean {
   const names = pendingSupport(view.context.informers.of(nodes).list(), view.nodes(), site).join(', ')
   if (names) writer.event(claim, 'Normal', 'Provisioning', `Waiting for ${names} to report the supported volume modes`)
