@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
+import { cutLine, restoreLine } from '../lab/sites/line.ts'
 import { RequestStream } from '../lab/sites/request-stream.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { UpgradeScene, webPort } from '../lab/sites/upgrade-scene.ts'
@@ -21,14 +22,11 @@ test("with PreferClose, a site's own pods serve its clients while its line retur
     await kubectl('exec', pod.trim(), '--', 'sh', '-c', 'printf shop >/www/index.html')
   }
   const urls = [2, 3].map((last) => `http://192.168.${number}.${last}:${webPort}/`)
-  await uplink.output([
-    'nft',
-    'add table ip cut; add chain ip cut forward { type filter hook forward priority 0; }; add rule ip cut forward iifname wan drop; add rule ip cut forward oifname wan drop',
-  ])
+  await cutLine(uplink)
   await untilReady(3)
   using stream = new RequestStream(uplink, urls, { intervalMs: 20, timeoutMs: 5000 })
   await until('requests are sent', () => stream.since(0).length > 0)
-  await uplink.output(['nft', 'delete table ip cut'])
+  await restoreLine(uplink)
   await untilReady(5)
   const readyMs = Date.now()
   await until('the earlier requests have ended', () => stream.since(readyMs + 5000).length > 0)

@@ -10,6 +10,7 @@ import type { NodeTransport } from '../../agent/network/rpc.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
+import { cutLine, restoreLine } from '../lab/sites/line.ts'
 import { RequestStream } from '../lab/sites/request-stream.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 
@@ -105,9 +106,7 @@ function report(event: string, stream: RequestStream, sinceMs: number): number {
 }
 
 async function setLine(isUp: boolean): Promise<number> {
-  const cut =
-    'table inet cut { chain cut { type filter hook forward priority -10; iifname "wan" drop; oifname "wan" drop; }; }'
-  await cluster.siteOf(shop).uplink.output(['nft', isUp ? 'delete table inet cut' : cut])
+  await (isUp ? restoreLine : cutLine)(cluster.siteOf(shop).uplink)
   return Date.now()
 }
 

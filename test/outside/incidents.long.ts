@@ -8,6 +8,7 @@ import { pageLink, Visit } from '../dashboard/visit.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
+import { cutLine, restoreLine } from '../lab/sites/line.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { create, hasCopyOf, sizedClaim, storageClass } from '../storage/copied-volumes.ts'
 import { receivedMessages, serveMail } from './mail-server.ts'
@@ -126,11 +127,8 @@ test('a dead server', async () => {
 
 test('a cut line', async () => {
   const { uplink } = cluster.siteOf(shop[0])
-  await uplink.output([
-    'nft',
-    'table inet cut { chain c { type filter hook forward priority -1; iifname wan drop; oifname wan drop; }; }',
-  ])
-  const repair = () => uplink.output(['nft', 'delete table inet cut'])
+  await cutLine(uplink)
+  const repair = () => restoreLine(uplink)
   await expectOneIncident('site-cut-off shop', 'the site shop (n2, n3) is cut off', shop[1], repair)
 })
 

@@ -7,6 +7,7 @@ import type { Host } from '../lab/host.ts'
 import { builtExecutable, Lab } from '../lab/lab.ts'
 import { Machine } from '../lab/machine.ts'
 import type { Server } from '../lab/server.ts'
+import { cutLine, restoreLine } from '../lab/sites/line.ts'
 import { until } from '../lab/until.ts'
 import { volumesOf } from './copied-volumes.ts'
 import { databaseFiles } from './machine-programs.ts'
@@ -85,9 +86,7 @@ export class MirrorCluster {
   }
 
   async setLine(line: 'up' | 'cut'): Promise<void> {
-    const cut =
-      'table inet cut { chain cut { type filter hook forward priority -10; iifname "wan" drop; oifname "wan" drop; }; }'
-    await this.#router.output(['nft', '-f', '-'], { stdin: `${line === 'cut' ? cut : 'delete table inet cut'}\n` })
+    await (line === 'cut' ? cutLine : restoreLine)(this.#router)
   }
 
   untilWhole(): Promise<void> {

@@ -5,6 +5,7 @@ import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Lab } from '../lab.ts'
 import { manifest } from '../script-pod.ts'
 import type { Server } from '../server.ts'
+import { cutLine, restoreLine } from './line.ts'
 import { SiteCluster, type SiteClusterOptions } from './site-cluster.ts'
 
 const namespace = 'retail'
@@ -138,15 +139,12 @@ export class Shop {
     return JSON.parse(await this.kubectl(server, 'get', '--raw', path)).items
   }
 
-  /** The router drops all packets to and from the uplink. It still answers ARP in the shop. */
   async cutLine(): Promise<void> {
-    const rules =
-      'table inet cut { chain cut { type filter hook forward priority -10; iifname "wan" drop; oifname "wan" drop; }; }\n'
-    await this.cluster.sites[1]!.uplink.output(['nft', '-f', '-'], { stdin: rules })
+    await cutLine(this.cluster.sites[1]!.uplink)
   }
 
   async restoreLine(): Promise<void> {
-    await this.cluster.sites[1]!.uplink.output(['nft', 'delete', 'table', 'inet', 'cut'])
+    await restoreLine(this.cluster.sites[1]!.uplink)
   }
 
   async powerOff(server: Server): Promise<void> {

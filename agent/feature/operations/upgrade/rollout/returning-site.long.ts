@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
+import { cutLine, restoreLine } from '../../../../../test/lab/sites/line.ts'
 import { SiteCluster } from '../../../../../test/lab/sites/site-cluster.ts'
 import { UpgradeScene } from '../../../../../test/lab/sites/upgrade-scene.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../../../../../test/lab/sites/uplink-meter.ts'
@@ -20,14 +21,11 @@ test('a site that returns downloads the release once', async () => {
   await scene.trust()
   // The delta must be much larger than the control traffic.
   const next = await scene.release('next', { addedBytes: 50_000_000 })
-  await uplink.output([
-    'nft',
-    'add table ip cut; add chain ip cut forward { type filter hook forward priority 0; }; add rule ip cut forward iifname wan drop; add rule ip cut forward oifname wan drop',
-  ])
+  await cutLine(uplink)
   await scene.start(next, '--canary', 'n6')
   await scene.until(({ nodes }) => nodes.every(({ site, isOnline }) => site !== 'shop' || !isOnline))
   await resetUplinkMeter(uplink)
-  await uplink.output(['nft', 'delete table ip cut'])
+  await restoreLine(uplink)
   const isDownloader = ({ site, phase }: Overview['nodes'][number]) => site === 'shop' && phase === 'Downloading'
   const canary = (await scene.until(({ nodes }) => nodes.some(isDownloader))).nodes.find(isDownloader)!.name
   // The canary restarts as soon as it has the file, while its neighbours copy from it.

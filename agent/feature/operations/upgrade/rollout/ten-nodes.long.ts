@@ -1,7 +1,9 @@
 /** The nodes start from the last release, so that the bytes are those of a real delta. */
 
 import { afterAll, expect, test } from 'bun:test'
+import releases from '../../../../../scripts/releases.json'
 import { releaseExecutable } from '../../../../../test/lab/other-release.ts'
+import { cutLine, restoreLine } from '../../../../../test/lab/sites/line.ts'
 import { finishRequests, startRequests } from '../../../../../test/lab/sites/pod-requests.ts'
 import { RequestStream } from '../../../../../test/lab/sites/request-stream.ts'
 import { SiteCluster } from '../../../../../test/lab/sites/site-cluster.ts'
@@ -28,10 +30,7 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   const { voters } = (await scene.first.status())!.quorum!
   const shops = cluster.sites.slice(1)
   const offline = shops.find(({ servers }) => !servers.some(({ name }) => voters.includes(name))) ?? shops[2]!
-  await offline.uplink.output([
-    'nft',
-    'add table ip cut; add chain ip cut forward { type filter hook forward priority 0; }; add rule ip cut forward iifname wan drop; add rule ip cut forward oifname wan drop',
-  ])
+  await cutLine(offline.uplink)
   const online = shops.filter((shop) => shop !== offline)
   const clients = online.map(({ servers }) => servers[0]!.name)
   for (const [index, name] of clients.entries()) {
@@ -52,7 +51,7 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   const { nodes } = await scene.until('Upgraded')
   console.log(`seven nodes took ${Math.round((performance.now() - startMs) / 1000)} s`)
   expect(nodes.filter(({ phase }) => phase === 'Done')).toHaveLength(7)
-  await offline.uplink.output(['nft', 'delete table ip cut'])
+  await restoreLine(offline.uplink)
   const returnMs = Date.now()
   const end = await scene.until(({ nodes }) => nodes.every(({ phase }) => phase === 'Done'))
   console.log(`the offline site took ${Math.round((Date.now() - returnMs) / 1000)} s`)
@@ -67,8 +66,9 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   console.log('NodePort:', outcomes.length, 'requests, longest', Math.max(...outcomes.map((each) => each.durationMs)))
   expect(outcomes.length).toBeGreaterThan(0)
   // On 0.3.0, a site ignores `trafficDistribution` while its line returns. cluster/returning-line tests that for this release.
+  const excusedMs = releases.at(-1)!.version === '0.3.0' ? 20_000 : 0
   const returning = streams[shops.indexOf(offline)]!.since(returnMs).filter(
-    ({ beganMs }) => beganMs < returnMs + 20_000,
+    ({ beganMs }) => beganMs < returnMs + excusedMs,
   )
   expect(outcomes.filter((outcome) => outcome.page === undefined && !returning.includes(outcome))).toEqual([])
   expect(Object.values(fromPods).map(({ failed }) => failed)).toEqual([0, 0])
