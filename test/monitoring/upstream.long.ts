@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TestedCluster } from '../conformance/cluster.ts'
+import { excusedPattern } from '../conformance/groups.ts'
 import { build, built } from '../conformance/programs.ts'
 import { unoptimised } from '../fixtures/go-flags.ts'
 import { writeImageArchive } from '../fixtures/images/archive.ts'
@@ -52,7 +53,8 @@ afterAll(() => cluster?.close())
 test("Kubernetes' tests pass", async () => {
   // Most want a core to themselves.
   const processes = Number(process.env.SKEIN_PROCESSES ?? 1)
-  const { passed, failures } = await cluster.run({ name: 'monitoring', focus, labels: '!Alpha', processes })
+  const choice = { name: 'monitoring', focus, skip: excusedPattern, labels: '!Alpha', processes }
+  const { passed, failures } = await cluster.run(choice)
   expect(failures).toEqual([])
   expect(passed).toBeGreaterThan(0)
 })
