@@ -72,7 +72,8 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/fault/consensus': 30,
   'test/fault/control-chaos': scaled(20, { SKEIN_SEEDS: '15' }),
   'test/fault/idle-disk': 15,
-  'test/fault/ten-years': scaled(20, { DAYS: '365' }),
+  // With fewer days, the case with operators has too few blocks to extrapolate from.
+  'test/fault/ten-years': scaled(30, { DAYS: '40', TOGETHER: '50' }),
   'test/ingress/gateway-conformance': 45,
   'test/ingress/traefik': 20,
   'test/install/debian-13': 45,
@@ -81,7 +82,10 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/install/reboot': 45,
   'test/install/upgrade': 15,
   'test/monitoring/scaling': 45,
-  'test/monitoring/upstream': 45,
+  // All autoscaler tests together take hours.
+  'test/monitoring/upstream': scaled(45, {
+    SKEIN_PATTERN: 'sig-instrumentation|Feature:HPA.*(ReplicaSet light|CRD targetRef|external metric)',
+  }),
   'test/operators/cert-manager': 20,
   'test/operators/cloudnative-pg': 45,
   'test/operators/flux': 20,
@@ -91,12 +95,21 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/operators/sites': 15,
   'test/operators/velero': 20,
   'test/outside/recovery': 20,
-  'test/stock/stock': 45,
+  // Whichever runs first builds Kubernetes' programs.
+  'test/stock/joined': 20,
+  'test/stock/stock': 20,
   'test/storage/copied': 45,
   'test/storage/external': 45,
   'test/storage/kubernetes': 45,
   'test/storage/mirror-engine': scaled(45, { SKEIN_CUTS: '5' }),
-  'test/storage/mirrored': scaled(45, { SKEIN_PATTERN: 'should store data' }),
+  'test/storage/mirrored': [
+    ...byGroup(45, 'failover', 'commands', 'hosts'),
+    {
+      minutes: 45,
+      variant: 'workloads',
+      environment: { SKEIN_GROUP: 'workloads', SKEIN_PATTERN: 'should store data' },
+    },
+  ],
   'test/storage/mirrored-shop': 45,
   'test/storage/nfs': 45,
   'test/storage/servers': 20,
