@@ -124,7 +124,7 @@ export async function sharePort(cluster: MirrorCluster): Promise<string> {
     assert(!(await isDiverted()), "the pod got the mirror's connection")
     return await server.kubectl(['get', 'service/web'])
   } finally {
-    await server.kubectl(['delete', 'pod/web', 'service/web'])
+    await server.kubectl(['delete', 'pod/web', 'service/web', '--ignore-not-found'])
   }
 }
 
