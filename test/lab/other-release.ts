@@ -75,8 +75,10 @@ export async function commitExecutable(commit: string): Promise<string> {
   return executable
 }
 
+export const lastRelease: string = releases.at(-1)!.version
+
 /** The executable of a release in scripts/releases.json, by default of the last one. */
-export function releaseExecutable(version: string = releases.at(-1)!.version): Promise<string> {
+export function releaseExecutable(version: string = lastRelease): Promise<string> {
   const release = releases.find((listed) => listed.version === version)
   if (release === undefined) throw new Error(`scripts/releases.json does not list ${version}`)
   return commitExecutable(release.commit)

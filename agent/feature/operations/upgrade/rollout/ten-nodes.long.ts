@@ -1,8 +1,7 @@
 /** The nodes start from the last release, so that the bytes are those of a real delta. */
 
 import { afterAll, expect, test } from 'bun:test'
-import releases from '../../../../../scripts/releases.json'
-import { releaseExecutable } from '../../../../../test/lab/other-release.ts'
+import { lastRelease, releaseExecutable } from '../../../../../test/lab/other-release.ts'
 import { cutLine, restoreLine } from '../../../../../test/lab/sites/line.ts'
 import { finishRequests, startRequests } from '../../../../../test/lab/sites/pod-requests.ts'
 import { RequestStream } from '../../../../../test/lab/sites/request-stream.ts'
@@ -66,7 +65,7 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   console.log('NodePort:', outcomes.length, 'requests, longest', Math.max(...outcomes.map((each) => each.durationMs)))
   expect(outcomes.length).toBeGreaterThan(0)
   // On 0.3.0, a site ignores `trafficDistribution` while its line returns. cluster/returning-line tests that for this release.
-  const excusedMs = releases.at(-1)!.version === '0.3.0' ? 20_000 : 0
+  const excusedMs = lastRelease === '0.3.0' ? 20_000 : 0
   const returning = streams[shops.indexOf(offline)]!.since(returnMs).filter(
     ({ beganMs }) => beganMs < returnMs + excusedMs,
   )
