@@ -41,7 +41,8 @@ test('a level that is asked for waits for the member that does not know it, unti
 
 test('a level that the leader or another member holds back is raised when both let go', async () => {
   cluster.setMembers('12')
-  const leader = await cluster.start('1', { heldLevel: 1 })
+  // A member that starts slowly must not count as lost.
+  const leader = await cluster.start('1', { heldLevel: 1, replaceAfterMs: 600_000 })
   const other = await cluster.start('2', { heldLevel: 1 })
   await cluster.settled('1/2')
   expect(await leader.consensus.requireLevel(2)).toMatchObject([{ id: '1', isHeld: true }])

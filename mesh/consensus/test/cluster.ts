@@ -29,6 +29,7 @@ export interface TestNodeOptions {
   heldLevel?: number
   /** How wrong the machine's clock is. */
   aheadMs?: number
+  replaceAfterMs?: number
 }
 
 /** Short enough for a test, and in the same order as the real ones. */
@@ -61,7 +62,7 @@ export class TestCluster {
       clock: { ...systemClock, nowMs: () => systemClock.nowMs() + aheadMs },
       logger: silentLogger,
       tickMs: 20,
-      rules,
+      rules: { ...rules, replaceAfterMs: options.replaceAfterMs ?? rules.replaceAfterMs },
       knownFeatureLevel,
     })
     consensus.pair.wanted = consensus.pair.named = () => this.arbiter
