@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { selectGroups } from '../lab/groups.ts'
 import { TestedCluster } from './cluster.ts'
 import { addAlpineImage } from './images.ts'
 import { watchPlacements } from './placements.ts'
@@ -37,7 +38,7 @@ async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
   expect(failures).toEqual([])
 }
 
-const runs = Object.values(conformanceRuns).filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name))
+const runs = selectGroups(Object.values(conformanceRuns))
 test.each(runs)("Kubernetes' own tests pass: $name", (choice) => run(choice), 12 * hours)
 
 test('there are tests with such names', () => {

@@ -1,5 +1,6 @@
 /** scripts/test --long conformance/groups [PATTERN]; SKEIN_GROUP chooses one of them by its name. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { selectGroups } from '../lab/groups.ts'
 import { addStorageImages } from '../storage/programs.ts'
 import { TestedCluster } from './cluster.ts'
 import { excused, excusedPattern, groups } from './groups.ts'
@@ -16,7 +17,7 @@ beforeAll(async () => {
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)
 
-test.each(groups.filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name)))(
+test.each(selectGroups(groups))(
   "Kubernetes' tests pass: $name",
   async (group) => {
     const skip = group.skip ? `${excusedPattern}|${group.skip}` : excusedPattern

@@ -5,6 +5,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join, resolve } from 'node:path'
+import { selectGroups } from '../lab/groups.ts'
 import { Lab } from '../lab/lab.ts'
 import { Machine } from '../lab/machine.ts'
 import { until } from '../lab/until.ts'
@@ -84,7 +85,7 @@ afterAll(async () => {
   await lab?.close()
 }, 600_000)
 
-test.each(onMachine.filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name)))(
+test.each(selectGroups(onMachine))(
   "Kubernetes' tests pass on a machine of their own: $name",
   async ({ focus, ...choice }) => {
     expect((await runTests(target, { ...choice, focus: process.env.SKEIN_PATTERN || focus })).failures).toEqual([])

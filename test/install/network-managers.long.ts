@@ -1,5 +1,6 @@
 /** Debian 12 with NetworkManager and Debian 13 with systemd-networkd, in virtual machines that enforce AppArmor. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
+import { selectGroups } from '../lab/groups.ts'
 import { untilEqual } from '../lab/until.ts'
 import { ManagedHost, patienceMs } from './managed-host.ts'
 
@@ -10,6 +11,7 @@ const networkFile = (match: string) =>
 
 const hosts = [
   {
+    name: 'network-manager',
     title: 'Debian 12 with NetworkManager',
     system: 'bookworm' as const,
     services: ['network-manager'],
@@ -22,6 +24,7 @@ const hosts = [
     },
   },
   {
+    name: 'networkd',
     title: 'Debian 13 with systemd-networkd',
     system: 'trixie' as const,
     services: ['systemd-resolved'],
@@ -48,7 +51,7 @@ const pod = (name: string, script: string, securityContext: object) => ({
   },
 })
 
-describe.each(hosts)('$title', ({ system, services, setUp, changes }) => {
+describe.each(selectGroups(hosts))('$title', ({ system, services, setUp, changes }) => {
   let host: ManagedHost
   const sh = (script: string) =>
     host.machine.output(`set -e; card=$(basename /sys/class/net/e*); ${script}`, patienceMs)

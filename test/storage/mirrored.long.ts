@@ -3,6 +3,7 @@
  * among Kubernetes' external storage tests. SKEIN_GROUP chooses a group of scenes.
  */
 import { afterAll, beforeAll, test } from 'bun:test'
+import { selectGroups } from '../lab/groups.ts'
 import * as admin from './mirror-admin-scenes.ts'
 import { MirrorCluster } from './mirror-cluster.ts'
 import { drain, external, killAgent, killPrimary, pgbench, provision, pullCable } from './mirror-scenes.ts'
@@ -46,7 +47,7 @@ const groups = {
   },
 }
 
-const chosen = Object.entries(groups).filter(([name]) => name === (process.env.SKEIN_GROUP ?? name))
+const chosen = selectGroups(Object.entries(groups).map(([name, scenes]) => ({ name, scenes })))
 // A scene that is in several groups runs once.
-for (const [name, scene] of new Map(chosen.flatMap(([, scenes]) => Object.entries(scenes))))
+for (const [name, scene] of new Map(chosen.flatMap(({ scenes }) => Object.entries(scenes))))
   test(name, async () => console.log(await scene(cluster)), 12 * hours)

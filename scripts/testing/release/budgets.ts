@@ -78,7 +78,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/ingress/traefik': 20,
   'test/install/debian-13': 45,
   'test/install/lock-tpm': 45,
-  'test/install/network-managers': 45,
+  'test/install/network-managers': byGroup(45, 'network-manager', 'networkd'),
   'test/install/reboot': 45,
   'test/install/upgrade': 15,
   'test/monitoring/scaling': 45,
