@@ -1,15 +1,22 @@
-import { expect, test } from 'bun:test'
+import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { userRangeOf } from './user-namespace.ts'
 
-test('a pod keeps its users while it has a folder, and shares them with no other', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'skein-user-range-'))
-  const [a, b] = ['a', 'b'].map((uid) => userRangeOf(directory, uid))
-  expect(userRangeOf(directory, 'a')).toEqual(a!)
-  expect(b!.firstId).toBe(a!.firstId + a!.count)
-  rmSync(join(directory, 'a'), { recursive: true })
-  expect(userRangeOf(directory, 'c')).toEqual(a!)
-  rmSync(directory, { recursive: true })
+const root = mkdtempSync(join(tmpdir(), 'skein-user-range-'))
+const newNode = () => mkdtempSync(join(root, 'node-'))
+afterAll(() => rmSync(root, { recursive: true }))
+
+test('a pod keeps its range, and shares it with no other pod of the node', () => {
+  const node = newNode()
+  const firstIds = () => Array.from({ length: 200 }, (_, index) => userRangeOf(node, `pod-${index}`).firstId)
+  const assigned = firstIds()
+  expect(new Set(assigned).size).toBe(200)
+  expect(Math.max(...assigned) + 65_536).toBeLessThan(2 ** 31)
+  expect(firstIds()).toEqual(assigned)
+})
+
+test('the first pods of two nodes get different ranges', () => {
+  expect(userRangeOf(newNode(), 'a')).not.toEqual(userRangeOf(newNode(), 'b'))
 })

@@ -10,6 +10,7 @@ export interface UserRange {
 const count = 65_536
 /** Above the ranges of systemd's containers and of `/etc/subuid`, and below 2^31. */
 const firstRange = 29_000
+const ranges = 3700
 
 /**
  * The pod's ID range, unique on this node and stored in the pod's directory.
@@ -19,8 +20,10 @@ export function userRangeOf(directory: string, uid: string): UserRange {
   const known = numberOf(directory, uid)
   if (known !== undefined) return rangeOf(known)
   const taken = new Set(readdirSync(directory).map((other) => numberOf(directory, other)))
-  let number = 0
-  while (taken.has(number)) number++
+  const free = Array.from({ length: ranges }, (_, number) => number).filter((number) => !taken.has(number))
+  if (free.length === 0) throw new Error(`all ${ranges} user ID ranges of this node are in use: delete finished pods`)
+  // Scattered like the kubelet's, so that a pod rarely gets the IDs of its predecessor or of a pod on another node.
+  const number = free[Bun.hash.crc32(uid) % free.length]!
   mkdirSync(join(directory, uid), { recursive: true, mode: 0o750 })
   writeFileSync(fileOf(directory, uid), String(number), { mode: 0o600 })
   return rangeOf(number)
