@@ -1,14 +1,12 @@
 /** Volume metrics: setup duration, counts, and the usage of PVC volumes. */
 import type { StatsFs } from 'node:fs'
-import { statfs } from 'node:fs/promises'
+import { stat, statfs } from 'node:fs/promises'
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod, Volume } from '../../../api/schema/generated/types/core-v1.ts'
+import type { VolumePath } from '../volume/driver/volume-path.ts'
+import { blockDeviceAt } from '../volume/local-device/device-records.ts'
 
-interface Mounted {
-  path: string
-  isBlock?: boolean
-  usage?(): Promise<{ capacityBytes: number; usedBytes: number } | undefined>
-}
+type Mounted = Omit<VolumePath, 'readOnly'>
 
 /** The timeout for reading a file system's usage. */
 const patienceMs = 2000
@@ -53,34 +51,39 @@ export function forgetMounts(uid: string): void {
   mounts.delete(uid)
 }
 
-const fillings: [name: string, help: string, read: (fs: StatsFs) => number][] = [
-  ['capacity_bytes', 'Size', (fs) => fs.blocks * fs.bsize],
-  ['available_bytes', 'Free bytes', (fs) => fs.bavail * fs.bsize],
-  ['used_bytes', 'Used bytes', (fs) => (fs.blocks - fs.bfree) * fs.bsize],
-  ['inodes', 'Inodes', (fs) => fs.files],
-  ['inodes_free', 'Free inodes', (fs) => fs.ffree],
-  ['inodes_used', 'Used inodes', (fs) => fs.files - fs.ffree],
-]
+const statHelp = {
+  capacity_bytes: 'Size',
+  available_bytes: 'Free bytes',
+  used_bytes: 'Used bytes',
+  inodes: 'Inodes',
+  inodes_free: 'Free inodes',
+  inodes_used: 'Used inodes',
+}
+type VolumeStats = Partial<Record<keyof typeof statHelp, number>>
 
 /** @param pods that have not ended */
 export async function volumeMetrics(pods: readonly Pod[]): Promise<MetricSample[]> {
   const counts = new Counter('volume_manager_total_volumes', 'Volumes in the desired and the actual state.')
-  const claims = new Map<string, { labels: Record<string, string>; fs: StatsFs }>()
+  const claims = new Map<string, { labels: Record<string, string>; stats: VolumeStats }>()
   for (const { metadata, spec } of pods) {
     const { uid = '', name, namespace = '' } = metadata!
     for (const volume of spec!.volumes ?? []) {
       const mounted = mounts.get(uid)?.get(volume.name)
-      counts.add({ plugin_name: pluginOf(volume), state: 'desired_state_of_world' })
-      counts.add({ plugin_name: pluginOf(volume), state: 'actual_state_of_world' }, mounted ? 1 : 0)
+      const plugin = mounted?.csiDriver ? `kubernetes.io/csi:${mounted.csiDriver}` : pluginOf(volume)
+      counts.add({ plugin_name: plugin, state: 'desired_state_of_world' })
+      counts.add({ plugin_name: plugin, state: 'actual_state_of_world' }, mounted ? 1 : 0)
       const claim = volume.ephemeral ? `${name}-${volume.name}` : volume.persistentVolumeClaim?.claimName
-      if (!claim || !mounted || mounted.isBlock) continue
-      const fs = await spaceOf(mounted)
-      if (fs) claims.set(`${namespace}/${claim}`, { labels: { namespace, persistentvolumeclaim: claim }, fs })
+      if (!claim || !mounted) continue
+      const stats = await (mounted.isBlock ? deviceStats(mounted.path) : fileSystemStats(mounted))
+      if (stats) claims.set(`${namespace}/${claim}`, { labels: { namespace, persistentvolumeclaim: claim }, stats })
     }
   }
-  const gauges = fillings.flatMap(([suffix, what, read]) => {
-    const [name, help] = [`kubelet_volume_stats_${suffix}`, `${what} of the file system that holds a PVC.`]
-    return Array.from(claims.values(), ({ labels, fs }) => ({ name, help, labels, value: read(fs) }))
+  const gauges = Object.entries(statHelp).flatMap(([suffix, what]) => {
+    const [name, help] = [`kubelet_volume_stats_${suffix}`, `${what} of the volume of a PVC.`]
+    return [...claims.values()].flatMap(({ labels, stats }) => {
+      const value = stats[suffix as keyof VolumeStats]
+      return value === undefined ? [] : { name, help, labels, value }
+    })
   })
   return [
     ...[...counts.samples(), ...gauges].map((one): MetricSample => ({ ...one, type: 'gauge' })),
@@ -89,17 +92,27 @@ export async function volumeMetrics(pods: readonly Pod[]): Promise<MetricSample[
   ]
 }
 
-async function spaceOf(mounted: Mounted): Promise<StatsFs | undefined> {
+/** Only its size is known. Undefined if the device is gone. */
+function deviceStats(path: string): Promise<VolumeStats | undefined> {
+  return stat(path)
+    .then(({ rdev }) => ({ capacity_bytes: blockDeviceAt(path, rdev).sizeBytes }))
+    .catch(() => undefined)
+}
+
+async function fileSystemStats(mounted: Mounted): Promise<VolumeStats | undefined> {
   const fs = await fileSystemAt(mounted.path)
-  const usage = fs && (await mounted.usage?.())
-  if (!fs || !usage) return fs
-  const bfree = Math.max(0, usage.capacityBytes - usage.usedBytes)
-  return Object.assign(fs, {
-    bsize: 1,
-    blocks: usage.capacityBytes,
-    bfree,
-    bavail: Math.min(bfree, fs.bavail * fs.bsize),
-  })
+  if (!fs) return undefined
+  const usage = await mounted.usage?.()
+  const capacity = usage?.capacityBytes ?? fs.blocks * fs.bsize
+  const free = usage ? Math.max(0, capacity - usage.usedBytes) : fs.bfree * fs.bsize
+  return {
+    capacity_bytes: capacity,
+    available_bytes: Math.min(free, fs.bavail * fs.bsize),
+    used_bytes: capacity - free,
+    inodes: fs.files,
+    inodes_free: fs.ffree,
+    inodes_used: fs.files - fs.ffree,
+  }
 }
 
 /** Undefined when it is gone or does not answer. */

@@ -82,7 +82,7 @@ export class CsiVolumes {
     }
     this.#mounted.get(key)!.use = use
     this.#upkeep.add(key)
-    return { path, readOnly: use.readOnly, isBlock: isBlock(use), isRemote: true }
+    return { path, readOnly: use.readOnly, isBlock: isBlock(use), isRemote: true, csiDriver: use.source.driver }
   }
 
   /** Unstages volumes that deleted pods left staged. */

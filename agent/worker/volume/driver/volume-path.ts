@@ -6,6 +6,7 @@ export interface VolumePath {
   isBlock?: boolean
   /** Its server may be unreachable: see `requireResponsive`. */
   isRemote?: boolean
+  csiDriver?: string
   /** Containers see the host's later mounts below it, unless they set `mountPropagation`. */
   followsHost?: boolean
   /** For a volume that is limited to a part of its file system. */

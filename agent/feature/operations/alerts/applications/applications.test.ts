@@ -162,7 +162,7 @@ test('a CronJob that deletes its failed Jobs is reported until it succeeds, also
 }, 60_000)
 
 test('a nearly full PVC is reported until it has clearly recovered', async () => {
-  const stats = { capacity_bytes: 100, available_bytes: 0 }
+  const stats: Record<string, number> = { capacity_bytes: 100 }
   const labels = { namespace: 'default', persistentvolumeclaim: 'data' }
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
   await client
@@ -177,6 +177,9 @@ test('a nearly full PVC is reported until it has clearly recovered', async () =>
       value,
     }))
   const monitor = new VolumeMonitor({ client, nodeName: 's1', measure, log })
+  // A block volume has only a capacity.
+  await monitor.check()
+  expect(monitor.warnings).toEqual([])
   const counts: number[] = []
   // NaN is a file system that does not respond.
   for (const free of [11, 9, NaN, 11, 13]) {

@@ -72,7 +72,8 @@ export class VolumeMonitor {
       ({ labels }) => `${labels!.namespace}/${labels!.persistentvolumeclaim}`,
     )) {
       unmeasured.delete(pvc)
-      const stat = (suffix: string) => stats.find(({ name }) => name.endsWith(`_stats_${suffix}`))?.value ?? 0
+      // A block volume reports only its capacity, and must not count as full.
+      const stat = (suffix: string) => stats.find(({ name }) => name.endsWith(`_stats_${suffix}`))?.value ?? NaN
       // The gap keeps a volume at the threshold from opening and resolving its alert repeatedly.
       const minFree = this.warnings.some(({ subject }) => subject === pvc) ? 0.12 : 0.1
       const lacksSpace = stat('available_bytes') < minFree * stat('capacity_bytes')
