@@ -13,7 +13,6 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mountsBelow, unmountBelow } from '../host/mount.ts'
 import type { ImageMounts } from '../image/image-mounts.ts'
-import { forgetMounts, timedMount } from '../metrics/volume-metrics.ts'
 import type { FieldContext } from '../model/downward-api.ts'
 import { boundVolume } from './bound-volume.ts'
 import type { DriverOptions } from './driver/driver-options.ts'
@@ -32,6 +31,7 @@ import { dataFiles, downwardFiles, VolumeContentError } from './projected/conten
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
 import { onlyUser } from './projected/file-owner.ts'
 import { WrittenContent } from './projected/written-content.ts'
+import { forgetMounts, timedMount } from './volume-metrics.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */

@@ -3,8 +3,8 @@ import type { StatsFs } from 'node:fs'
 import { stat, statfs } from 'node:fs/promises'
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod, Volume } from '../../../api/schema/generated/types/core-v1.ts'
-import type { VolumePath } from '../volume/driver/volume-path.ts'
-import { blockDeviceAt } from '../volume/local-device/device-records.ts'
+import type { VolumePath } from './driver/volume-path.ts'
+import { blockDeviceAt } from './local-device/device-records.ts'
 
 type Mounted = Omit<VolumePath, 'readOnly'>
 
