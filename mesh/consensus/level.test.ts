@@ -52,3 +52,14 @@ test('a level that the leader or another member holds back is raised when both l
   while ((await leader.consensus.requireLevel(2)).length > 0) await Bun.sleep(5)
   expect(leader.log.featureLevel).toBe(2)
 })
+
+test('a member that has just joined holds a level back, however long the leader has led', async () => {
+  cluster.setMembers('12')
+  const leader = await cluster.start('1', { heldLevel: 1 })
+  await cluster.settled('1/2')
+  leader.consensus.heldLevel = undefined
+  // Member 2 never starts, so it is ignored once the leadership is old enough.
+  while ((await leader.consensus.requireLevel(2, { isDryRun: true })).length > 0) await Bun.sleep(5)
+  cluster.setMembers('123')
+  expect(await leader.consensus.requireLevel(2)).toEqual([{ id: '3', isOlder: false }])
+})

@@ -117,9 +117,11 @@ export class VoterController {
     if (this.#heldLevel < level) return [{ id: self, isOlder: true, isHeld: true }]
     const { sinceMs } = this.#leadership
     const reports = this.#options.reports()
-    return source.members().flatMap(({ id }) => {
+    return source.members().flatMap(({ id, joinedMs }) => {
       const known = reports.get(id)?.featureLevel
-      const silentForMs = clock.monotonicMs() - Math.max(sinceMs, heardMs(id) ?? 0)
+      // The clock that recorded the join may have been ahead.
+      const joinedForMs = Math.abs(clock.nowMs() - joinedMs)
+      const silentForMs = Math.min(joinedForMs, clock.monotonicMs() - Math.max(sinceMs, heardMs(id) ?? 0))
       if (id === self || (known ?? 0) >= level || silentForMs >= this.#rules.replaceAfterMs) return []
       return [{ id, isOlder: known !== undefined }]
     })
