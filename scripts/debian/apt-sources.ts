@@ -1,15 +1,36 @@
-/** The addresses that may be Debian mirrors, and their proxies, from this machine's apt configuration. */
+/** The addresses that may be Debian mirrors, and their proxies, from SKEIN_DEBIAN_MIRROR or apt's configuration. */
 
-import type { Download } from './download.ts'
+import { type Download, withoutLogin } from './download.ts'
 
 /** What a program prints, or nothing on a machine without apt. */
-function ask(command: string[]): string {
-  if (Bun.which(command[0]!) === null) return ''
-  return Bun.spawnSync(command, { stderr: 'ignore', env: { ...process.env, LC_ALL: 'C' } }).stdout.toString()
+function ask(command: string[]): { output: string; error: string } {
+  if (Bun.which(command[0]!) === null) return { output: '', error: '' }
+  const { stdout, stderr, success } = Bun.spawnSync(command, { env: { ...process.env, LC_ALL: 'C' } })
+  return { output: stdout.toString(), error: success ? '' : stderr.toString() }
 }
 
 /** apt itself lists the index files that it would fetch, so every form of sources file is understood. */
-export const aptIndexUris = (): string => ask(['apt-get', 'update', '--print-uris'])
+export function aptIndexUris(): string {
+  const { output, error } = ask(['apt-get', 'update', '--print-uris'])
+  if (output !== '' || error === '') return output
+  const report = error.replace(/\S+/g, withoutLogin)
+  throw new Error(`apt cannot read its sources:\n${report}Correct them, or set SKEIN_DEBIAN_MIRROR.`)
+}
+
+/** The addresses in SKEIN_DEBIAN_MIRROR. A malformed one is not quoted, because a password in it cannot be told apart. */
+export function namedMirrors(setting: string = process.env.SKEIN_DEBIAN_MIRROR ?? ''): string[] | undefined {
+  const addresses = setting.match(/\S+/g) ?? undefined
+  const isValid = (address: string) => {
+    const url = URL.parse(address)
+    if (url?.protocol === 'file:') return true
+    return url !== null && /^https?:\/\//.test(address) && !withoutLogin(address).includes('@')
+  }
+  const wrong = addresses?.findIndex((address) => !isValid(address)) ?? -1
+  if (wrong < 0) return addresses
+  throw new Error(
+    `address ${wrong + 1} of SKEIN_DEBIAN_MIRROR is not an http://, https:// or file: URL. Percent-encode special characters in a password.`,
+  )
+}
 
 /** A `mirror+` source names a file with one address on each line, which attributes may follow. */
 async function expand(uri: string, download: Download): Promise<string[]> {
@@ -33,7 +54,7 @@ export async function mirrorCandidates(indexUris: string, download: Download): P
 }
 
 /** The proxy that apt uses for an address. `settings` is the output of `apt-config dump`. */
-export function aptProxy(settings: string = ask(['apt-config', 'dump'])): (url: URL) => string | undefined {
+export function aptProxy(settings: string = ask(['apt-config', 'dump']).output): (url: URL) => string | undefined {
   const values = new Map(
     Array.from(settings.matchAll(/^Acquire::(https?::Proxy\S*) "(.+)";$/gim), ([, key, value]) => [
       key!.toLowerCase(),

@@ -3,16 +3,23 @@
 import { join } from 'node:path'
 import { readKeys } from 'openpgp'
 import { cacheDirectory } from '../inputs/cache.ts'
-import { aptIndexUris, aptProxy, mirrorCandidates } from './apt-sources.ts'
+import { aptIndexUris, aptProxy, mirrorCandidates, namedMirrors } from './apt-sources.ts'
 import { downloader } from './download.ts'
 import { Mirror } from './mirror.ts'
 import type { DebianPackage, PackageName } from './package.ts'
 import { downloadLocked, downloadNewest, newestVersion } from './resolve.ts'
 
+async function respond(response: { result: unknown } | { error: string }): Promise<never> {
+  await Bun.write(Bun.stdout, JSON.stringify(response))
+  // After an error, other downloads may still be running.
+  process.exit(0)
+}
+
+const fail = (error: Error): Promise<never> => respond({ error: error.message })
 const download = downloader(aptProxy())
-const named = process.env.SKEIN_DEBIAN_MIRROR?.match(/\S+/g)
+const candidates = async (): Promise<string[]> => namedMirrors() ?? mirrorCandidates(aptIndexUris(), download)
 const mirror = new Mirror({
-  candidates: named ?? (await mirrorCandidates(aptIndexUris(), download)),
+  candidates: await candidates().catch(fail),
   keys: await readKeys({ armoredKeys: await Bun.file(join(import.meta.dir, 'archive-keys.asc')).text() }),
   download,
   indexCache: cacheDirectory('debian-indexes'),
@@ -34,10 +41,4 @@ const requests = {
 export type MirrorRequests = typeof requests
 
 const [name, ...args] = (await Bun.stdin.json()) as [keyof MirrorRequests, ...unknown[]]
-const response = await (requests[name] as (...args: unknown[]) => Promise<unknown>)(...args).then(
-  (result) => ({ result }),
-  (error: Error) => ({ error: error.message }),
-)
-await Bun.write(Bun.stdout, JSON.stringify(response))
-// After an error, other downloads may still be running.
-process.exit(0)
+await respond({ result: await (requests[name] as (...args: unknown[]) => Promise<unknown>)(...args).catch(fail) })

@@ -7,6 +7,11 @@ import { runtimeGoPins } from '../payload/go-pins.ts'
 import { fetchPackages } from '../payload/pack.ts'
 import { hostTarget } from '../payload/packages.ts'
 
-makeImages([...images, ...tillImages])
-// Last, because by now Go's cache has the standard library from containerd's build.
-fetchPackages(hostTarget, runtimeGoPins.slice(1))
+try {
+  makeImages([...images, ...tillImages])
+  // Last, because by now Go's cache has the standard library from containerd's build.
+  fetchPackages(hostTarget, runtimeGoPins.slice(1))
+} catch (error) {
+  console.error(`quickstart: ${(error as Error).message}`)
+  process.exit(1)
+}

@@ -8,7 +8,7 @@ import { fetchLocked } from '../inputs/locked-packages.ts'
 import { savedInputs } from '../inputs/mode.ts'
 import { run } from '../inputs/run.ts'
 import { cgoEnvironment, cToolchainPackages } from './c-toolchain.ts'
-import { type GoPin, moduleFolder, pinnedVersion, runtimeGoPins } from './go-pins.ts'
+import { type GoPin, moduleFolder, pinnedVersion } from './go-pins.ts'
 import { goCompilerPackages, goToolchain } from './go-toolchain.ts'
 import { debianNames, hostTarget, type Target } from './packages.ts'
 
@@ -109,6 +109,3 @@ export function buildGoProgram(pin: GoPin, target: Target): PayloadPackage & { f
   )
   return { name, version, module, architecture, sha256: inputs, file }
 }
-
-// For the quickstart, which compiles the smaller programs in a second process.
-if (import.meta.main) buildGoProgram(runtimeGoPins[0]!, hostTarget)
