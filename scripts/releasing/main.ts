@@ -43,6 +43,7 @@ function build(target: ClientTarget, outfile: string, kind = ['--package', 'deb'
 const flags = readFlags()
 try {
   const commit = readCommit()
+  if (commit === 'unknown') throw new Error('a release needs its commit: run it in a clone in which git status works')
   if (commit.endsWith('-modified')) throw new Error('there are uncommitted changes; commit or stash them first')
   if ((process.env.SKEIN_PAYLOAD ?? 'debian') !== 'debian')
     throw new Error('a release needs the container runtime, kubectl and Helm; unset SKEIN_PAYLOAD')
