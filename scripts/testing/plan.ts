@@ -13,7 +13,7 @@ export interface Job {
   part: Part
   files: string[]
   keepsRoot: boolean
-  environment?: Record<string, string>
+  environment?: Record<string, string | undefined>
   /** Keeps the output in this file, and shows it only after a failure. */
   logFile?: string
 }

@@ -71,6 +71,26 @@ some  empty     FAILED   0/1`,
   expect((await run('abc123-modified')).map(({ failed }) => failed)).toEqual([1, 0])
 })
 
+test("a step's scale comes from its budget, and not from the caller's variables", async () => {
+  const variables = { SKEIN_PATTERN: 'one', MINUTES: '1', SKEIN_DEBIAN_MIRROR: 'file:/mirror' }
+  const seen =
+    'console.log([process.env["SKEIN_PATTERN"], process.env.MINUTES, process.env.DAYS, process.env.SKEIN_DEBIAN_MIRROR])'
+  const steps = [{ ...step('scaled', `${passing}\n${seen}`), environment: { DAYS: '40' } }]
+  const before = { ...process.env }
+  Object.assign(process.env, variables)
+  await runRelease([{ name: 'some', steps }], { commit: 'abc123', directory: folder }).finally(() => {
+    for (const name of Object.keys(variables)) delete process.env[name]
+    Object.assign(process.env, before)
+  })
+  expect(readFileSync(join(folder, 'scaled.log'), 'utf8')).toContain('[ undefined, undefined, "40", "file:/mirror" ]')
+})
+
+test('a step whose result was lost in a power cut runs again', async () => {
+  writeFileSync(join(folder, 'lost.json'), '')
+  const parts = [{ name: 'some', steps: [step('lost', passing)] }]
+  expect(await runRelease(parts, { commit: 'abc123', directory: folder })).toMatchObject([{ passed: 1 }])
+})
+
 test('a part ends at its time limit', async () => {
   const steps = [step('endless', "test('waits', () => Bun.sleep(100_000))"), step('late', passing)]
   const run = { commit: 'abc123', directory: join(folder, 'limited'), limitMinutes: 0.01 }

@@ -1,9 +1,11 @@
 /** Runs the parts of `scripts/test --release`, and keeps each step's result, so that a second run continues the first. */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { tableText } from '../../../agent/framework/command/table-text.ts'
+import { readRecord } from '../../inputs/cache.ts'
 import { type Outcome, runQueues, sumOutcomes } from '../job.ts'
+import { root } from '../parts.ts'
 import { partMinutes, type ReleasePart, type Step } from './parts.ts'
 
 export interface StepResult extends Outcome {
@@ -23,13 +25,27 @@ export interface ReleaseRun {
   limitMinutes?: number
 }
 
-async function runStep({ name, file, environment }: Step, limitMinutes: number, logFile: string): Promise<Outcome> {
+/** These describe the machine. The other variables that tests read select or scale their cases. */
+const machineVariables =
+  /^(PATH|XDG_.*|HTTPS?_PROXY|SKEIN_(ADDON_DIRECTORY|CHROMIUM|DEBIAN_MIRROR|TEST_IMAGE_REGISTRY))$/
+
+/** Unsets what the caller has exported for another run, which would record a part of a test as its pass. */
+function environmentOf({ file, environment }: Step): Record<string, string | undefined> {
+  const source = readFileSync(resolve(root, file), 'utf8')
+  const inherited = Object.keys(process.env).filter(
+    (name) => (name.startsWith('SKEIN_') || source.includes(`env.${name}`)) && !machineVariables.test(name),
+  )
+  return { ...Object.fromEntries(inherited.map((name) => [name, undefined])), ...environment }
+}
+
+async function runStep(step: Step, limitMinutes: number, logFile: string): Promise<Outcome> {
+  const { name, file } = step
   if (limitMinutes <= 0) {
     const failures = [`${name} was not started, because its part had no time left: run the part again`]
     return { passed: 0, failed: 1, skipped: 0, failures, skips: [] }
   }
   const files = [file]
-  const job = { part: { name, files, limitMinutes }, files, keepsRoot: true, environment, logFile }
+  const job = { part: { name, files, limitMinutes }, files, keepsRoot: true, environment: environmentOf(step), logFile }
   const { outcomes, leftovers } = await runQueues([{ jobs: [job], width: 1 }])
   const outcome = sumOutcomes([outcomes.get(job)!, leftovers])
   if (outcome.passed + outcome.failed + outcome.skipped === 0)
@@ -50,7 +66,7 @@ export async function runRelease(parts: readonly ReleasePart[], run: ReleaseRun)
     for (const step of part.steps) {
       const path = join(directory, step.name.replaceAll(/[/:]/g, '_'))
       const file = `${path}.json`
-      const earlier = canResume && existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as StepResult) : undefined
+      const earlier = canResume ? readRecord<StepResult>(file) : undefined
       if (earlier?.failed === 0) {
         results.push(earlier)
         continue
