@@ -14,8 +14,8 @@ jobs:
   part:
     name: ${{ inputs.part }}
     runs-on: ubuntu-latest
-    # The part's 45 minutes, and the time to install and build.
-    timeout-minutes: 70
+    # The part's 45 minutes, and the time to build this commit and the earlier releases without a cache.
+    timeout-minutes: 120
     container:
       image: debian:13
       options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
@@ -28,13 +28,20 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache/restore@v4
+        id: cache
         with:
           path: ~/.cache/skein
           key: long-tests-${{ hashFiles('test/conformance/**', 'scripts/payload/**', 'scripts/inputs.lock', 'scripts/releases.json') }}
       - run: .ci/run --release "$PART"
         env:
           PART: ${{ inputs.part }}
+      # A key is saved only once, so it must come from the part that has built Kubernetes' tests.
+      - uses: actions/cache/save@v4
+        if: inputs.part == 'kubernetes-build' && steps.cache.outputs.cache-hit != 'true'
+        with:
+          path: ~/.cache/skein
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:

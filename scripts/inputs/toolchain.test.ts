@@ -55,3 +55,14 @@ test('saved inputs of another commit are refused, and their unpacked copy is rem
   expect(rest).toEqual({ exitCode: 1, cached: ['skein'] })
   expect(runScript(['build', '--inputs', 'absent']).error).toContain('there is no file absent')
 })
+
+test('scripts/test explains itself, and checks its arguments before it installs anything', () => {
+  const machine = {
+    'apt-get': 'echo apt was called >&2; exit 1',
+    'dpkg-query': 'exit 1',
+    bun: `[ "$1" = install ] || exec '${process.execPath}' "$@"`,
+  }
+  expect(runScript(['test', '--help'], machine)).toMatchObject({ exitCode: 0, cached: [] })
+  const { exitCode, error } = runScript(['test', 'scripts', 'clustr'], machine)
+  expect([exitCode, error]).toEqual([2, expect.stringMatching(/^test: no tests at clustr; parts are .*\n$/)])
+})

@@ -55,7 +55,7 @@ export async function buildRelease(directory: string, { commit = 'HEAD', change 
     await file.write(source)
   }
   // Releases up to 0.3.0 do not find the mirror with every form of apt sources.
-  const env = { SKEIN_DEBIAN_MIRROR: machineMirrors().main }
+  const env = { SKEIN_DEBIAN_MIRROR: machineMirrors().main, SKEIN_PAYLOAD: 'debian' }
   await output([join(directory, 'scripts/build')], { env, timeoutMs: buildTimeoutMs })
   return join(directory, 'dist/skein')
 }
@@ -76,6 +76,11 @@ export async function commitExecutable(commit: string): Promise<string> {
 }
 
 export const lastRelease: string = releases.at(-1)!.version
+
+/** Otherwise the first test of each release would spend its time limit on the build. */
+export async function buildAllReleases(): Promise<void> {
+  for (const { commit } of releases) await commitExecutable(commit)
+}
 
 /** The executable of a release in scripts/releases.json, by default of the last one. */
 export function releaseExecutable(version: string = lastRelease): Promise<string> {
