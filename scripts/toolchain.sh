@@ -73,7 +73,8 @@ locked_bun_hash() {
 use_bun() {
   local hash
   hash=$(locked_bun_hash)
-  [ -z "$hash" ] || [ "$(sha256sum <"$1")" = "$hash  -" ] || { say "$1 is not the Bun of scripts/inputs.lock"; return 1; }
+  [ -z "$hash" ] || [ "$(sha256sum <"$1")" = "$hash  -" ] ||
+    { say "$1 is not the Bun of scripts/inputs.lock: it is damaged, or the disk is full"; return 1; }
   BUN=$1
 }
 

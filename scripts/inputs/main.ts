@@ -9,9 +9,9 @@ if (!['', '--check', '--keep-versions'].includes(mode)) {
 }
 try {
   if (mode === '--check') {
-    const { isCurrent, text } = describeUpdates()
+    const { state, text } = describeUpdates()
     console.log(text)
-    process.exitCode = isCurrent ? 0 : 1
+    process.exitCode = { current: 0, outdated: 1, unknown: 2 }[state]
   } else {
     const changes = updateLock({ keepsVersions: mode === '--keep-versions' })
     console.log([...changes, 'wrote scripts/inputs.lock and NOTICE'].join('\n'))

@@ -49,17 +49,17 @@ function changes(old: Lock, debian: readonly DebianPackage[]): string[] {
 }
 
 /** Lists the locked packages of which Debian has a newer version, or says why the mirror could not be asked. */
-export function describeUpdates(): { isCurrent: boolean; text: string } {
+export function describeUpdates(): { state: 'current' | 'outdated' | 'unknown'; text: string } {
   try {
     const old = readLock()
     const lines = changes(old, debianEntries(old, false))
-    if (lines.length === 0) return { isCurrent: true, text: 'Debian has no newer version of a locked package' }
+    if (lines.length === 0) return { state: 'current', text: 'Debian has no newer version of a locked package' }
     return {
-      isCurrent: false,
+      state: 'outdated',
       text: ['Debian has newer versions, which scripts/lock would take:', ...lines].join('\n'),
     }
   } catch (error) {
-    return { isCurrent: false, text: `the lock file was not compared with Debian: ${(error as Error).message}` }
+    return { state: 'unknown', text: `the lock file was not compared with Debian: ${(error as Error).message}` }
   }
 }
 
