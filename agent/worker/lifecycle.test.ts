@@ -373,13 +373,14 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
   })
 
   test('a pod that is deleted stays ready for as long as its probe says so', async () => {
-    const readinessProbe = { exec: { command: ['test', '!', '-e', '/tmp/full'] }, periodSeconds: 1, timeoutSeconds: 30 }
-    const containers = [shell('while [ ! -e /tmp/end ]; do sleep 0.1; done', { readinessProbe })]
+    const readinessProbe = { exec: { command: ['test', '-e', '/tmp/ready'] }, periodSeconds: 1, timeoutSeconds: 30 }
+    const script = 'trap "" TERM; touch /tmp/ready; while [ ! -e /tmp/end ]; do sleep 0.1; done'
+    const containers = [shell(script, { readinessProbe })]
     const pod = await node.createPod('draining', { terminationGracePeriodSeconds: 600, containers })
     await node.podWhen('draining', isReady)
     await node.client.resource(pods, 'default').delete('draining')
     expect(isReady(await node.podWhen('draining', ({ status }) => status!.observedGeneration === 2))).toBe(true)
-    await node.exec(pod, 'main', ['touch', '/tmp/full'])
+    await node.exec(pod, 'main', ['rm', '/tmp/ready'])
     await node.podWhen('draining', (now) => !isReady(now))
     await node.exec(pod, 'main', ['touch', '/tmp/end']).catch(() => {})
     await node.podGone('draining')
