@@ -17,7 +17,8 @@ jobs:
     # The part's 45 minutes, and the time to build this commit and the earlier releases without a cache.
     timeout-minutes: 120
     container:
-      image: debian:13
+      # The mirror tests copy this system's PostgreSQL into virtual machines with Debian 12.
+      image: debian:12
       options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git zstd && git config --global --add safe.directory '*'
