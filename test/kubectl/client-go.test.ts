@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { unoptimised } from '../fixtures/go-flags.ts'
 import { startTestServer } from './test-server.ts'
 
 // Kubernetes' own client, as operators have it: `Watch()` returns once the headers are there.
@@ -11,7 +12,7 @@ test('a program of client-go opens watches before there is an event, over HTTP/2
   const t = await startTestServer()
   try {
     const program = join(directory, 'client-go')
-    const built = Bun.spawnSync(['go', 'build', '-o', program, '.'], {
+    const built = Bun.spawnSync(['go', 'build', unoptimised, '-o', program, '.'], {
       cwd: join(import.meta.dir, 'client-go'),
       stderr: 'inherit',
     })
