@@ -81,6 +81,9 @@ function comparable(object: Any): Any {
     generation: _____,
     ...metadata
   } = object.metadata
+  // Skein records on a Gateway when it claimed its hosts.
+  delete metadata.annotations?.['skein.local/host-claims']
+  if (Bun.deepEquals(metadata.annotations, {})) delete metadata.annotations
   return { ...object, metadata }
 }
 
