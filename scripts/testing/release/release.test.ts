@@ -72,9 +72,12 @@ some  empty     FAILED   0/1`,
 })
 
 test("a step's scale comes from its budget, and not from the caller's variables", async () => {
-  const variables = { SKEIN_PATTERN: 'one', MINUTES: '1', SKEIN_DEBIAN_MIRROR: 'file:/mirror' }
-  const seen =
-    'console.log([process.env["SKEIN_PATTERN"], process.env.MINUTES, process.env.DAYS, process.env.SKEIN_DEBIAN_MIRROR])'
+  const scales = { SKEIN_PATTERN: 'one', MINUTES: '1', LAPS: '1', FIRST_SEED: '9' }
+  const variables = { ...scales, SKEIN_DEBIAN_MIRROR: 'file:/mirror' }
+  // The Raft simulator's helper reads FIRST_SEED.
+  const seen = `const { LAPS = 'all' } = process.env
+    const unnamed = ['SKEIN_PATTERN', 'FIRST_SEED', 'SKEIN_DEBIAN_MIRROR'].map((name) => process.env[name])
+    console.log(JSON.stringify([process.env.MINUTES, process.env.DAYS, LAPS, ...unnamed]))`
   const steps = [{ ...step('scaled', `${passing}\n${seen}`), environment: { DAYS: '40' } }]
   const before = { ...process.env }
   Object.assign(process.env, variables)
@@ -82,7 +85,7 @@ test("a step's scale comes from its budget, and not from the caller's variables"
     for (const name of Object.keys(variables)) delete process.env[name]
     Object.assign(process.env, before)
   })
-  expect(readFileSync(join(folder, 'scaled.log'), 'utf8')).toContain('[ undefined, undefined, "40", "file:/mirror" ]')
+  expect(readFileSync(join(folder, 'scaled.log'), 'utf8')).toContain('[null,"40","all",null,null,"file:/mirror"]')
 })
 
 test('a step whose result was lost in a power cut runs again', async () => {

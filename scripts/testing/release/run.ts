@@ -1,11 +1,11 @@
 /** Runs the parts of `scripts/test --release`, and keeps each step's result, so that a second run continues the first. */
 
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { tableText } from '../../../agent/framework/command/table-text.ts'
 import { readRecord } from '../../inputs/cache.ts'
 import { type Outcome, runQueues, sumOutcomes } from '../job.ts'
-import { root } from '../parts.ts'
+import { environmentOf } from './environment.ts'
 import { partMinutes, type ReleasePart, type Step } from './parts.ts'
 
 export interface StepResult extends Outcome {
@@ -23,19 +23,6 @@ export interface ReleaseRun {
   directory: string
   /** Of each part. */
   limitMinutes?: number
-}
-
-/** These describe the machine. The other variables that tests read select or scale their cases. */
-const machineVariables =
-  /^(PATH|XDG_.*|HTTPS?_PROXY|SKEIN_(ADDON_DIRECTORY|CHROMIUM|DEBIAN_MIRROR|TEST_IMAGE_REGISTRY))$/
-
-/** Unsets what the caller has exported for another run, which would record a part of a test as its pass. */
-function environmentOf({ file, environment }: Step): Record<string, string | undefined> {
-  const source = readFileSync(resolve(root, file), 'utf8')
-  const inherited = Object.keys(process.env).filter(
-    (name) => (name.startsWith('SKEIN_') || source.includes(`env.${name}`)) && !machineVariables.test(name),
-  )
-  return { ...Object.fromEntries(inherited.map((name) => [name, undefined])), ...environment }
 }
 
 async function runStep(step: Step, limitMinutes: number, logFile: string): Promise<Outcome> {
