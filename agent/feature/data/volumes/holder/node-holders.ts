@@ -1,6 +1,7 @@
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
-import { setAsideImage } from '../image/set-aside.ts'
+import type { Image } from '../image/image.ts'
+import { setAsideImage, versionIn } from '../image/set-aside.ts'
 import { isDiverged } from '../image/store.ts'
 import { mountRefusal, roleOf } from './decisions.ts'
 import type { HolderParts } from './held-state.ts'
@@ -45,15 +46,16 @@ export class NodeHolders {
   }
 
   cachedReports(): HolderReport[] {
-    return [...[...this.holders.values()].flatMap(({ reports }) => reports.cached()), ...this.#orphans()]
+    const reports = [...this.holders.values()].flatMap((holder) => holder.reports.cached())
+    return [...reports, ...this.#orphans(reports)]
   }
 
   async reports(only?: string, verifies = false): Promise<HolderReport[]> {
     const isWanted = (name: string) => only === undefined || name === only
     const held = [...this.holders.values()].filter(({ name }) => isWanted(name))
     if (verifies) for (const hooks of held.flatMap((holder) => holder.hooks ?? [])) hooks.verify?.()
-    const reports = await Promise.all(held.map((holder) => holder.reports.fresh()))
-    return [...reports.flat(), ...this.#orphans().filter(({ volume }) => isWanted(volume))]
+    const reports = (await Promise.all(held.map((holder) => holder.reports.fresh()))).flat()
+    return [...reports, ...this.#orphans(reports).filter(({ volume }) => isWanted(volume))]
   }
 
   /** Deletes an orphan, or one diverged version. */
@@ -86,10 +88,20 @@ export class NodeHolders {
     await Promise.allSettled([...this.#stopping.values(), ...[...this.holders.values()].map((holder) => holder.stop())])
   }
 
-  #orphans(): HolderReport[] {
+  /** Commands and warnings show the diverged versions only of a current holder, and not of a volume in the trash. */
+  #isShownAsDiverged(image: Image, reports: readonly HolderReport[]): boolean {
+    const version = versionIn(image)
+    if (!version || this.volumeOf(version.volume)?.status?.trashedAt) return false
+    const report = reports.find(({ volume, role }) => volume === version.volume && role !== 'orphan')
+    return report?.diverged?.some(({ snapshot }) => snapshot === version.snapshot) ?? false
+  }
+
+  /** The images that the holders' `reports` do not cover. */
+  #orphans(reports: readonly HolderReport[]): HolderReport[] {
     const { images, nodeName: node } = this.parts
+    const readable = images.list().filter((image) => !this.#isShownAsDiverged(image, reports))
     return [
-      ...images.list().map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
+      ...readable.map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
         volume,
         pvc: `${claim.namespace}/${claim.name}`,
         epoch,

@@ -6,6 +6,7 @@ import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { dropTrashedImage } from '../holder/disk-pressure.ts'
 import { HolderScene } from '../holder/test/holder-scene.ts'
 import { imageFileIn } from '../image/image-file.ts'
+import { divergedVersions } from '../mirror/diverged.ts'
 import { reconcileSnapshots } from '../source/held-snapshots.ts'
 import { orphanData } from '../source/orphan.ts'
 
@@ -63,6 +64,31 @@ test('an image that cannot be mounted is replaced only on a copy whose primary h
   await scene.images.get('v.1')!.note({ notes: { setAside: { volume: 'v', snapshot: 'diverged-image-1' } } })
   await scene.node.purge('v', 'diverged-image-1')
   expect(imageNames()).toEqual(['v'])
+})
+
+test("a mirror's diverged version is reported as an orphan only while no volume shows it", async () => {
+  const mirror = { peer: 'a', state: 'outdated', fencings: 1, slot: 0 } as const
+  const state = { epoch: 2, primary: 'b', copies: [], mirror }
+  const shown = async () => {
+    await scene.run()
+    const reports = await scene.node.reports()
+    expect(scene.node.cachedReports().map(({ volume }) => volume)).toEqual(reports.map(({ volume }) => volume))
+    const orphans = reports.filter(({ role }) => role === 'orphan').map(({ volume }) => volume)
+    return { orphans, diverged: reports.flatMap(({ diverged = [] }) => diverged.map(({ snapshot }) => snapshot)) }
+  }
+  scene.store(state)
+  await scene.run()
+  const holder = scene.node.holders.get('v')!
+  await holder.exclusively(() => holder.giveUp('setAside'))
+  await scene.images.get('v.1')!.note({ notes: { setAside: { volume: 'v', snapshot: 'diverged-image-1' } } })
+  expect(await shown()).toEqual({ orphans: ['v.1'], diverged: [] })
+
+  scene.hooks.report = () => ({ diverged: divergedVersions(scene.images, 'v') })
+  expect(await shown()).toEqual({ orphans: [], diverged: ['diverged-image-1'] })
+  scene.store({ ...state, trashedAt: new Date().toISOString() })
+  expect((await shown()).orphans).toEqual(['v.1'])
+  scene.store({ ...state, mirror: { ...mirror, peer: 'c' } })
+  expect((await shown()).orphans).toContain('v.1')
 })
 
 test('a mounted image that is read-only or deleted is reported', async () => {
