@@ -31,7 +31,9 @@ async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
   const killing = killMinutes > 0 && cluster.killInTurns(killMinutes * 60_000, over.signal)
   const placements = hasEdge && watchPlacements(cluster.servers[0]!)
   const name = families ? `${choice.name}-${families}` : choice.name
-  const { passed, failures } = await cluster.run({ focus, ...choice, name }).finally(() => over.abort())
+  const { passed, failures } = await cluster
+    .run({ focus, ...choice, name, mayBeEmpty: true })
+    .finally(() => over.abort())
   await killing
   if (placements) console.log('pods by node, of which s3 is the edge node:', await placements())
   ran += passed + failures.length

@@ -18,7 +18,7 @@ test(
     await addDevicePluginImage()
     const cluster = await TestedCluster.open('devices', 2)
     try {
-      const choice = { focus: process.env.SKEIN_PATTERN ?? '.', skip: ofMetadata }
+      const choice = { focus: process.env.SKEIN_PATTERN ?? '.', skip: ofMetadata, mayBeEmpty: true }
       const together = await cluster.run({ ...choice, name: 'devices', labels: `${served} && !Serial`, processes: 4 })
       const alone = await cluster.run({
         ...choice,
@@ -45,9 +45,8 @@ test(
     try {
       const kubelet = join(cluster.servers[0]!.dataDirectory, 'worker/kubelet')
       const choice = { name: 'device-metadata', focus: ofMetadata, labels: served, processes: 3 }
-      const { passed, failures } = await cluster.run(choice, [`--kubelet-root-dir=${kubelet}`])
+      const { failures } = await cluster.run(choice, [`--kubelet-root-dir=${kubelet}`])
       expect(failures).toEqual([])
-      expect(passed).toBeGreaterThan(0)
     } finally {
       await cluster.close()
     }

@@ -6,6 +6,8 @@ import { TestedCluster } from './cluster.ts'
 import { excused, excusedPattern, groups } from './groups.ts'
 
 const focus = process.env.SKEIN_PATTERN ?? '.'
+const selected = selectGroups(groups)
+const mayBeEmpty = focus !== '.' && selected.length > 1
 const hours = 3600_000
 let cluster: TestedCluster
 
@@ -17,11 +19,11 @@ beforeAll(async () => {
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)
 
-test.each(selectGroups(groups))(
+test.each(selected)(
   "Kubernetes' tests pass: $name",
   async (group) => {
     const skip = group.skip ? `${excusedPattern}|${group.skip}` : excusedPattern
-    expect((await cluster.run({ ...group, focus, skip })).failures).toEqual([])
+    expect((await cluster.run({ ...group, focus, skip, mayBeEmpty })).failures).toEqual([])
   },
   12 * hours,
 )

@@ -85,10 +85,14 @@ afterAll(async () => {
   await lab?.close()
 }, 600_000)
 
-test.each(selectGroups(onMachine))(
+const selected = selectGroups(onMachine)
+const pattern = process.env.SKEIN_PATTERN
+const mayBeEmpty = Boolean(pattern) && selected.length > 1
+
+test.each(selected)(
   "Kubernetes' tests pass on a machine of their own: $name",
   async ({ focus, ...choice }) => {
-    expect((await runTests(target, { ...choice, focus: process.env.SKEIN_PATTERN || focus })).failures).toEqual([])
+    expect((await runTests(target, { ...choice, focus: pattern || focus, mayBeEmpty })).failures).toEqual([])
   },
   24 * hours,
 )

@@ -83,7 +83,7 @@ async function measureTested(): Promise<string> {
     let tested = 0
     do {
       for (const run of runs) {
-        const report = await cluster.run({ focus: values.focus, ...run })
+        const report = await cluster.run({ focus: values.focus, ...run, mayBeEmpty: true })
         passed += report.passed
         failed += report.failures.length
         tested = reportResident(`after ${minutes().toFixed(0)} minutes of tests`, cluster.servers)

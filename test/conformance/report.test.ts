@@ -8,6 +8,8 @@ test('a report counts the tests that ran, and tells each failure by its name and
       <system-err>&lt;testcase name=&#34;none&#34; status=&#34;failed&#34;&gt;</system-err></testcase>
     <testcase name="[It] [sig-node] left out [Conformance] [sig-node, Conformance]" classname="e2e" status="skipped" time="0">
       <skipped message="skipped"></skipped></testcase>
+    <testcase name="[It] [sig-node] needs a cloud [sig-node]" classname="e2e" status="skipped" time="0">
+      <skipped message="skipped - Only for &#34;gce&#34;"></skipped></testcase>
     <testcase name="[It] [sig-node] A &lt; B [Conformance] [sig-node, Conformance]" classname="e2e" status="failed" time="3">
       <failure message="Timed out after 300 s.&#xA;Expected" type="failed">[FAILED] Timed out</failure></testcase>
     <testcase name="[It] [sig-node] hangs [sig-node]" classname="e2e" status="interrupted" time="3"></testcase>
@@ -15,15 +17,17 @@ test('a report counts the tests that ran, and tells each failure by its name and
   const report = readReport(xml)
   expect(report).toEqual({
     passed: 1,
+    skips: { 'Only for "gce"': 1 },
     failures: [
       { name: '[sig-node] A < B [Conformance]', reason: 'Timed out after 300 s.' },
       { name: '[sig-node] hangs [sig-node]', reason: 'interrupted' },
     ],
   })
-  expect(describeReport(report, 90)).toBe(`Kubernetes' tests: 1 passed, 2 failed, 90 s
+  expect(describeReport(report, 90)).toBe(`Kubernetes' tests: 1 passed, 2 failed, 1 skipped, 90 s
+1 skipped: Only for "gce"
 FAIL [sig-node] A < B [Conformance]
      Timed out after 300 s.
 FAIL [sig-node] hangs [sig-node]
      interrupted`)
-  expect(readReport('no report')).toEqual({ passed: 0, failures: [] })
+  expect(readReport('no report')).toEqual({ passed: 0, failures: [], skips: {} })
 })

@@ -3,16 +3,21 @@ import { decode } from '../../scripts/testing/failures.ts'
 export interface TestReport {
   passed: number
   failures: { name: string; reason: string }[]
+  /** The selected tests that skipped themselves, counted by reason. */
+  skips: Record<string, number>
 }
 
-/** Reads the JUnit report of Ginkgo. What was skipped does not count. */
+/** Reads the JUnit report of Ginkgo. Tests that were not selected do not count. */
 export function readReport(xml: string): TestReport {
-  const report: TestReport = { passed: 0, failures: [] }
+  const report: TestReport = { passed: 0, failures: [], skips: {} }
   for (const [, name = '', status, reason = ''] of xml.matchAll(
-    /<testcase name="([^"]*)"[^>]*? status="(\w+)"[^>]*>(?:\s*<(?:failure|error) message="([^"]*)")?/g,
+    /<testcase name="([^"]*)"[^>]*? status="(\w+)"[^>]*>(?:\s*<(?:failure|error|skipped) message="([^"]*)")?/g,
   )) {
     const isTest = name.startsWith('[It] ')
     if (status === 'passed' && isTest) report.passed += 1
+    // A test that was not selected has the message `skipped` alone.
+    const skip = status === 'skipped' && isTest ? /^skipped - (.+)/.exec(decode(reason))?.[1] : undefined
+    if (skip) report.skips[skip] = (report.skips[skip] ?? 0) + 1
     if (status === 'passed' || status === 'skipped' || status === 'pending') continue
     // Ginkgo puts the labels behind the name.
     const title = decode(name).replace(/^\[It\] | \[[^\]]*, [^\]]*\]$/g, '')
@@ -21,9 +26,12 @@ export function readReport(xml: string): TestReport {
   return report
 }
 
-/** For people: the figures, then each failure by its name and first line. */
-export function describeReport({ passed, failures }: TestReport, seconds: number): string {
+/** For people: the figures, then the reasons for skips, and each failure by its name and first line. */
+export function describeReport({ passed, failures, skips }: TestReport, seconds: number): string {
   const wall = seconds < 120 ? `${Math.round(seconds)} s` : `${(seconds / 60).toFixed(1)} min`
   const lines = failures.map(({ name, reason }) => `FAIL ${name}\n     ${reason}`)
-  return [`Kubernetes' tests: ${passed} passed, ${failures.length} failed, ${wall}`, ...lines].join('\n')
+  const reasons = Object.entries(skips).map(([reason, count]) => `${count} skipped: ${reason}`)
+  const skipped = Object.values(skips).reduce((sum, count) => sum + count, 0)
+  const figures = `Kubernetes' tests: ${passed} passed, ${failures.length} failed, ${skipped} skipped, ${wall}`
+  return [figures, ...reasons, ...lines].join('\n')
 }

@@ -16,6 +16,8 @@ export interface TestChoice {
   /** Ginkgo's expression over the tests' labels. */
   labels?: string
   processes: number
+  /** The run need not contain a test, because `focus` is a user's pattern for several runs. */
+  mayBeEmpty?: boolean
 }
 
 /** The two runs that all tests fall into. */
@@ -60,9 +62,9 @@ export async function runTests(
       .text()
       .catch(() => ''),
   )
-  if (read.passed + read.failures.length === 0 && child.exitCode !== 0) {
+  console.log(`${describeReport(read, (performance.now() - begin) / 1000)}\nlog and junit.xml: ${results}`)
+  if (read.passed + read.failures.length === 0 && (child.exitCode !== 0 || !choice.mayBeEmpty)) {
     throw new Error(`no test ran:\n${readFileSync(log, 'utf8').split('\n').slice(-30).join('\n')}`)
   }
-  console.log(`${describeReport(read, (performance.now() - begin) / 1000)}\nlog and junit.xml: ${results}`)
   return read
 }

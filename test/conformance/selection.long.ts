@@ -92,7 +92,7 @@ test(`${names.length} of Kubernetes' own tests pass`, async () => {
   const cluster = await TestedCluster.open('selection', 2)
   try {
     const focus = names.map((name) => name.replace(/[[\]().*+?$^|\\]/g, '\\$&')).join('|')
-    expect(await cluster.run({ name: 'selection', focus, labels: 'Conformance', processes: 3 })).toEqual({
+    expect(await cluster.run({ name: 'selection', focus, labels: 'Conformance', processes: 3 })).toMatchObject({
       passed: names.length,
       failures: [],
     })
