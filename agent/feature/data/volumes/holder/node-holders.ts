@@ -77,6 +77,11 @@ export class NodeHolders {
       })
     } else {
       if (users.isUsed(name)) throw new Error(`a pod still uses ${name}; delete the pod first`)
+      const version = image && versionIn(image)
+      if (version && this.#isShownAsDiverged(image, await this.reports(version.volume)))
+        throw new Error(
+          `${name} is a diverged version, not an orphan; delete it with skein volumes purge ${version.volume} --diverged ${version.snapshot}`,
+        )
       await image?.unmount()
       for (const plugin of this.parts.plugins) if (image) await plugin.releaseOrphan?.(image)
       await images.remove(name)

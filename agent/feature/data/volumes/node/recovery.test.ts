@@ -85,10 +85,13 @@ test("a mirror's diverged version is reported as an orphan only while no volume 
 
   scene.hooks.report = () => ({ diverged: divergedVersions(scene.images, 'v') })
   expect(await shown()).toEqual({ orphans: [], diverged: ['diverged-image-1'] })
+  expect(await scene.node.purge('v.1').catch(String)).toContain('purge v --diverged diverged-image-1')
   scene.store({ ...state, trashedAt: new Date().toISOString() })
   expect((await shown()).orphans).toEqual(['v.1'])
   scene.store({ ...state, mirror: { ...mirror, peer: 'c' } })
   expect((await shown()).orphans).toContain('v.1')
+  await scene.node.purge('v.1')
+  expect(imageNames()).not.toContain('v.1')
 })
 
 test('a mounted image that is read-only or deleted is reported', async () => {

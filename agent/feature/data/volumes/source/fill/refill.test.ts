@@ -85,6 +85,11 @@ test.each([
   expect(context.stored.volume.status.epoch).toBe(1)
 })
 
+test('a diverged version does not prevent a restore that an administrator has requested', async () => {
+  const reports = { s2: [{ diverged: [{ snapshot: 'diverged-image-1' }] }] }
+  expect(await outcome({ reports }, true)).toBe('backup')
+})
+
 test('a PV from before a conversion or a move does not get its backup', async () => {
   expect(await outcome({ folderNode: 's3', reports: { s3: [{}] } })).toContain(
     'clone shop/data --to NEW-PVC --from-orphan pv',
