@@ -4,10 +4,12 @@ import { TestedCluster } from './cluster.ts'
 import { addAlpineImage } from './images.ts'
 import { watchPlacements } from './placements.ts'
 import { build, built } from './programs.ts'
-import { conformanceRuns, type TestChoice } from './run.ts'
+import type { TestReport } from './report.ts'
+import { conformanceRuns, expectTests, type TestChoice } from './run.ts'
 
 /** Over the names of the tests. */
-const focus = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE ?? '\\[Conformance\\]'
+const pattern = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE
+const focus = pattern ?? '\\[Conformance\\]'
 const families = process.env.SKEIN_FAMILIES
 if (families !== undefined && families !== 'dual' && families !== 'ipv6')
   throw new Error('SKEIN_FAMILIES must be dual or ipv6')
@@ -17,7 +19,7 @@ const killMinutes = Number(process.env.SKEIN_KILL_MINUTES ?? 0)
 const hours = 3600_000
 
 let cluster: TestedCluster
-let ran = 0
+const reports: TestReport[] = []
 
 beforeAll(async () => {
   await build()
@@ -31,18 +33,14 @@ async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
   const killing = killMinutes > 0 && cluster.killInTurns(killMinutes * 60_000, over.signal)
   const placements = hasEdge && watchPlacements(cluster.servers[0]!)
   const name = families ? `${choice.name}-${families}` : choice.name
-  const { passed, failures } = await cluster
-    .run({ focus, ...choice, name, mayBeEmpty: true })
-    .finally(() => over.abort())
+  const report = await cluster.run({ focus, ...choice, name, mayBeEmpty: Boolean(pattern) }).finally(() => over.abort())
   await killing
   if (placements) console.log('pods by node, of which s3 is the edge node:', await placements())
-  ran += passed + failures.length
-  expect(failures).toEqual([])
+  reports.push(report)
+  expect(report.failures).toEqual([])
 }
 
 const runs = selectGroups(Object.values(conformanceRuns))
 test.each(runs)("Kubernetes' own tests pass: $name", (choice) => run(choice), 12 * hours)
 
-test('there are tests with such names', () => {
-  if (ran === 0) throw new Error(`no test has a name that fits ${focus}`)
-})
+test('there are tests with such names', () => expectTests(reports))

@@ -18,7 +18,8 @@ test(
     await addDevicePluginImage()
     const cluster = await TestedCluster.open('devices', 2)
     try {
-      const choice = { focus: process.env.SKEIN_PATTERN ?? '.', skip: ofMetadata, mayBeEmpty: true }
+      const pattern = process.env.SKEIN_PATTERN
+      const choice = { focus: pattern ?? '.', skip: ofMetadata, mayBeEmpty: Boolean(pattern) }
       const together = await cluster.run({ ...choice, name: 'devices', labels: `${served} && !Serial`, processes: 4 })
       const alone = await cluster.run({
         ...choice,

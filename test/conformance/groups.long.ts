@@ -4,10 +4,11 @@ import { selectGroups } from '../lab/groups.ts'
 import { addStorageImages } from '../storage/programs.ts'
 import { TestedCluster } from './cluster.ts'
 import { excused, excusedPattern, groups } from './groups.ts'
+import type { TestReport } from './report.ts'
+import { expectTests } from './run.ts'
 
-const focus = process.env.SKEIN_PATTERN ?? '.'
-const selected = selectGroups(groups)
-const mayBeEmpty = focus !== '.' && selected.length > 1
+const pattern = process.env.SKEIN_PATTERN
+const reports: TestReport[] = []
 const hours = 3600_000
 let cluster: TestedCluster
 
@@ -19,11 +20,15 @@ beforeAll(async () => {
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)
 
-test.each(selected)(
+test.each(selectGroups(groups))(
   "Kubernetes' tests pass: $name",
   async (group) => {
     const skip = group.skip ? `${excusedPattern}|${group.skip}` : excusedPattern
-    expect((await cluster.run({ ...group, focus, skip, mayBeEmpty })).failures).toEqual([])
+    const report = await cluster.run({ ...group, focus: pattern ?? '.', skip, mayBeEmpty: Boolean(pattern) })
+    reports.push(report)
+    expect(report.failures).toEqual([])
   },
   12 * hours,
 )
+
+test('some test ran', () => expectTests(reports))

@@ -13,7 +13,8 @@ import { onMachine } from './groups.ts'
 import { agnhostImage } from './images.ts'
 import { build, built } from './programs.ts'
 import { nameRegistry, registryNumber, serveImages } from './registry.ts'
-import { runTests } from './run.ts'
+import type { TestReport } from './report.ts'
+import { expectTests, runTests } from './run.ts'
 
 const hours = 3600_000
 /**
@@ -85,14 +86,17 @@ afterAll(async () => {
   await lab?.close()
 }, 600_000)
 
-const selected = selectGroups(onMachine)
 const pattern = process.env.SKEIN_PATTERN
-const mayBeEmpty = Boolean(pattern) && selected.length > 1
+const reports: TestReport[] = []
 
-test.each(selected)(
+test.each(selectGroups(onMachine))(
   "Kubernetes' tests pass on a machine of their own: $name",
   async ({ focus, ...choice }) => {
-    expect((await runTests(target, { ...choice, focus: pattern || focus, mayBeEmpty })).failures).toEqual([])
+    const report = await runTests(target, { ...choice, focus: pattern || focus, mayBeEmpty: Boolean(pattern) })
+    reports.push(report)
+    expect(report.failures).toEqual([])
   },
   24 * hours,
 )
+
+test('some test ran', () => expectTests(reports))

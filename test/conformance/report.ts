@@ -16,7 +16,7 @@ export function readReport(xml: string): TestReport {
     const isTest = name.startsWith('[It] ')
     if (status === 'passed' && isTest) report.passed += 1
     // A test that was not selected has the message `skipped` alone.
-    const skip = status === 'skipped' && isTest ? /^skipped - (.+)/.exec(decode(reason))?.[1] : undefined
+    const skip = status === 'skipped' && isTest ? /^skipped - \s*(.+)/.exec(decode(reason))?.[1] : undefined
     if (skip) report.skips[skip] = (report.skips[skip] ?? 0) + 1
     if (status === 'passed' || status === 'skipped' || status === 'pending') continue
     // Ginkgo puts the labels behind the name.

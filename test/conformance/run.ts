@@ -16,7 +16,7 @@ export interface TestChoice {
   /** Ginkgo's expression over the tests' labels. */
   labels?: string
   processes: number
-  /** The run need not contain a test, because `focus` is a user's pattern for several runs. */
+  /** `focus` is a user's pattern for several runs, of which some may have no test. Check their total with `expectTests`. */
   mayBeEmpty?: boolean
 }
 
@@ -34,6 +34,12 @@ interface Target {
   /** More of what the tests are told about it. */
   flags?: string[]
 }
+
+export function expectTests(reports: readonly TestReport[]): void {
+  if (reports.every(isEmpty)) throw new Error('no test ran: the pattern matches none, or only tests that were skipped')
+}
+
+const isEmpty = ({ passed, failures }: TestReport): boolean => passed + failures.length === 0
 
 /** Runs Kubernetes' tests, and prints how they ended. Throws with what was said when none ran. */
 export async function runTests(
@@ -63,7 +69,7 @@ export async function runTests(
       .catch(() => ''),
   )
   console.log(`${describeReport(read, (performance.now() - begin) / 1000)}\nlog and junit.xml: ${results}`)
-  if (read.passed + read.failures.length === 0 && (child.exitCode !== 0 || !choice.mayBeEmpty)) {
+  if (isEmpty(read) && (child.exitCode !== 0 || !choice.mayBeEmpty)) {
     throw new Error(`no test ran:\n${readFileSync(log, 'utf8').split('\n').slice(-30).join('\n')}`)
   }
   return read

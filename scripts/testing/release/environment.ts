@@ -8,7 +8,7 @@ import type { Step } from './parts.ts'
 
 /** These describe the machine. The other variables that tests read select or scale their cases. */
 const machineVariables =
-  /^(PATH|XDG_.*|SSL_CERT_.*|HTTPS?_PROXY|SKEIN_(ADDON_DIRECTORY|CHROMIUM|DEBIAN_MIRROR|TEST_IMAGE_REGISTRY))$/
+  /^(PATH|XDG_.*|SSL_CERT_.*|HTTPS?_PROXY|SKEIN_(ADDON_DIRECTORY|CHROMIUM|DEBIAN_MIRROR|PEBBLE|TEST_IMAGE_REGISTRY))$/
 
 /** The upper-case variables that a module reads from `env`, as properties or by destructuring. */
 function variablesIn(source: string): string[] {
