@@ -1,5 +1,5 @@
-import { heapStats } from 'bun:jsc'
 import { expect, test } from 'bun:test'
+import { setImmediate } from 'node:timers/promises'
 import { StopSignal } from './stop-signal.ts'
 
 test('a wait ends with its promise, or with the end: also one that begins after it', async () => {
@@ -18,12 +18,19 @@ test('a wait ends with its promise, or with the end: also one that begins after 
 
 test('nothing is kept of waits that are over', async () => {
   const ending = new StopSignal()
-  const objects = () => {
-    Bun.gc(true)
-    return heapStats().objectCount
+  const waits: WeakRef<Promise<boolean>>[] = []
+  for (let count = 0; count < 1000; count++) {
+    const wait = ending.race(Promise.resolve())
+    waits.push(new WeakRef(wait))
+    await wait
   }
-  const [before, waits] = [objects(), 50_000]
-  for (let count = 0; count < waits; count++) await ending.race(Promise.resolve())
-  expect(objects() - before).toBeLessThan(waits / 2)
+  // The garbage collector is conservative, so one collection may keep objects that nothing refers to.
+  let kept = waits.length
+  for (let round = 0; round < 20 && kept >= waits.length / 2; round++) {
+    await setImmediate()
+    Bun.gc(true)
+    kept = waits.filter((wait) => wait.deref()).length
+  }
+  expect(kept).toBeLessThan(waits.length / 2)
   ending.trigger()
 })
