@@ -176,15 +176,9 @@ test('a renamed file may lose its last entry, but a file that is written in plac
     await becomes('held')
     expect(await dataOf('app')).toEqual({ first: 'one', second: 'two' })
   }
-  // An event is missed if it comes while a pass reopens the watches, so the rename is repeated.
-  await until(
-    'the renamed file is applied',
-    async () => {
-      if (a.controller.statuses[0]?.state === 'held') rename(shorter)
-      return (await dataOf('app'))!.second === undefined
-    },
-    30_000,
-  )
+  rename(shorter)
+  await becomes('applied')
+  expect(await dataOf('app')).toEqual({ first: 'one' })
 })
 
 test('a list may repeat a key, as with kubectl apply, and all its items are stored', async () => {
