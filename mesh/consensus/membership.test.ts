@@ -202,3 +202,26 @@ test('a leader that stands down hands leadership to another voter, and no longer
   await leader.log.propose(Buffer.from('writes go on'))
   await cluster.close()
 }, 120_000)
+
+test("a learner's disk speed follows its fsyncs, and one slow write does not decide it", async () => {
+  const cluster = newCluster()
+  try {
+    cluster.setMembers('1')
+    const leader = await cluster.start('1')
+    cluster.setMembers('12')
+    const { log } = await cluster.start('2')
+    await until('the learner is fed', () => log.feed.peer !== undefined, 30_000)
+    const { fsync, append } = log.durations
+    const before = fsync.count
+    await leader.log.propose(Buffer.from('sample'))
+    await cluster.caughtUp('2')
+    expect(fsync.count).toBeGreaterThan(before)
+    const slowMs = 600_000
+    for (const durations of [fsync, append]) durations.add(slowMs)
+    expect(log.writeP99Ms).toBeLessThan(slowMs)
+    for (let count = 0; count < 5; count++) fsync.add(slowMs)
+    expect(log.writeP99Ms).toBe(slowMs)
+  } finally {
+    await cluster.close()
+  }
+}, 120_000)

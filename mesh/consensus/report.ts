@@ -12,7 +12,7 @@ export interface ReportedLink {
 export interface Report {
   /** The highest level this build knows, see mesh/log/codec/feature-level.ts. */
   featureLevel: number
-  /** Of its own Raft log; absent before its first write. */
+  /** See `MemberLog.writeP99Ms`. Releases up to 0.3.0 time whole Raft appends, and omit it before the first. */
   writeP99Ms?: number
   /** How far its machine's clock is ahead of that of this leader; absent before the first answer. */
   aheadMs?: number

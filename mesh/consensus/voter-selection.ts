@@ -14,7 +14,7 @@ export interface MemberFacts extends SitePlace {
   presentForMs: number
   /** Whether the member has the whole log except for entries in flight. */
   isCaughtUp: boolean
-  /** The 99th percentile of its log writes, if known. */
+  /** The 99th percentile of its log's fsyncs, if known. */
   writeP99Ms?: number
   /** The member's links and whether each is direct (not relayed). Undefined until the member has reported. */
   links?: ReadonlyMap<NodeId, { isDirect: boolean }>

@@ -14,3 +14,11 @@ test('percentiles of the newest', () => {
   expect(durations.count).toBe(201)
   expect(durations.sumMs).toBe(7 + 5050 + 200)
 })
+
+test.each([1, 50, 512])('the padded 99th percentile ignores five outliers after %d samples, but not six', (count) => {
+  const durations = new Durations()
+  for (const ms of [...Array(count).fill(2), ...Array(5).fill(300)]) durations.add(ms)
+  expect(durations.paddedPercentileMs(0.99)).toBe(2)
+  durations.add(300)
+  expect(durations.paddedPercentileMs(0.99)).toBe(300)
+})

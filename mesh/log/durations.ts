@@ -25,7 +25,18 @@ export class Durations {
 
   /** What this fraction (0 to 1) of the kept ones did not exceed; undefined when there are none. */
   percentileMs(fraction: number): number | undefined {
-    const kept = this.#newest.slice(0, this.#count).sort()
-    return kept[Math.min(Math.floor(kept.length * fraction), kept.length - 1)]
+    return percentileOf(this.#newest.subarray(0, this.#count), fraction)
   }
+
+  /**
+   * Like `percentileMs`, but counts the samples that are still missing from a full window as 0. A high percentile of a
+   * few samples is their maximum, which a single outlier decides.
+   */
+  paddedPercentileMs(fraction: number): number {
+    return percentileOf(this.#newest, fraction)!
+  }
+}
+
+function percentileOf(samples: Float64Array, fraction: number): number | undefined {
+  return samples.toSorted()[Math.min(Math.floor(samples.length * fraction), samples.length - 1)]
 }

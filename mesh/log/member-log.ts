@@ -151,9 +151,9 @@ export class MemberLog implements CommittedLog, ErasableLog {
     return this.#operations.featureLevel
   }
 
-  /** 99 of 100 of the newest writes to this node's log took no longer; undefined before the first. */
-  get writeP99Ms(): number | undefined {
-    return this.durations.append.percentileMs(0.99)
+  /** The speed of this node's disk: the 99th percentile of its latest fsyncs, which learners make too. */
+  get writeP99Ms(): number {
+    return this.#fsync.paddedPercentileMs(0.99)
   }
 
   /** For metrics: of each fsync, and of each write to the Raft log, which waits for one. */
