@@ -12,8 +12,13 @@ export interface ReportedLink {
 export interface Report {
   /** The highest level this build knows, see mesh/log/codec/feature-level.ts. */
   featureLevel: number
-  /** See `MemberLog.writeP99Ms`. Releases up to 0.3.0 time whole Raft appends, and omit it before the first. */
+  /** See `MemberLog.writeP99Ms`. */
   writeP99Ms?: number
+  /**
+   * `writeP99Ms` measures fsyncs, and is dropped on receipt otherwise. Releases up to 0.3.0 time whole Raft appends, which
+   * would make their disks seem slower than the same disks of upgraded nodes.
+   */
+  isFsync?: boolean
   /** How far its machine's clock is ahead of that of this leader; absent before the first answer. */
   aheadMs?: number
   /** What runs above the mesh has said lately that it works; absent from builds that do not know of it. */
@@ -75,7 +80,8 @@ export function decodeReportMessage(bytes: Uint8Array): ReportMessage | undefine
 
 function asReport(value: Partial<Report> | undefined | null): Report | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const { featureLevel, writeP99Ms, aheadMs, isAlive, isSparse, links } = value
+  const { featureLevel, aheadMs, isAlive, isSparse, links } = value
+  const writeP99Ms = value.isFsync === true ? value.writeP99Ms : undefined
   if (!isNumber(featureLevel) || !isAbsentOr(writeP99Ms) || !isAbsentOr(aheadMs)) return undefined
   if (!Array.isArray(links) || links.length > maxLinks || !links.every(isLink)) return undefined
   return { featureLevel, writeP99Ms, aheadMs, isAlive: isAlive === true, isSparse: isSparse === true, links }
