@@ -53,7 +53,11 @@ test('the check fails for a namespace that is not autonomous', async () => {
   const check = (site: string) =>
     office.host.run([office.executable, 'site', 'check', site, '--data-dir', office.dataDirectory])
   expect(await check('shop')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('namespace default') })
-  expect(await check('office')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 of 3 voters') })
+  // The office keeps the quorum during a cut, unless one of its two voters dies as well.
+  const [singleFailures, doubleFailure] = (await check('office')).stdout.split('If a node dies during a cut:')
+  expect(singleFailures).toContain('2 of 3 voters')
+  expect(singleFailures).not.toMatch(/^ +problem /m)
+  expect(doubleFailure).toMatch(/problem +namespace default/)
 })
 
 test('the voters follow the home site', async () => {
