@@ -44,7 +44,7 @@ export const features = {
   'last-release': 0.2,
 }
 
-/** A bound namespace is always autonomous, and the last release cannot bind one. */
+/** A bound namespace is always autonomous, and its topologies do not start on the last release. */
 export const unboundFeatures: Setup['features'] = ['autonomy', 'last-release']
 
 export interface Setup {

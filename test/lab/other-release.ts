@@ -75,7 +75,7 @@ export async function commitExecutable(commit: string): Promise<string> {
   return executable
 }
 
-export const lastRelease: string = releases.at(-1)!.version
+const lastRelease: string = releases.at(-1)!.version
 
 /** Otherwise the first test of each release would spend its time limit on the build. */
 export async function buildAllReleases(): Promise<void> {

@@ -23,7 +23,7 @@ test('a node of 0.3.0 follows the schedule, and its volume reaches the destinati
   lab = await Lab.forTest('bkmix')
   outside = await OutsideHost.open(lab, [])
   const { url, credentials } = await serveS3(outside)
-  const old = await lab.publicServer('old', 1, { ...equipment, executable: await releaseExecutable() })
+  const old = await lab.publicServer('old', 1, { ...equipment, executable: await releaseExecutable('0.3.0') })
   const current = await lab.publicServer('new', 2, equipment)
   await old.up()
   await current.up(['--join', await old.token()])

@@ -17,7 +17,7 @@ export async function deploy(world: World): Promise<void> {
   if (bound) await bindNamespace(world, bound)
   const random = new Random(world.setup.seed)
   // Release 0.3.0 cannot back up an edge node, which also serves only Ingresses that name their class.
-  const isOld = world.has('last-release')
+  const isOld = await world.runsRelease03()
   const ledger = (
     name: string,
     engine: Engine,

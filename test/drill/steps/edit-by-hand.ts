@@ -8,7 +8,7 @@ import { begin } from '../repair/tasks.ts'
 export const step: Step = {
   async run(world, { random }) {
     const machine = random.pick(world.peers)
-    if (!machine || (await world.mayRunLastRelease())) return skipped
+    if (!machine || (await world.runsRelease03())) return skipped
     const { admin, round, tasks } = world
     const name = `declared-${random.below(1_000_000)}`
     const file = join(machine.server.configDirectory, 'manifests', `${name}.json`)

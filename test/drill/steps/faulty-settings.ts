@@ -9,7 +9,7 @@ const codes = ['registries-not-applied', 'option-ignored']
 /** An agent restarts with a mistake in registries.yaml and a harmless k3s key in config.yaml. It must still pull images. */
 export const step: Step = {
   async run(world, { random }) {
-    if (await world.mayRunLastRelease()) return skipped
+    if (await world.runsRelease03()) return skipped
     const { admin, outside, round, tasks } = world
     return world.withMachine(random, world.present, async (machine) => {
       if (!(await machine.status())?.ready) return skipped

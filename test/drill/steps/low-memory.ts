@@ -23,7 +23,7 @@ async function bootWithSmallBudget(machine: Machine): Promise<void> {
 /** A full peer has used up its memory budget, and rejects clients' writes until it restarts with more memory. */
 export const step: Step = {
   async run(world, { random, hold }) {
-    if (await world.mayRunLastRelease()) return skipped
+    if (await world.runsRelease03()) return skipped
     return world.withMachine(random, world.peers, async (machine) => {
       await machine.powerOff()
       await bootWithSmallBudget(machine)

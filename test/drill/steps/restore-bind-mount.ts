@@ -31,7 +31,7 @@ export const step: Step = {
   isDestructive: true,
   async run(world, { random, command }) {
     const machine = random.pick(world.peers)
-    if (!machine || (await world.mayRunLastRelease())) return skipped
+    if (!machine || (await world.runsRelease03())) return skipped
     const { admin, outside, tasks } = world
     const name = `site-${random.below(1_000_000)}`
     const data = outside.path(`${name}/data`)

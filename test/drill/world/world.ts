@@ -86,9 +86,9 @@ export class World {
     return this.setup.features.includes(feature)
   }
 
-  /** Also after its upgrade, which may be rolled back. */
-  async mayRunLastRelease(): Promise<boolean> {
-    return this.has('last-release') || !(await this.admin.offers('skein start', '--ignore-options'))
+  /** Whether `--executable` named release 0.3.0, which lacks what several steps use. */
+  async runsRelease03(): Promise<boolean> {
+    return !(await this.admin.offers('skein start', '--ignore-options'))
   }
 
   sleep(ms: number): Promise<void> {

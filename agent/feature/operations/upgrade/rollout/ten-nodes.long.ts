@@ -1,7 +1,7 @@
 /** The nodes start from the last release, so that the bytes are those of a real delta. */
 
 import { afterAll, expect, test } from 'bun:test'
-import { lastRelease, releaseExecutable } from '../../../../../test/lab/other-release.ts'
+import { releaseExecutable } from '../../../../../test/lab/other-release.ts'
 import { cutLine, restoreLine } from '../../../../../test/lab/sites/line.ts'
 import { finishRequests, startRequests } from '../../../../../test/lab/sites/pod-requests.ts'
 import { RequestStream } from '../../../../../test/lab/sites/request-stream.ts'
@@ -64,11 +64,6 @@ test('ten nodes in four sites are upgraded under load, and an offline site follo
   console.table(fromPods)
   console.log('NodePort:', outcomes.length, 'requests, longest', Math.max(...outcomes.map((each) => each.durationMs)))
   expect(outcomes.length).toBeGreaterThan(0)
-  // On 0.3.0, a site ignores `trafficDistribution` while its line returns. cluster/returning-line tests that for this release.
-  const excusedMs = lastRelease === '0.3.0' ? 20_000 : 0
-  const returning = streams[shops.indexOf(offline)]!.since(returnMs).filter(
-    ({ beganMs }) => beganMs < returnMs + excusedMs,
-  )
-  expect(outcomes.filter((outcome) => outcome.page === undefined && !returning.includes(outcome))).toEqual([])
+  expect(outcomes.filter((outcome) => outcome.page === undefined)).toEqual([])
   expect(Object.values(fromPods).map(({ failed }) => failed)).toEqual([0, 0])
 }, 3_600_000)
