@@ -96,3 +96,16 @@ test('the repository names no registry, mirror or path of a machine', () => {
     )
   expect(named).toEqual([])
 })
+
+test('no stack trace or other source location has an absolute path', () => {
+  const location = /(?:^|[\s('"`]|file:\/\/)\/[\w.@/-]+\.(?:[cm]?[jt]s|tsx|go):\d+/m
+  expect(
+    handWritten.flatMap((file) => location.exec(readSource(file))?.map((path) => `${file}: ${path}`) ?? []),
+  ).toEqual([])
+})
+
+test("recorded output names no temporary or home directory, except the lab's own", () => {
+  const recorded = handWritten.filter((file) => /\.(txt|log|jsonl?|snap|lock)$/.test(file))
+  const directory = /(?<![\w.])\/(?:tmp\/(?!skein-lab-)|var\/tmp\/|home\/|Users\/|root\/\.|work\/)/
+  expect(recorded.filter((file) => directory.test(readSource(file)))).toEqual([])
+})
