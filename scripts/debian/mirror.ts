@@ -131,7 +131,7 @@ export class Mirror {
         const text = await download(`${address}dists/${name}/InRelease`, { attempts: 2 })
         if (text === undefined) throw new Error(`it has no suite ${name}`)
         const release = await verifyReleaseFile(text.toString(), name, keys)
-        // Only tests use sid, and any version of it suits them.
+        // Only tests and the demo use sid, and any version of it suits them.
         if (release.isExpired && name !== 'sid') {
           warn(`${name} at ${withoutLogin(address)} has expired, so newer fixes may be missing`)
         }

@@ -15,9 +15,9 @@ import { saveInputs } from '../inputs/save.ts'
 import { updateLock } from '../inputs/update.ts'
 import { compilerPackages } from '../inputs/wanted.ts'
 import { clientsArchivePath, distributeClients } from '../payload/clients.ts'
-import { goPins, runtimeGoPins } from '../payload/go-pins.ts'
 import { archivePath, distributePayload, fetchPackages } from '../payload/pack.ts'
 import { debianNames, hostTarget, type Target } from '../payload/packages.ts'
+import { fetchQuickPackages } from '../payload/prebuilt.ts'
 import { createSbom, recordPackages, sbomSuffix } from '../releasing/sbom.ts'
 import { readSigningKey, signRelease } from '../releasing/sign.ts'
 import { type ClientTarget, clientName, clientTargets, withoutLibcPlugin } from './client.ts'
@@ -127,7 +127,11 @@ function readPrograms(target: Target | undefined): Programs {
   if (wanted === 'none' || !target) return { payload: undefined, clients: undefined, archives: [] }
   if (!['debian', 'runtime', 'demo'].includes(wanted))
     refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", "runtime", "demo", or unset`)
-  const payload = distributePayload(target, fetchPackages(target, wanted === 'demo' ? runtimeGoPins : goPins), dist)
+  const payload = distributePayload(
+    target,
+    wanted === 'demo' ? fetchQuickPackages(target) : fetchPackages(target),
+    dist,
+  )
   const clients = wanted === 'debian' ? distributeClients(target, dist) : undefined
   const paths = [...(clients ? [clientsArchivePath(target, dist)] : []), archivePath(target, dist)]
   const archives = paths.map((path) => readFileSync(path))
@@ -158,7 +162,8 @@ async function compile(
       format: 'esm',
       minify: true,
       // Bytecode is not known to be portable between operating systems.
-      bytecode: !isClient,
+      // Compiling it takes longer than it saves in the few starts of a demo.
+      bytecode: !isClient && process.env.SKEIN_PAYLOAD !== 'demo',
       // What is imported late is not even read before: a command starts in half the time.
       splitting: true,
       define: {

@@ -1,17 +1,11 @@
-/** Gets everything that the quickstart needs except containerd, which compiles meanwhile. */
+/** Creates the images that the demo and its test run. */
 
 import { makeImages } from '../../test/fixtures/images/make.ts'
-import { images } from '../../test/lab/main-job.ts'
 import { tillImages } from '../../test/lab/sites/till.ts'
-import { runtimeGoPins } from '../payload/go-pins.ts'
-import { fetchPackages } from '../payload/pack.ts'
-import { hostTarget } from '../payload/packages.ts'
 
 try {
-  makeImages([...images, ...tillImages])
-  // Last, because by now Go's cache has the standard library from containerd's build.
-  fetchPackages(hostTarget, runtimeGoPins.slice(1))
+  makeImages(tillImages)
 } catch (error) {
-  console.error(`quickstart: ${(error as Error).message}`)
+  console.error(`cannot create the demo's images: ${(error as Error).message}`)
   process.exit(1)
 }

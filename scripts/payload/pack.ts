@@ -63,11 +63,11 @@ function readBuilt(pin: GoPin, packages: PayloadSource[]): ReturnType<typeof ext
 }
 
 /** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
-const nestedLevel = 10
+const nestedLevel = (packages: PayloadSource[]): number => (isDemo(packages) ? demoLevel : 10)
 
 function packUnchanged(pins: PackagePin[], packages: PayloadSource[], target: Target): Uint8Array {
   const files = pins.flatMap((pin) => extract(pin, packages, target).files)
-  return Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
+  return Bun.zstdCompressSync(writeTar(files), { level: nestedLevel(packages) })
 }
 
 /** The demo's build has no restic. */
@@ -76,7 +76,7 @@ const isDemo = (packages: PayloadSource[]): boolean => !packages.some(({ name })
 function resticFiles(packages: PayloadSource[]): PackedFile[] {
   if (isDemo(packages)) return []
   const { files, licence } = readBuilt(resticPin, packages)
-  const content = Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
+  const content = Bun.zstdCompressSync(writeTar(files), { level: nestedLevel(packages) })
   return [{ path: resticArchive, mode: 0o644, content }, licence]
 }
 
@@ -99,16 +99,16 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
     { path: btrfsArchive, mode: 0o644, content: packUnchanged([...btrfsPins, ...btrfsSharedPins], packages, target) },
     { path: birdArchive, mode: 0o644, content: packUnchanged([...birdPins, ...birdSharedPins], packages, target) },
     ...[...btrfsPins, ...birdPins].map((pin) => extract(pin, packages, target).licence),
-    { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel }) },
+    { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel(packages) }) },
     ...resticFiles(packages),
-    { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel }) },
+    { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel(packages) }) },
     ...[...runtime, ...proxy, drbd].map(({ licence }) => licence),
   ]
 }
 
 /** The payload's packages for a target. It downloads and compiles what the cache does not have. */
-export function fetchPackages(target: Target, programs: readonly GoPin[] = goPins): PayloadSource[] {
-  return [...fetchLocked(payloadPackages(target)), ...programs.map((pin) => buildGoProgram(pin, target))]
+export function fetchPackages(target: Target): PayloadSource[] {
+  return [...fetchLocked(payloadPackages(target)), ...goPins.map((pin) => buildGoProgram(pin, target))]
 }
 
 export interface PackedPayload {
@@ -146,7 +146,7 @@ export interface PayloadFacts {
 /** Level 19 would save a tenth of the size, but take over a minute. Above 19, unpacking needs up to 128 MiB. */
 const distributionLevel = 12
 /** The demo's build is not distributed, so time matters more than size. */
-const demoLevel = 2
+const demoLevel = 1
 
 export function archivePath(target: Target, dist: string): string {
   return join(dist, `payload-${target}.tar.zst`)
