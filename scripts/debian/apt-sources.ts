@@ -1,5 +1,7 @@
 /** The addresses that may be Debian mirrors, and their proxies, from SKEIN_DEBIAN_MIRROR or apt's configuration. */
 
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Download, withoutLogin } from './download.ts'
 
 /** What a program prints, or nothing on a machine without apt. */
@@ -51,6 +53,16 @@ export async function mirrorCandidates(indexUris: string, download: Download): P
   const usable = [...new Set(addresses)].filter((address) => /^(https?|file):/.test(address))
   const rank = (address: string) => Number(!/\/debian[^/.]*\/?$/.test(address))
   return usable.sort((a, b) => rank(a) - rank(b))
+}
+
+/**
+ * On Ubuntu, whose apt sources have no Debian mirror: Debian's own addresses, from the package python-apt-common.
+ * Other systems get none, so that Debian with a private mirror contacts no other host.
+ */
+export function defaultMirrors(root = '/'): string[] {
+  const read = (path: string) => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : '')
+  if (!/^ID(_LIKE)?=.*ubuntu/m.test(read('etc/os-release'))) return []
+  return [...new Set(read('usr/share/python-apt/templates/Debian.info').match(/(?<=^BaseURI: )http\S+/gm))]
 }
 
 /** The proxy that apt uses for an address. `settings` is the output of `apt-config dump`. */

@@ -10,8 +10,8 @@ afterAll(() => rmSync(scratch, { recursive: true }))
 
 /** Runs the step of the quickstart that first needs a mirror. */
 function firstDownload(settings: Record<string, string>) {
-  const env = { PATH: process.env.PATH, XDG_CACHE_HOME: scratch, ...settings }
-  const { exitCode, stderr } = Bun.spawnSync([process.execPath, join(import.meta.dir, '../main-job/compile.ts')], {
+  const env = { PATH: process.env.PATH, XDG_CACHE_HOME: scratch, SKEIN_PAYLOAD: 'demo', ...settings }
+  const { exitCode, stderr } = Bun.spawnSync([process.execPath, join(import.meta.dir, '../executable/build.ts')], {
     env,
   })
   expect(exitCode).toBe(1)
@@ -22,7 +22,7 @@ test.each(['http://127.0.0.1:1/secret@127.0.0.1:1/debian', 'http://me:a/secret@1
   'the mirror %s is refused in one line, without its password',
   (address) => {
     const error = firstDownload({ SKEIN_DEBIAN_MIRROR: `file:/absent ${address}` })
-    expect(error).toMatch(/^quickstart: address 2 of SKEIN_DEBIAN_MIRROR is not .*\n$/m)
+    expect(error).toMatch(/^build: address 2 of SKEIN_DEBIAN_MIRROR is not .*\n$/m)
     expect(error).not.toMatch(/secret|\.ts:/)
   },
 )

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { readKeys } from 'openpgp'
 import { cacheDirectory } from '../inputs/cache.ts'
-import { aptIndexUris, aptProxy, mirrorCandidates, namedMirrors } from './apt-sources.ts'
+import { aptIndexUris, aptProxy, defaultMirrors, mirrorCandidates, namedMirrors } from './apt-sources.ts'
 import { downloader } from './download.ts'
 import { Mirror } from './mirror.ts'
 import type { DebianPackage, PackageName } from './package.ts'
@@ -17,7 +17,8 @@ async function respond(response: { result: unknown } | { error: string }): Promi
 
 const fail = (error: Error): Promise<never> => respond({ error: error.message })
 const download = downloader(aptProxy())
-const candidates = async (): Promise<string[]> => namedMirrors() ?? mirrorCandidates(aptIndexUris(), download)
+const candidates = async (): Promise<string[]> =>
+  namedMirrors() ?? [...(await mirrorCandidates(aptIndexUris(), download)), ...defaultMirrors()]
 const mirror = new Mirror({
   candidates: await candidates().catch(fail),
   keys: await readKeys({ armoredKeys: await Bun.file(join(import.meta.dir, 'archive-keys.asc')).text() }),

@@ -2,9 +2,9 @@ import { afterAll, describe, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { packageFile } from '../inputs/cache.ts'
+import { packageFile, replaceFile } from '../inputs/cache.ts'
 import { run } from '../inputs/run.ts'
-import { aptProxy, mirrorCandidates } from './apt-sources.ts'
+import { aptProxy, defaultMirrors, mirrorCandidates } from './apt-sources.ts'
 import { downloader } from './download.ts'
 import { Mirror } from './mirror.ts'
 import type { DebianPackage } from './package.ts'
@@ -56,6 +56,19 @@ describe('finding the mirror', () => {
       const candidates = await candidatesOf({ 'debian.sources': deb822(uri) })
       expect(await open(candidates).address('trixie')).toBe(server.url('debian/'))
     }
+  })
+
+  test("Ubuntu falls back to the address in apt's template for Debian, and Debian does not", async () => {
+    await using server = new SignedMirror()
+    await server.publish('debian', 'trixie', debian, [])
+    const root = join(scratch, 'ubuntu')
+    replaceFile(join(root, 'etc/os-release'), 'ID=ubuntu\nID_LIKE=debian\n')
+    expect(defaultMirrors(root)).toEqual([])
+    const template = `Suite: stable\nBaseURI: ${server.url('debian/')}\nMatchURI: other\n`
+    replaceFile(join(root, 'usr/share/python-apt/templates/Debian.info'), template)
+    expect(await open([server.url('ubuntu'), ...defaultMirrors(root)]).address('trixie')).toBe(server.url('debian/'))
+    replaceFile(join(root, 'etc/os-release'), 'ID=debian\n')
+    expect(defaultMirrors(root)).toEqual([])
   })
 
   test('an index or a package that a partial mirror lacks comes from the next mirror', async () => {
