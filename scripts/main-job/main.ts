@@ -1,74 +1,65 @@
-/** The quick start after the build: the main job on this machine, each server a network namespace of its own. */
+/**
+ * The full demo, after the build. Each server is a network namespace. The argument is the time that has already passed,
+ * in seconds. scripts/quickstart gives the demo its own TMPDIR, and cleans up after a failure.
+ */
 
-import { parseArgs } from 'node:util'
+import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { addonDirectory } from '../../test/lab/addon-directory.ts'
 import { Lab } from '../../test/lab/lab.ts'
-import { MainJob, mainJob } from '../../test/lab/main-job.ts'
-import { playSellingScene } from '../../test/lab/sites/selling-scene.ts'
-import { Shop, smallShop } from '../../test/lab/sites/shop.ts'
-import { Till, tillImages } from '../../test/lab/sites/till.ts'
+import { forwardDashboard } from '../../test/lab/sites/forwarded-dashboard.ts'
+import { raiseMachineLimits } from '../../test/lab/sites/machine-limits.ts'
+import { Shop } from '../../test/lab/sites/shop.ts'
+import { demoShop, playShopDemo } from '../../test/lab/sites/shop-demo.ts'
+import { Till } from '../../test/lab/sites/till.ts'
+import { labName } from './stop.ts'
 
-const name = 'quickstart'
-const shopName = 'quickshop'
-const { values } = parseArgs({ options: { stop: { type: 'boolean', default: false } } })
+const sudo = process.env.SUDO_USER ? 'sudo ' : ''
 
-await Lab.removeLeft(shopName)
-if (values.stop) {
-  await Lab.removeLeft(name)
-  console.log("removed the quick start's containers, networks and files")
-} else {
-  await show()
+function report(step: string, output?: string): void {
+  const seconds = Math.round(Number(process.argv[2]) + performance.now() / 1000)
+  console.log(`${String(seconds).padStart(5)} s  ${step}`)
+  // The last two columns of `kubectl get pods -o wide` are empty, and make the lines wrap.
+  const text = output?.trimEnd().replace(/ +(NOMINATED NODE.*|<none> +<none>)$/gm, '')
+  if (text) console.log(text.replace(/^/gm, '           | '))
 }
-// The agents are children of ours that stay.
+
+/** Writes a script that runs `command`, and returns what the user types to start it. */
+function shortcut(name: string, command: string[]): string {
+  const file = join(tmpdir(), name)
+  const words = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`)
+  writeFileSync(file, `#!/bin/sh\nexec ${words.join(' ')} "$@"\n`, { mode: 0o700 })
+  return sudo + file
+}
+
+async function printNextSteps({ office }: Shop): Promise<void> {
+  const { link } = await forwardDashboard(office, 6480)
+  const access = ['--kubeconfig', office.kubeconfig, '--cache-dir', join(office.directory, 'kubectl-cache')]
+  const kubectl = shortcut('kubectl', office.host.command([Bun.which('kubectl')!, ...access]))
+  const variables = Object.entries({ ...office.ownEnvironment, SKEIN_ADDON_DIRECTORY: addonDirectory })
+  const skein = ['env', ...variables.map((pair) => pair.join('=')), office.executable]
+  const dashboard = shortcut('dashboard', [...skein, 'dashboard', '--data-dir', office.dataDirectory])
+  report('done; the cluster keeps running')
+  console.log(`
+Open the dashboard in this machine's browser. The link works once, within five minutes:
+  ${link}
+
+Get a new link:   ${dashboard}
+List the pods:    ${kubectl} get pods -A -o wide
+Remove the demo:  ${sudo}scripts/quickstart --stop`)
+}
+
+// A cluster restores the kernel's limits when it is closed, and this one never is. Three servers do with the defaults.
+const restoreLimits = raiseMachineLimits(demoShop.nodes!, 0)
+const shop = await Shop.open(await Lab.open(labName), demoShop).finally(restoreLimits)
+try {
+  await playShopDemo(new Till(shop), report)
+  await printNextSteps(shop)
+} catch (error) {
+  console.error(await shop.describe())
+  console.error('\nThe demo failed:', error)
+  process.exit(1)
+}
+// The agents and the dashboard's forwarder are child processes that keep running.
 process.exit(0)
-
-async function show(): Promise<void> {
-  await Lab.removeLeft(name)
-  const job = new MainJob(await Lab.open(name))
-  const begin = performance.now()
-  const seconds = () => `${((performance.now() - begin) / 1000).toFixed(1).padStart(5)} s`
-  console.log(
-    `${seconds()}  create a rendezvous host, server 1 with a public address, servers 2 and 3 each behind a NAT`,
-  )
-  await job.openHosts()
-  // The second cluster mostly waits.
-  const shopSteps = playShop()
-  for (const step of mainJob) {
-    console.log(`${seconds()}  ${step.title}`)
-    printOutput(await step.run(job))
-  }
-  await job.close()
-  console.log(
-    `${seconds()}  meanwhile, in a second cluster: head office (n1), and a shop with two servers behind a NAT`,
-  )
-  for (const [title, output] of await shopSteps) {
-    console.log(`         ${title}`)
-    printOutput(output)
-  }
-  console.log(`${seconds()}  the second cluster was removed`)
-  console.log(`${seconds()}  done; the first cluster keeps running. To list the pods on each server:\n`)
-  for (const server of job.servers) {
-    const inside = `nsenter --net=/run/netns/${server.host.name}`
-    console.log(`  export KUBECONFIG=${server.kubeconfig}; ${inside} kubectl get pods -A -o wide`)
-  }
-  console.log('\nTo stop and remove the cluster: scripts/quickstart --stop')
-}
-
-/** Runs in a second cluster, which is removed afterwards. Returns each step's title and output. */
-async function playShop(): Promise<[string, string][]> {
-  const steps: [string, string][] = []
-  const shop = await Shop.open(await Lab.open(shopName), { ...smallShop, images: tillImages })
-  try {
-    await shop.start()
-    const till = new Till(shop)
-    await till.install()
-    await shop.useRouter()
-    await playSellingScene(till, { report: (...step) => steps.push(step) })
-    return steps
-  } finally {
-    await shop.close()
-  }
-}
-
-function printOutput(text: string): void {
-  console.log(text.trimEnd().replace(/^/gm, '           | '))
-}

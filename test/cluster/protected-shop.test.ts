@@ -1,22 +1,46 @@
 import '../lab/needs-root.ts'
-import { afterAll, test } from 'bun:test'
-import { playSellingScene } from '../lab/sites/selling-scene.ts'
-import { Shop, smallShop } from '../lab/sites/shop.ts'
-import { Till, tillImages } from '../lab/sites/till.ts'
+import { afterAll, expect, test } from 'bun:test'
+import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
+import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
+import { Shop } from '../lab/sites/shop.ts'
+import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
+import { Till } from '../lab/sites/till.ts'
 
 let shop: Shop
+let till: Till
 afterAll(() => shop?.close(), 120_000)
 
-test("a cut-off shop sells again with its orders after the database's server has lost power", async () => {
-  shop = await Shop.open('protected', { ...smallShop, images: tillImages })
+test("a cut-off shop sells again after the database's server has lost power, and lacks only orders since the last copy", async () => {
+  shop = await Shop.open('protected', demoShop)
+  till = new Till(shop)
   try {
-    await shop.start()
-    const till = new Till(shop)
-    await till.install()
-    await shop.useRouter()
-    console.log((await playSellingScene(till)).figures)
+    const { figures, missing, victim } = await playShopDemo(till, (step) => console.log(step))
+    console.log(figures)
+    await shop.until('the former primary keeps the writes that were not copied', async () => {
+      return missing === 0 || (await till.volume(victim)).diverged.some(({ node }) => node === victim.name)
+    })
   } catch (error) {
     console.error(await shop.describe())
     throw error
   }
 }, 900_000)
+
+test("the dashboard is on this machine's loopback, and needs the sign-in link", async () => {
+  using dashboard = await forwardDashboard(shop.office)
+  const { origin, hostname, hash } = new URL(dashboard.link)
+  expect(hostname).toBe('127.0.0.1')
+  const nodes = (secret: string) => fetch(`${origin}/kubernetes/api/v1/nodes`, { headers: { [sessionHeader]: secret } })
+  expect((await nodes('')).status).toBe(401)
+  const session = await fetch(`${origin}/session`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', origin },
+    body: JSON.stringify({ link: hash.split('/').at(-1) }),
+  })
+  const { secret } = (await session.json()) as { secret: string }
+  expect(await (await nodes(secret)).json()).toHaveProperty('items.length', 3)
+}, 120_000)
+
+test('orders are copied to the returned server while the line is cut', async () => {
+  await shop.cutLine()
+  await till.untilCopied()
+}, 300_000)

@@ -11,7 +11,7 @@ const rendezvousAddress = '51.10.0.10'
 const rendezvousPort = 49737
 const chatPort = 30080
 const application = join(import.meta.dir, '../fixtures/chat/chat.yaml')
-export const images = ['busybox', 'chat']
+const images = ['busybox', 'chat']
 
 /** Everything of one showing: a rendezvous host, three servers (two of them behind NAT), people in a chat room. */
 export class MainJob {

@@ -18,10 +18,9 @@ export async function playDeaths(context: SceneContext, useArbiter: () => Promis
   const { shop, print, rest } = context
   const till = await installed(context)
   await useArbiter()
-  const { victim, figures } = await playSellingScene(till, { report: print, whileCut: () => rest(70) })
+  const { victim, figures } = await playSellingScene(till, { report: print })
   print(figures)
   const containers = await till.containers(shop.office)
-  await shop.powerOn(victim)
   await shop.untilPaired('')
   const { primary } = await till.roles(shop.office)
   await till.untilSelling(victim)
@@ -68,7 +67,6 @@ export async function playTakeover(context: SceneContext): Promise<string> {
       commandSeconds = secondsSince(commandMs)
     },
   })
-  await shop.powerOn(victim)
   await shop.untilPaired('cluster')
   await till.untilSelling(victim)
   assert.deepEqual(await till.takeLost(victim), [])
@@ -90,6 +88,7 @@ export async function playReboots(context: SceneContext): Promise<string> {
   await till.untilSelling(standby)
   const figures = `sells ${secondsSince(bootMs)} s after both have booted`
   print(figures)
+  // This scene tests the stale server. `playSellingScene` counts the orders that a failover loses.
   await till.untilCopied()
   await shop.powerOff(primary)
   await till.untilSelling(standby)

@@ -1,47 +1,60 @@
-/** The shop's line is cut, the database's server loses power, and the till sells again with its orders. */
+/** A till keeps selling while the shop's line is cut and the database's server loses power. */
 import assert from 'node:assert/strict'
 import type { Server } from '../server.ts'
 import type { Till } from './till.ts'
+
+export type Report = (step: string, output?: string) => void
 
 export interface SellingOptions {
   /** Called between the cut and the power failure. */
   whileCut?(): Promise<unknown>
   /** Called when the till responds again, with or without its database. */
   afterTill?(survivor: Server): Promise<unknown>
-  report?(step: string, output: string): void
+  report: Report
+}
+
+export interface Sales {
+  victim: Server
+  confirmed: number
+  /** Confirmed orders that the database lacks. */
+  missing: number
+  /** Attempts for which the till got no confirmation. */
+  failed: number
+  /** The age of the survivor's copy when the power failed. */
+  copyAgeSeconds: number
+  figures: string
 }
 
 export const secondsSince = (startMs: number): number => Math.round((performance.now() - startMs) / 1000)
 
-/** Needs an installed till. Leaves the line up and the victim off. */
-export async function playSellingScene(
-  till: Till,
-  options: SellingOptions = {},
-): Promise<{ victim: Server; figures: string }> {
+/** Needs an installed till. Leaves the line up, and both servers on. */
+export async function playSellingScene(till: Till, { report, whileCut, afterTill }: SellingOptions): Promise<Sales> {
   const { shop } = till
+  await using customers = till.keepSelling()
   const { primary, standby } = await till.roles(shop.office)
-  const show = async (step: string, server: Server) =>
-    options.report?.(step, await shop.kubectl(server, 'get', 'pods', '-o', 'wide'))
-  await show('a till and PostgreSQL run in a namespace that is bound to the shop', shop.office)
+  const pods = (server: Server) => shop.kubectl(server, 'get', 'pods', '-o', 'wide')
+  report('the till sells, and records each order that PostgreSQL confirms', await pods(shop.office))
 
   await shop.cutLine()
-  await options.whileCut?.()
-  for (let count = 0; count < 10; count++) await till.untilSelling(standby)
-  await till.untilCopied()
-  const orders = till.sold.size
-  const offMs = performance.now()
+  report("the shop's internet line is cut")
+  const soldBeforeCut = till.sold.size
+  await whileCut?.()
+  await till.untilSold(40)
+  // The volume is copied every 10 s, and the power may fail at any point of that interval.
+  await Bun.sleep(Math.random() * 10_000)
+  report(`${till.sold.size - soldBeforeCut} orders later, ${primary.name} loses power; it runs the database`)
+  const [offMs, offAtMs] = [performance.now(), Date.now()]
   await shop.powerOff(primary)
+  const deadAtMs = Date.now()
+  const copiedAtMs = await till.copiedAtMs(standby)
   await shop.until('the till responds', async () => Boolean(await till.request(standby, '/')))
   const tillSeconds = secondsSince(offMs)
-  await options.afterTill?.(standby)
-  await till.untilSelling(standby)
+  report(`the till runs on ${standby.name}; the database waits until ${primary.name} is fenced, to prevent two writers`)
+  await afterTill?.(standby)
+  await till.untilSold(1)
   const sellsSeconds = secondsSince(offMs)
-  assert.deepEqual(await till.takeLost(standby), [], 'copied orders were lost')
   await shop.until('the pods are ready', async () => (await till.containers(standby)).length === 2)
-  await show(
-    `the line was cut and ${primary.name} lost power; after ${sellsSeconds} s the till sold again, with all ${orders} orders`,
-    standby,
-  )
+  report(`the till sells again ${sellsSeconds} s after the power cut, with the line still down`, await pods(standby))
 
   const containers = await till.containers(standby)
   const returnMs = performance.now()
@@ -51,10 +64,24 @@ export async function playSellingScene(
     Bun.deepEquals(await till.containers(shop.office), containers),
   )
   const mergeSeconds = secondsSince(returnMs)
-  await till.untilSelling(standby)
-  await show(`the line returned, and head office saw the pods after ${mergeSeconds} s`, shop.office)
+  report(`the line has returned, and head office saw the new pods after ${mergeSeconds} s`)
+  await shop.powerOn(primary)
+  await till.untilSold(1)
+  report(`${primary.name} has power again`)
+
+  await customers[Symbol.asyncDispose]()
+  const confirmed = till.sold.size
+  const lost = await till.takeLost(standby)
+  const unexplained = lost.filter((atMs) => atMs < copiedAtMs || atMs > deadAtMs)
+  assert.deepEqual(unexplained, [], 'orders were lost that were not confirmed between the last copy and the power cut')
   return {
     victim: primary,
-    figures: `till after ${tillSeconds} s, database after ${sellsSeconds} s, merged after ${mergeSeconds} s`,
+    confirmed,
+    missing: lost.length,
+    failed: customers.failed,
+    copyAgeSeconds: (offAtMs - copiedAtMs) / 1000,
+    figures:
+      `till after ${tillSeconds} s, database after ${sellsSeconds} s, merged after ${mergeSeconds} s, ` +
+      `${lost.length} of ${confirmed} confirmed orders missing`,
   }
 }

@@ -79,12 +79,17 @@ export class Shop {
 
   /** Starts the agents, and waits until autonomy is enabled on all of them. */
   async start(): Promise<void> {
+    await this.cluster.start()
+    for (const server of this.servers) await server.writeKubeconfig()
+    await this.createNamespace()
+  }
+
+  /** The rest of `start`, for agents that are already up. */
+  async createNamespace(): Promise<void> {
     const { cluster, office } = this
-    await cluster.start()
     const numberOf = ({ dataDirectory }: Server): number =>
       JSON.parse(readFileSync(dataDirectoryAt(dataDirectory).assignment, 'utf8')).nodeNumber
     this.servers.sort((a, b) => numberOf(a) - numberOf(b))
-    for (const server of this.servers) await server.writeKubeconfig()
     await this.create(
       {
         apiVersion: 'v1',

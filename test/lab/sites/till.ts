@@ -95,13 +95,13 @@ export const tickingCronJob = object('batch/v1', 'CronJob', 'report', {
 })
 
 export class Till {
-  /** When each order was acknowledged, by `performance.now()`. */
+  /** When each order was acknowledged, by `Date.now()`, which is also the clock of the volume's copies. */
   readonly sold = new Map<number, number>()
   #nextOrder = 1
 
   constructor(readonly shop: Shop) {}
 
-  /** Binds the namespace, and waits until the first order is on both servers. */
+  /** Binds the namespace, and waits until the till sells and the volume has a replica. */
   async install(): Promise<void> {
     const { shop } = this
     await shop.office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
@@ -109,7 +109,19 @@ export class Till {
     await shop.until('the database runs', async () => Boolean(await this.roles(shop.office)))
     await shop.create(...tillObjects)
     await this.untilSelling(shop.servers[0]!)
-    await this.untilCopied()
+    await shop.until('the volume has a replica', async () => (await this.copiedAtMs(shop.servers[0]!)) > 0)
+  }
+
+  async volume(server: Server): Promise<VolumeSummary> {
+    return JSON.parse(await server.ask('volumes', 'describe', 'retail/data-db-0', '-o', 'json'))
+  }
+
+  /** When the replica's newest copy was taken. Throws if this server knows of none. */
+  async copiedAtMs(server: Server): Promise<number> {
+    const volume = await this.volume(server)
+    const takenAt = volume.copies[0]?.takenAt
+    if (!takenAt) throw new Error(`the volume has no copy: ${JSON.stringify(volume)}`)
+    return Date.parse(takenAt)
   }
 
   async untilCopied(): Promise<void> {
@@ -119,10 +131,7 @@ export class Till {
       // An unchanged volume gets no new snapshot.
       await this.query(server, 'checkpoint')
       await Bun.sleep(2000)
-      const { copies }: VolumeSummary = JSON.parse(
-        await server.ask('volumes', 'describe', 'retail/data-db-0', '-o', 'json'),
-      )
-      return copies.some(({ takenAt }) => Date.parse(takenAt!) > sinceMs)
+      return (await this.copiedAtMs(server)) > sinceMs
     })
   }
 
@@ -170,8 +179,33 @@ export class Till {
   async sell(server: Server): Promise<boolean> {
     const number = this.#nextOrder++
     const [stored] = await this.query(server, `insert into orders values (${number}) returning number`).catch(() => [])
-    if (Number(stored) === number) this.sold.set(number, performance.now())
+    if (Number(stored) === number) this.sold.set(number, Date.now())
     return this.sold.has(number)
+  }
+
+  /** Sells about four orders a second until it is disposed of. After a failure, it tries the shop's other server. */
+  keepSelling(): { failed: number } & AsyncDisposable {
+    const { servers } = this.shop
+    let isOpen = true
+    const customers = {
+      failed: 0,
+      async [Symbol.asyncDispose](): Promise<void> {
+        isOpen = false
+        await selling
+      },
+    }
+    const selling: Promise<void> = (async () => {
+      for (; isOpen; await Bun.sleep(200)) {
+        if (!(await this.sell(servers[customers.failed % servers.length]!))) customers.failed++
+      }
+    })()
+    return customers
+  }
+
+  /** Waits for further orders of `keepSelling`. */
+  untilSold(count: number): Promise<void> {
+    const total = this.sold.size + count
+    return this.shop.until(`the till has sold ${count} more`, async () => this.sold.size >= total, 240_000)
   }
 
   untilSelling(server: Server): Promise<void> {

@@ -1,0 +1,61 @@
+/** The scene of scripts/quickstart, which test/cluster/protected-shop.test.ts also plays. */
+import assert from 'node:assert/strict'
+import { link, rm } from 'node:fs/promises'
+import type { Server } from '../server.ts'
+import { playSellingScene, type Report, type Sales } from './selling-scene.ts'
+import { type Shop, smallShop } from './shop.ts'
+import type { SiteClusterOptions } from './site-cluster.ts'
+import { type Till, tillImages } from './till.ts'
+
+export const demoShop: Partial<SiteClusterOptions> = { ...smallShop, images: tillImages }
+
+const settings = `skein node voters 1: only head office votes in the cluster's Raft group
+namespace retail is bound to the shop, so its volume gets a replica and fails over
+spec.tieBreaker: router, so the shop's router is the third vote for its two servers
+the image is already on every server, and the volume's first copy is complete`
+
+async function joinFromPackedExecutable(shop: Shop, report: Report): Promise<void> {
+  const { office, cluster } = shop
+  const [first, second] = shop.servers as [Server, Server]
+  report('start n1 at head office, with a public address')
+  await office.up()
+  await office.ask('node', 'voters', '1')
+  report('skein pack creates an executable that joins; start it on n2 and n3, in a shop behind NAT')
+  for (const { executable } of shop.servers) await rm(executable)
+  await office.pack([first])
+  await link(first.executable, second.executable)
+  await Promise.all(shop.servers.map((server) => server.up()))
+  const nodes = cluster.servers.map(({ name }) => `node/${name}`)
+  for (const server of cluster.servers) {
+    await server.kubectl(['wait', '--for=condition=Ready', '--timeout=150s', ...nodes])
+  }
+  const table = await second.kubectl(['get', 'nodes', '--label-columns=skein.local/site'])
+  report(`the cluster is up, and kubectl works through each server; through ${second.name}:`, table)
+}
+
+function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
+  const age = `${copyAgeSeconds.toFixed(1)} s`
+  return [
+    `Why: this volume is copied to the other server every 10 s. The last copy was ${age} old at the power cut,`,
+    missing > 0
+      ? `and the missing orders were confirmed in that time. Only ${victim.name}'s disk has them; see docs/tasks/volume-failover.md.`
+      : 'and by luck it had every order. Orders that are confirmed after the last copy are missing after a failover.',
+    'To keep every order: use the StorageClass "mirrored", which confirms a write only when both servers have it.',
+    'It needs DRBD on two separate machines; see docs/tasks/replicated-volumes.md.',
+    `Another ${failed} attempts to sell got an error and no confirmation.`,
+  ].join('\n')
+}
+
+/** Needs a shop that was opened with `demoShop`, and not started. */
+export async function playShopDemo(till: Till, report: Report): Promise<Sales> {
+  const { shop } = till
+  await joinFromPackedExecutable(shop, report)
+  await shop.createNamespace()
+  await till.install()
+  await shop.useRouter()
+  assert.equal((await till.volume(shop.office)).mode, 'copied')
+  report('a till and PostgreSQL are installed, with this setup:', settings)
+  const sales = await playSellingScene(till, { report })
+  report(`orders confirmed: ${sales.confirmed}; missing from the database: ${sales.missing}`, explain(sales))
+  return sales
+}
