@@ -9,11 +9,15 @@ has_full_root() {
     { [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map; } && [ -w /proc/sys/net/ipv4/ip_forward ]
 }
 
+is_overlay() { [ "$(stat --file-system --format=%T "$1")" = overlayfs ]; }
+
 # check_demo_machine DIRECTORY: fails with the remedies if containers and replicated volumes cannot work there.
 check_demo_machine() {
-  local problems=()
-  [ "$(stat --file-system --format=%T "$1")" != overlayfs ] ||
-    problems+=("$1 is an overlay, which cannot hold the pods' own overlays. Start this container with --volume $1.")
+  local parent=${1%/*} problems=()
+  ! is_overlay "$parent" ||
+    problems+=("$parent is an overlay, which cannot hold the pods' own overlays. Start this container with --volume $parent.")
+  [ -e "$1" ] || (($(stat --file-system --format='%a * %S' "$parent") >= 4 * 10 ** 9)) ||
+    problems+=("The demo needs 4 GB of free space in $parent.")
   [ -e /dev/loop-control ] ||
     problems+=("The volume needs loop devices. Run 'modprobe loop' on the host, and start a container with --volume /dev:/dev.")
   grep -qw btrfs /proc/filesystems || grep -qs /btrfs.ko "/lib/modules/$(uname -r)/modules.dep" ||

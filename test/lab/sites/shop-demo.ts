@@ -38,9 +38,10 @@ function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
   return [
     `Why: this volume is copied to the other server every 10 s. The last copy was ${age} old at the power cut,`,
     missing > 0
-      ? `and the missing orders were confirmed in that time. Only ${victim.name}'s disk has them; see docs/tasks/volume-failover.md.`
+      ? `and the missing orders were confirmed in that time. They are only on ${victim.name}, which keeps them as a diverged version\n` +
+        'of the volume and shows a warning. docs/tasks/volume-failover.md explains how to recover them.'
       : 'and by luck it had every order. Orders that are confirmed after the last copy are missing after a failover.',
-    'To keep every order: use the StorageClass "mirrored", which confirms a write only when both servers have it.',
+    'What keeps them in a failover: the StorageClass "mirrored", which writes to both servers before it confirms.',
     'It needs DRBD on two separate machines; see docs/tasks/replicated-volumes.md.',
     `Another ${failed} attempts to sell got an error and no confirmation.`,
   ].join('\n')
