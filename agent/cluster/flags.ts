@@ -85,6 +85,9 @@ export const memberFlags = flagGroup({
   disablesSecretsEncryption: switchFlag('--disable-secrets-encryption', {
     help: 'create the cluster without encrypting Secrets, so that nodes of the previous release can join it',
   }),
+  disablesWorker: switchFlag('--disable-worker', {
+    help: 'run only the control plane, without pods and the pod network; such a node needs no root',
+  }),
   listen: listFlag('--listen <address:port...>', {
     help: 'addresses on which the Kubernetes API listens',
     default: ['127.0.0.1:6443'],

@@ -28,6 +28,7 @@ import { assertAgrees, firstAssignment, requestedName } from './assignment/reque
 import type { MemberOptions } from './flags.ts'
 import { writeJoinedDht, writeKnownPeers } from './known-peers.ts'
 import { NodeRemovedError } from './leave.ts'
+import { staysOnLoopback } from './own-addresses.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface JoinOrCreateOptions {
@@ -182,7 +183,8 @@ export async function joinWith(
       for (const [key, addresses] of multicast.peers) met.set(key, addresses)
     },
   })
-  await multicast.start()
+  const searches = !staysOnLoopback({ ...options.mesh, rendezvous })
+  if (searches) await multicast.start()
   const joined = await joinCluster({
     token: { ...token, endpoints: { ...token.endpoints, rendezvous } },
     nodeKey,
@@ -193,7 +195,9 @@ export async function joinWith(
     replace: options.join.replace,
     diallers: [
       new WebSocketJoinDialler(() => [...met.values()].flatMap(({ webSocket }) => webSocket.map(endpointIn))),
-      new SwarmJoinDialler({ dht: options.mesh.dht ?? parseDht(token.dht) ?? 'public', more: () => met, log }),
+      ...(searches
+        ? [new SwarmJoinDialler({ dht: options.mesh.dht ?? parseDht(token.dht) ?? 'public', more: () => met, log })]
+        : []),
     ],
   }).finally(() => multicast.close())
   const { member, members } = joined

@@ -28,7 +28,7 @@ import type { MemberOptions, MeshOptions } from './flags.ts'
 import { type KnownPeers, mergedAddresses, readJoinedDht, readKnownPeers } from './known-peers.ts'
 import { LeadershipFeed } from './leadership-feed.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
-import { hostAddresses, withListenFamilies } from './own-addresses.ts'
+import { hostAddresses, staysOnLoopback, withListenFamilies } from './own-addresses.ts'
 
 export interface TransportSources {
   options: MemberOptions
@@ -126,8 +126,8 @@ export abstract class NodeMesh {
     return this.clock.monotonicMs() - this.#aliveMs < aliveForMs
   }
 
-  protected startDiscovery(): Promise<void> {
-    return this.#multicast.start()
+  protected async startDiscovery(): Promise<void> {
+    if (!staysOnLoopback(this.meshOptions)) await this.#multicast.start()
   }
 
   /** A member's name. Undefined until the store is open. */
@@ -293,7 +293,7 @@ export async function openTransports(sources: TransportSources, guests?: Guests)
   const direct = new DirectTransport({
     keyPair: keys,
     cache,
-    ipv6: isIpv6 ? listen : undefined,
+    ipv6: isIpv6 ? listen : staysOnLoopback(meshOptions) ? { host: '::1', port: 0 } : undefined,
     ipv4: { host: isIpv6 ? '0.0.0.0' : listen.host, port: listen.port && listen.port + directPortOffset },
     hostAddresses: () => (listen.host === '::' ? hostAddresses(isInside) : [listen.host]),
     guests,

@@ -21,6 +21,11 @@ export function withListenFamilies(options: MeshOptions): MeshOptions {
     : options
 }
 
+/** Whether the flags confine the mesh to this machine. Such a node neither announces itself nor listens on any network. */
+export function staysOnLoopback({ listen, advertise, rendezvous, dht }: MeshOptions): boolean {
+  return listen.host.startsWith('127.') && dht === 'none' && advertise.length + rendezvous.length === 0
+}
+
 /** The addresses that this node announces: those of `--advertise`, and those on which it listens. */
 export function reachableAt({ listen, advertise }: MeshOptions, addresses: readonly string[]): PeerAddresses {
   const isAny = listen.host === '0.0.0.0' || listen.host === '::'

@@ -34,6 +34,8 @@ export interface NodeStatus {
   clusterTime?: string
   ready: boolean
   parts: ComponentStatus[]
+  /** Only with `--disable-worker`. `parts` then lacks the network and the runtime. */
+  isWorkerDisabled?: boolean
   /** Absent in older releases. */
   inactiveFeatures?: InactiveFeature[]
   /**

@@ -177,3 +177,6 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(core.capabilities)
   .essential(core.firstSecrets)
   .optional(manifests)
+
+/** What runs with `--disable-worker`. The pod network and the worker need the payload, so they are left out with it. */
+export const controlPlaneFeatures = nodeFeatures.without(core.payloadSpace, core.unpacking, core.payload, autonomy)

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Role } from '../../mesh/link/links.ts'
@@ -10,7 +11,7 @@ import { quarantine } from '../framework/object-work/quarantine.ts'
 import { assertNoneRuns } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
 import { followLoad, holdCompilers } from './engine-policy.ts'
-import { type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
+import { controlPlaneFeatures, type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
 import { holdsAfter, trackCrashes } from './repair/crash-loop.ts'
 import { nameInUse, rememberName } from './storage/data-directory-path.ts'
@@ -29,7 +30,9 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   holdCompilers()
   const directory = await openDirectory(options.dataDirectory, log)
   const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
-  const holds = holdsAfter(trackCrashes(join(directory.run, 'crashes.json')), nodeFeatures.entries)
+  if (options.disablesWorker) assertNeedsNoWorker(role, directory)
+  const list = options.disablesWorker ? controlPlaneFeatures : nodeFeatures
+  const holds = holdsAfter(trackCrashes(join(directory.run, 'crashes.json')), list.entries)
   const running = new RunningFeatures({ role, signal, log })
   const aborted = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason))
@@ -38,7 +41,7 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   const stop = () => running.stop().finally(() => quarantine.close())
   try {
     const context: NodeContext = { ...calls, options, directory, log, role, running, features: nodeFeatures.features }
-    const { firstSecrets } = await Promise.race([running.start(nodeFeatures, context, holds), aborted])
+    const { firstSecrets } = await Promise.race([running.start(list, context, holds), aborted])
     const stopSampling = followLoad()
     return { firstSecrets, stop: () => stop().finally(stopSampling) }
   } catch (error) {
@@ -46,6 +49,15 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
     await stop()
     throw error
   }
+}
+
+/** Containers outlive the agent, so those of a former worker would keep running beside their replacements. */
+function assertNeedsNoWorker(role: Role, directory: DataDirectory): void {
+  if (role === 'edge') throw new Error('an edge node only runs pods: remove --disable-worker, or join as a full peer')
+  if (existsSync(join(directory.worker, 'pods')))
+    throw new Error(
+      'this node has run a worker, and may still have pods and volumes: remove --disable-worker, and drain the node instead',
+    )
 }
 
 /** Creates the node's directories. Rejects if another node is running in them. */

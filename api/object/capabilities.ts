@@ -2,7 +2,7 @@
 import { isEdgeNode } from './edge-node.ts'
 import type { KubernetesObject } from './object.ts'
 
-/** On a Node, written by that node: `NAME=ok` or `NAME=failed` for each capability of its role, separated by commas. */
+/** On a Node, written by that node: `NAME=ok`, `NAME=failed` or `NAME=disabled` for each capability of its role, separated by commas. */
 export const capabilitiesAnnotation = 'skein.local/capabilities'
 
 /** The features on which other nodes rely, and which edge nodes run them. `published`: not those of release 0.3.0. */
@@ -18,7 +18,7 @@ const onEdgeNodes = {
 export type Capability = keyof typeof onEdgeNodes
 export const capabilities = Object.keys(onEdgeNodes) as Capability[]
 
-/** Why a node lacks a capability. `failed` includes a feature that waits for a failed one. */
+/** Why a node lacks a capability. `failed` includes a feature that is disabled or waits for a failed one. */
 export type Lack = 'role' | 'release' | 'failed'
 
 /** Undefined if the node has the capability. It may still be unreachable. */
@@ -43,6 +43,14 @@ export function lackText(node: KubernetesObject, capability: Capability): string
     failed: `the feature ${capability} is down on ${name} (see skein status there)`,
   }
   return lack && texts[lack]
+}
+
+/** The reason of the Ready condition, which is False, while a node runs with `--disable-worker`. */
+export const workerDisabledReason = 'WorkerDisabled'
+
+export function isWorkerDisabled({ status }: { status?: unknown }): boolean {
+  const { conditions } = (status ?? {}) as { conditions?: { type: string; reason?: string }[] }
+  return conditions?.some(({ type, reason }) => type === 'Ready' && reason === workerDisabledReason) ?? false
 }
 
 /** After a rollback, release 0.3.0 leaves the annotation behind, but rewrites its host report without this field. */

@@ -39,11 +39,11 @@ export const command: CommandModule<NodeFlags> = {
   },
   /** Runs until SIGTERM or SIGINT; a second signal ends it at once. */
   async run(flags, _args, context) {
-    if (process.getuid!() !== 0) {
-      throw new CommandError('a node creates containers and networks: run skein start as root, for example with sudo')
-    }
     const configuration = readConfiguration(context.configFile, undefined)
     const options = checkedOptions(configuration.entries, settingsOf(flags, settingKeys), context.isTerminal)
+    if (process.getuid!() !== 0 && !options.disablesWorker) {
+      throw new CommandError('a node creates containers and networks: run skein start as root, for example with sudo')
+    }
     logIgnoredOptions(options, context.log)
     raisePriority()
     const stopping = new AbortController()

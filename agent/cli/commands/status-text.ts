@@ -14,6 +14,7 @@ export function statusText(status: NodeStatus, featureRows: Hooks['statusRows'][
   const who = node === '' ? 'this node is not in a cluster yet, and' : `node ${node} of cluster ${cluster}`
   const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
   const rows = parts.map((part) => partRow(part, status))
+  if (status.isWorkerDisabled) rows.push(['worker', 'disabled', 'this node runs no pods and has no pod network'])
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
   if (status.edge !== undefined) rows.push(edgeRow(status.edge))
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])

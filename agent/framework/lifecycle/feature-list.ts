@@ -51,6 +51,13 @@ export class FeatureList<Peer, Edge> {
     return this.entries.map(({ feature }) => feature)
   }
 
+  /** Leaves out these features, and the optional ones that need them. No essential feature may use what they provide. */
+  without(...features: Feature[]): FeatureList<Peer, Edge> {
+    const omitted = new Set(features)
+    for (const { feature, needs } of this.entries) if (needs.some((needed) => omitted.has(needed))) omitted.add(feature)
+    return new FeatureList(this.entries.filter(({ feature }) => !omitted.has(feature)))
+  }
+
   /** Adds a feature without which the agent exits. */
   essential<Manifest extends Feature>(
     feature: Manifest & Startable<Manifest, Peer, Edge>,

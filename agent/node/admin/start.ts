@@ -20,6 +20,7 @@ import { auditRootCall } from './root-audit.ts'
 import { adminKeys } from './state.ts'
 
 interface Needs {
+  options: { disablesWorker?: boolean }
   directory: DataDirectory
   running: RunningFeatures
   role: Role
@@ -65,8 +66,10 @@ export async function start(node: Needs): Promise<Started<{ adminNode: AdminNode
   }
 }
 
-function unknownReason({ running, role }: Needs): string | undefined {
+function unknownReason({ options, running, role }: Needs): string | undefined {
   const failed = running.inactive.filter(({ state }) => state === 'failed').map(({ name }) => name)
+  if (failed.length === 0 && options.disablesWorker)
+    return 'this command is not available on a node with --disable-worker: use another node'
   if (failed.length === 0) return role === 'edge' ? needsFullPeer : undefined
   return `this command is not available here, and these features have failed on this node: ${failed.join(', ')}. See skein status, or use ${role === 'edge' ? 'a full peer' : 'another node'}`
 }

@@ -15,6 +15,11 @@ interface Gives {
 /** Sets up this node's overlay address and the ports of the API and DNS. The API needs no more of the network. */
 export async function start(node: ComponentSources): Promise<Started<Gives>> {
   const overlayAddress = new OverlayAddress(networkOptions(node))
+  if (node.options.disablesWorker) {
+    const ownPorts = await findAgentPorts('127.0.0.1')
+    const apiEndpoint = { host: '127.0.0.1', port: ownPorts.api }
+    return { gives: { overlayAddress, ownPorts, apiEndpoint, edgeApiEndpoint: apiEndpoint } }
+  }
   // The network tries again, and reports the error.
   const host = await overlayAddress.assign().then(
     () => node.addresses.node,

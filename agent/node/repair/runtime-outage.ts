@@ -2,6 +2,7 @@ import type { Client } from '../../../api/client/client.ts'
 import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { isReason } from '../../../api/object/api-error.ts'
+import { workerDisabledReason } from '../../../api/object/capabilities.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import type { Node, NodeCondition } from '../../../api/schema/generated/types/core-v1.ts'
@@ -22,17 +23,27 @@ interface Needs extends ComponentSources {
   localApi?: LocalApi
 }
 
-const reason = 'FeatureFailed'
+interface Outage {
+  reason: string
+  message: string
+}
+
+const failureReason = 'FeatureFailed'
+const disabled: Outage = {
+  reason: workerDisabledReason,
+  message: 'this node runs no pods, because of --disable-worker',
+}
 const heartbeatMs = 5000
 const maxMessageLength = 500
 
 const readyOf = (node: Node): NodeCondition | undefined => node.status?.conditions?.find(({ type }) => type === 'Ready')
 
 /**
- * While the worker cannot start, sends its heartbeat and marks the Node as not ready, with the cause. The cluster would otherwise
+ * While the worker is disabled or cannot start, sends its heartbeat and marks the Node as not ready, with the cause. The cluster would otherwise
  * take the node for unreachable, and leave it out of upgrades.
  */
 export async function start({
+  options: { disablesWorker },
   mesh,
   cluster,
   running,
@@ -46,11 +57,9 @@ export async function start({
   const lease = new NodeLease({ client, nodeName, clock: mesh.clock, isEdge: localApi === undefined, isRenewalPaused })
   const reconciler = new Reconciler({
     async reconcile() {
-      const { inactive } = running
-      const { cause = 'runtime' } = inactive.find(({ name }) => name === 'runtime') ?? {}
-      const failed = inactive.find(({ name, state }) => name === cause && state === 'failed')
-      if (failed === undefined) return undefined
-      await markNotReady(client, nodeName, `the feature ${cause} is not running: ${failed.message}`, mesh.clock.nowMs())
+      const outage = disablesWorker ? disabled : failureOf(running)
+      if (outage === undefined) return undefined
+      await markNotReady(client, nodeName, outage, mesh.clock.nowMs())
       if (cluster.store?.failure === undefined && !siteSwitch.isOnBranch) mesh.live()
       await lease.keep()
       return heartbeatMs
@@ -65,17 +74,24 @@ export async function start({
       // A write may be waiting for quorum.
       void reconciler.stop()
     },
+    status: () => ({ isWorkerDisabled: disablesWorker || undefined }),
     warnings: () =>
       ((localApi?.registry.view().list(nodes) ?? []) as Node[]).flatMap((node) => {
         const [name, ready] = [node.metadata!.name!, readyOf(node)]
-        return name !== nodeName && ready?.reason === reason
+        return name !== nodeName && ready?.reason === failureReason
           ? nodeWithoutRuntime(name, (ready.message ?? '').slice(0, maxMessageLength))
           : []
       }),
   }
 }
 
-async function markNotReady(client: Client, name: string, message: string, nowMs: number): Promise<void> {
+function failureOf({ inactive }: RunningNode): Outage | undefined {
+  const { cause = 'runtime' } = inactive.find(({ name }) => name === 'runtime') ?? {}
+  const failed = inactive.find(({ name, state }) => name === cause && state === 'failed')
+  return failed && { reason: failureReason, message: `the feature ${cause} is not running: ${failed.message}` }
+}
+
+async function markNotReady(client: Client, name: string, { reason, message }: Outage, nowMs: number): Promise<void> {
   const resource = client.resource(nodes)
   const node = await resource.get(name, { resourceVersion: '0' }).catch((error) => {
     if (!isReason(error, 'NotFound')) throw error

@@ -10,6 +10,7 @@ import { Reconciler } from '../../framework/reconciler.ts'
 
 interface Sources {
   role: Role
+  options?: { disablesWorker?: boolean }
   features: readonly Feature[]
   running: Pick<RunningNode, 'inactive' | 'onChange'>
 }
@@ -21,7 +22,9 @@ interface Needs extends Sources {
 }
 
 /** The annotation's value. Undefined while one of the features is starting, so that an ordinary restart writes nothing. */
-export function capabilitiesText({ role, features, running }: Sources): string | undefined {
+export function capabilitiesText({ role, options, features, running }: Sources): string | undefined {
+  // Other nodes assume that a full peer has each capability that it does not list.
+  if (options?.disablesWorker) return capabilities.map((name) => `${name}=disabled`).join()
   const states = new Map(running.inactive.map(({ name, state }) => [name, state]))
   // An unused feature is never inactive, but it could not start without the network.
   const network = states.get('network')

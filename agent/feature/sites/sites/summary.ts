@@ -1,5 +1,6 @@
 /** The state of each site, from its Nodes. Pure. */
 
+import { isWorkerDisabled } from '../../../../api/object/capabilities.ts'
 import { siteNamePattern, siteOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
 import { defaultLostAfter, type Site, type SitePhase } from '../../../../api/object/site-kind.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -42,7 +43,7 @@ export function summarize(nodes: readonly Node[], sites: readonly Site[], voters
 
 function phaseOf(nodes: readonly Node[]): SitePhase {
   if (nodes.length === 0) return 'Empty'
-  if (nodes.every(isReady)) return 'Ready'
+  if (nodes.every((node) => isReady(node) || isWorkerDisabled(node))) return 'Ready'
   if (nodes.some((node) => verdictOf(node) === undefined && readiness(node) !== 'Unknown')) return 'Degraded'
   return nodes.some((node) => verdictOf(node) === 'lost') ? 'Lost' : 'CutOff'
 }

@@ -1,4 +1,6 @@
 /** Joins what the Node objects and the mesh say about each machine. Pure. */
+
+import { isWorkerDisabled } from '../../../../../api/object/capabilities.ts'
 import { edgeLabel } from '../../../../../api/object/edge-node.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
@@ -12,7 +14,7 @@ export interface Server {
   /** Empty until its site is known. */
   site: string
   /** As in `skein health`, a server is cut off if its site has several servers and none is reachable. */
-  state: 'up' | 'down' | 'cut-off' | 'notReady' | 'cordoned'
+  state: 'up' | 'down' | 'cut-off' | 'notReady' | 'cordoned' | 'noWorker'
   role?: MeshNode['role'] | 'edge'
   version?: string
   address?: string
@@ -35,6 +37,7 @@ function stateOf(node: ApiObject | undefined, peer: MeshNode | undefined): Serve
   // The mesh knows long before the Node object says so.
   const isReachable = peer?.answers ?? (node && !verdictOf(node) && !holds(node, 'Ready', 'Unknown'))
   if (!isReachable) return 'down'
+  if (node && isWorkerDisabled(node)) return 'noWorker'
   if (!node || !holds(node, 'Ready')) return 'notReady'
   return node.spec?.unschedulable ? 'cordoned' : 'up'
 }

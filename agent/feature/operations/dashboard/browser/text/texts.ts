@@ -133,7 +133,14 @@ export const texts = {
   },
   mesh: {
     roles: { edge: 'Edge node', leader: 'Leader', voter: 'Voter', learner: 'Learner' },
-    states: { up: 'Up', down: 'Down', 'cut-off': 'Cut off', notReady: 'Not ready', cordoned: 'Cordoned' },
+    states: {
+      up: 'Up',
+      down: 'Down',
+      'cut-off': 'Cut off',
+      notReady: 'Not ready',
+      cordoned: 'Cordoned',
+      noWorker: 'Up, runs no pods',
+    },
     site: 'Site',
     ways: { direct: 'Direct', punched: 'Hole-punched', websocket: 'WebSocket', relayed: 'Relayed', down: 'Down' },
     idleLinks: (count: number) => `Not drawn: ${count} idle ${count === 1 ? 'link' : 'links'}, opened on demand`,

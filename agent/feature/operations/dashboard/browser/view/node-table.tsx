@@ -10,7 +10,14 @@ import { Card } from '../widget/layout.tsx'
 import { type Column, Table } from '../widget/table.tsx'
 
 const words = texts.mesh
-const tones = { up: 'good', down: 'bad', 'cut-off': 'bad', notReady: 'bad', cordoned: 'warn' } as const
+const tones = {
+  up: 'good',
+  down: 'bad',
+  'cut-off': 'bad',
+  notReady: 'bad',
+  cordoned: 'warn',
+  noWorker: 'good',
+} as const
 
 interface Props {
   title?: string

@@ -1,5 +1,6 @@
 /** A problem and its remedy, for the overview. Pure. */
 
+import { isWorkerDisabled } from '../../../../../../api/object/capabilities.ts'
 import type { Incident } from '../../../cluster-health/shared/health.ts'
 import type { MeshNode, MeshWarning } from '../../model/protocol.ts'
 import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
@@ -59,7 +60,7 @@ export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
     const name = object.metadata.name!
     if (silent.includes(name)) continue
     const link = linkToObject('nodes', { name })
-    if (!holds(object, 'Ready'))
+    if (!holds(object, 'Ready') && !isWorkerDisabled(object))
       found.push({
         tone: 'bad',
         what: words.notReady(name),
