@@ -4,11 +4,13 @@ import {
   callAccess,
   chosenNamespace,
   clockText,
+  Empty,
   Failure,
   Heading,
   linkToObject,
   Notes,
   RefreshButton,
+  type RequestError,
   refresh,
   refreshes,
   requestApi,
@@ -53,6 +55,11 @@ function useReport(isShown: (volume: VolumeSummary) => boolean = () => true) {
   return { report: value?.namespace === namespace ? value : undefined, error }
 }
 
+function ReportFailure({ error }: { error: Error }) {
+  if ((error as RequestError).code !== 404) return <Failure error={error} />
+  return <Empty>This node cannot list volumes, because its worker or its volume feature does not run.</Empty>
+}
+
 function Problems({ summaries, orphanImages, silentNodes }: VolumeOverview) {
   const lines = [
     ...(silentNodes.length > 0 ? [`no response from ${silentNodes.join(', ')}`] : []),
@@ -83,7 +90,7 @@ export function Volumes() {
         <Search label="Filter" value={filter} set={setFilter} />
         <RefreshButton />
       </Heading>
-      <Failure error={error} />
+      {error && <ReportFailure error={error} />}
       {report && <Problems {...report} />}
       <Card>
         <Table<Row<VolumeSummary>>
@@ -125,7 +132,7 @@ export function SiteVolumes({ nodes }: SiteScope) {
   return (
     <Card title="Volumes" actions={actions}>
       {error ? (
-        <Failure error={error} />
+        <ReportFailure error={error} />
       ) : (
         <Table<Row<VolumeSummary>>
           label="Volumes"
