@@ -120,10 +120,10 @@ export class RootlessNode {
     const ending = `\0${this.#startWords.join('\0')}\0`
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
       try {
-        while (readFileSync(`/proc/${pid}/cmdline`, 'utf8').endsWith(ending)) {
-          process.kill(Number(pid), 'SIGKILL')
-          Bun.sleepSync(20)
-        }
+        if (!readFileSync(`/proc/${pid}/cmdline`, 'utf8').endsWith(ending)) continue
+        process.kill(Number(pid), 'SIGKILL')
+        // Its files and ports stay open until its last thread has exited.
+        while (!/^State:\tZ.*^Threads:\t1$/ms.test(readFileSync(`/proc/${pid}/status`, 'utf8'))) Bun.sleepSync(20)
       } catch {
         // The process has exited, or belongs to another user.
       }
