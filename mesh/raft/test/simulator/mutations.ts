@@ -135,14 +135,14 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'a change of voters begins before the last one is finished',
-    noticedBySeed: 127,
+    noticedBySeed: 428,
     patch: ({ parts: { changes } }) => {
       Object.defineProperty(changes, 'isPending', { get: () => false })
     },
   },
   {
     name: 'on slow heartbeats, reads are served without asking a majority',
-    noticedBySeed: 76,
+    noticedBySeed: 63,
     timing: 'slow',
     patch: ({ parts }) => {
       parts.reads.isConfirmed = () => true
@@ -150,7 +150,7 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'voters never probe a silent leader',
-    noticedBySeed: 3,
+    noticedBySeed: 9,
     timing: 'slow',
     patch: ({ parts }) => {
       parts.suspicion.probe = () => {}
@@ -163,7 +163,7 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'a grant is used for a later pairing',
-    noticedBySeed: 1_000_144,
+    noticedBySeed: 1_000_876,
     patch: (raft) => {
       raft.takeOver = (granted) => raft.parts.changes.takeOver(raft.status.configuration.pairing ?? granted)
     },
