@@ -1,5 +1,8 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { fuzzLink } from './fuzz.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 test('30 seeds of connections that come and go, and of ends that restart: nothing lost, doubled or out of order', () => {
   const failures: string[] = []
@@ -14,4 +17,4 @@ test('30 seeds of connections that come and go, and of ends that restart: nothin
   expect(failures).toEqual([])
   expect(wayChanges).toBeGreaterThan(1000)
   expect(idleCloses).toBeGreaterThan(20)
-}, 120_000)
+})

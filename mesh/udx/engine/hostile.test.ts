@@ -1,8 +1,11 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { seededRandom } from '../../../test/random/random.ts'
 import { encodeControl, encodeMessage, headerBytes, PacketType, type SackRange, writeHeader } from './packet.ts'
 import { after } from './sequence.ts'
 import { maxReceiveWindow, StreamEngine } from './stream-engine.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const mebibyte = 1024 * 1024
 

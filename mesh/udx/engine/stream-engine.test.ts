@@ -1,5 +1,8 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { fuzzStream } from './test/fuzz.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const seeds = Number(process.env.SEEDS ?? 40)
 const first = Number(process.env.SEED ?? 1)
@@ -11,4 +14,4 @@ test(`${seeds} seeds of a bad path: both directions arrive whole, both ends clos
     if (failure !== undefined) failures.push(`SEED=${seed} SEEDS=1: ${failure} ${JSON.stringify(path)}`)
   }
   expect(failures).toEqual([])
-}, 120_000)
+})

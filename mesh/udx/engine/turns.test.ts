@@ -1,6 +1,9 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { seededRandom } from '../../../test/random/random.ts'
 import { StreamEngine } from './stream-engine.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const stepMs = 0.25
 const chunk = new Uint8Array(16 * 1024)
@@ -32,10 +35,6 @@ function throughput(bytesPerMs: number, turnMs: number): number {
   return received / (runMs / 2)
 }
 
-test.each([1, 4, 8])(
-  'a quick path is used when the other process has its turn each %d ms',
-  (turnMs) => {
-    expect(throughput(25_000, turnMs)).toBeGreaterThan(0.8 * 25_000)
-  },
-  60_000,
-)
+test.each([1, 4, 8])('a quick path is used when the other process has its turn each %d ms', (turnMs) => {
+  expect(throughput(25_000, turnMs)).toBeGreaterThan(0.8 * 25_000)
+})

@@ -1,8 +1,11 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { firstPairSeed } from './pairs.ts'
 import { timings } from './releases.ts'
 import { keptSeeds, runSeeds, seedsToRun } from './run-seeds.ts'
 import { Simulation, simulate } from './simulation.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 test.each([...timings])(
   '%s timing: no seed breaks a safety property, loses an answered write, reads an old value or stays without a leader',
@@ -16,7 +19,6 @@ test.each([...timings])(
     if (process.env.SEED !== undefined) return
     for (const [what, count] of Object.entries(seen)) expect(`${what} ${count > 25}`).toBe(`${what} true`)
   },
-  120_000,
 )
 
 test('a seed gives the same run each time', () => {

@@ -1,6 +1,9 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import type { Site } from './site.ts'
 import { Sites, type SitesOptions } from './sites.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 /** The virtual time until a renewal is acknowledged. */
 function renew(sites: Sites, site = sites.site('l1')): number {

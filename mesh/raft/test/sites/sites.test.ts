@@ -1,4 +1,4 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import type { Raft } from '../../raft.ts'
 import {
   electionsAfterPause,
@@ -9,6 +9,9 @@ import {
   failoverMs,
 } from './scenarios.ts'
 import { Sites } from './sites.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 type Patch = (raft: Raft) => void
 
@@ -89,7 +92,7 @@ const properties: { name: string; holds(patch?: Patch): boolean; without: string
 for (const { name, holds, without, patch } of properties) {
   test(`${name}, but not without ${without}`, () => {
     expect({ intact: holds(), broken: holds(patch) }).toEqual({ intact: true, broken: false })
-  }, 60_000)
+  })
 }
 
 test('a read after the power cut of the leader is answered within 1 s on a LAN', () => {

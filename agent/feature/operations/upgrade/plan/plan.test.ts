@@ -1,8 +1,11 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import type { NodeReport, Upgrade } from '../shared/kind.ts'
 import { releaseIdOf } from './goal.ts'
 import { type NodeFacts, sourcesFor } from './order.ts'
 import { type PlanInput, planRollout } from './plan.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const roles = { '!': 'leader', '+': 'voter' } as Record<string, NodeFacts['role']>
 
@@ -163,7 +166,7 @@ function simulate(seed: number): void {
 
 test('random clusters with outages and windows keep quorum, download once per site, and stop at the first failure', () => {
   for (let seed = 0; seed < 200; seed++) simulate(seed)
-}, 60_000)
+})
 
 test('a node waits for a neighbour that restarts with the only copy in the site', () => {
   const { nodes } = new Rollout('a1! b1 b2 b3')

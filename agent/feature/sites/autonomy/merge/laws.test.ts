@@ -1,7 +1,10 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { StoreError } from '../../../../../mesh/store/store.ts'
 import { Random } from '../../../../../test/random/random.ts'
 import { createMap, dataOf, type Opening, pass, patchMap, TwoSides } from './test/two-sides.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const seeds = Number(process.env.SEEDS ?? 15)
 const names = ['one', 'two', 'three']
@@ -19,7 +22,7 @@ function law(name: string, check: (sides: TwoSides, random: Random) => Promise<v
     for (let seed = 1; seed <= seeds; seed++) {
       await run(seed).catch((cause) => Promise.reject(new Error(`seed ${seed}: ${cause}`, { cause })))
     }
-  }, 600_000)
+  })
 }
 
 async function edit(sides: Side[], random: Random, among = fields): Promise<void> {

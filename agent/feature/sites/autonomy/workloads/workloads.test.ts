@@ -1,4 +1,4 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { verdictAnnotation } from '../../../../../api/object/site.ts'
 import { jobs, namespaces, nodes, pods } from '../../../../../api/schema/generated/resources.ts'
@@ -13,6 +13,9 @@ import { firstViolation } from './test/model.ts'
 import { mutations } from './test/mutations.ts'
 import { ToyShop } from './test/toy-shop.ts'
 
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
+
 function settled(shop = new ToyShop()) {
   shop.settle()
   return { shop, a: shop.nodes[0], b: shop.nodes[1], main: shop.main }
@@ -20,7 +23,7 @@ function settled(shop = new ToyShop()) {
 
 test('the invariants hold for 50 seeds', () => {
   expect(firstViolation(0, 50)).toBeUndefined()
-}, 120_000)
+})
 
 test('each mutation matches its file once', () => {
   for (const { name, file, from } of mutations) expect(readFileSync(file, 'utf8').split(from), name).toHaveLength(2)

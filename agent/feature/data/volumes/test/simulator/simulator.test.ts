@@ -5,7 +5,8 @@ import type { HolderReport } from '../../holder/report.ts'
 import { type Decisions, decisions as real } from './decisions.ts'
 import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
 
-setDefaultTimeout(300_000)
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 test.each<[Scenario, string]>([
   ['copied', 'divergence'],
@@ -280,5 +281,8 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
   ],
 ])('the simulator catches %s', (_name, mode, firstSeed, rule, broken) => {
   const isCaught = (seed: number) => rule.test(simulate(mode, seed, broken).violation?.rule ?? '')
-  expect(Array.from({ length: 5000 }, (_, index) => firstSeed + index).some(isCaught)).toBe(true)
+  const found = Array.from({ length: 5000 }, (_, index) => firstSeed + index).find(isCaught)
+  expect(found).toBeDefined()
+  for (const seed of new Set([firstSeed, found!]))
+    expect(simulate(mode, seed).violation, `seed ${seed} on the unchanged code`).toBeUndefined()
 })

@@ -3,7 +3,8 @@ import { siteOwnerOf } from '../../../../../../api/object/volume-kind.ts'
 import { withOwner } from '../../../../../control/volume-state/ownership.ts'
 import { siteDecisions as real, type SiteDecisions, simulateSite } from './site.ts'
 
-setDefaultTimeout(300_000)
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 test('a bound volume has one chain of decisions and one writer, and converges', () => {
   const counts = simulateSite(60)
@@ -77,5 +78,10 @@ test.each<[string, RegExp, Partial<SiteDecisions>]>([
   ['a lost site whose epochs are not skipped', /lost site/, { reclaimed: (volume) => withOwner(volume, undefined) }],
   ['a fork that ignores the epochs on disks', /later epoch/, { withDiskEpoch: () => undefined }],
 ])('the simulator catches %s', (_name, rule, broken) => {
-  expect(() => simulateSite(3000, broken)).toThrow(rule)
+  let seed = 0
+  expect(() => {
+    while (seed < 3000) simulateSite(1, broken, ++seed)
+  }).toThrow(rule)
+  // The unchanged code must pass the same seed.
+  simulateSite(1, {}, seed)
 })

@@ -171,9 +171,13 @@ export class SiteSimulation {
 }
 
 /** Returns in how many runs each event happened. Throws at the first violation. */
-export function simulateSite(seeds: number, broken: Partial<SiteDecisions> = {}): Record<string, number> {
+export function simulateSite(
+  seeds: number,
+  broken: Partial<SiteDecisions> = {},
+  firstSeed = 1,
+): Record<string, number> {
   const totals: Record<string, number> = {}
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     try {
       for (const event of new SiteSimulation(seed, { ...siteDecisions, ...broken }).run().events)
         totals[event] = (totals[event] ?? 0) + 1

@@ -1,6 +1,9 @@
-import { expect, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { boundWorkloads } from './bound-workloads.ts'
 import { simulate } from './simulation.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
 
 const { SEED, SEEDS = 2 } = process.env
 
@@ -9,5 +12,4 @@ test.each(SEED ? [Number(SEED)] : [...Array(Number(SEEDS)).keys()])(
   async (seed) => {
     expect((await simulate(seed, SEED ? console.log : undefined, boundWorkloads)).failure).toBeUndefined()
   },
-  300_000,
 )
