@@ -58,8 +58,17 @@ test.each([
   [{ verbs: ['get'], nonResourceURLs: ['/healthz/*'] }, 'get /healthz/ping', true],
   [{ verbs: ['get'], nonResourceURLs: ['/healthz'] }, 'get /healthz/ping', false],
   [{ verbs: ['get'], nonResourceURLs: ['*'] }, 'get core pods x', false],
+  [{ verbs: ['get'], nonResourceURLs: ['/livez', '/healthz'] }, 'get /healthz', true],
+  [{ verbs: ['get'], nonResourceURLs: ['/healthz/*'] }, 'get /metrics', false],
+  [rule('*', '*', '*'), 'get /metrics', false],
+  [rule('get', 'core', 'nodes,pods'), 'get core pods x', true],
+  [rule('get', 'core', '*/,*s'), 'get core pods x', false],
 ])('%j allows "%s": %p', (given, asked, expected) => {
   expect(ruleAllows(given, ask(asked))).toBe(expected)
+  // A user may hand out exactly what the user is allowed.
+  const [verb = '', group = '', resource, name] = asked.split(' ')
+  const wanted = resource ? rule(verb, group, resource, name) : { verbs: [verb], nonResourceURLs: [group] }
+  expect(uncovered([given], [wanted])).toEqual(expected ? [] : [wanted])
 })
 
 test('what is not held is found, grant by grant', () => {
@@ -80,8 +89,15 @@ test('what is not held is found, grant by grant', () => {
 test('a few long lists are not looked through to the end', () => {
   const words = Array.from({ length: 100 }, (_, index) => `w${index}`)
   const long = { verbs: words, apiGroups: words, resources: words }
-  expect(uncovered([rule('get', 'core', 'pods')], [long]).length).toBeLessThan(20_000)
+  expect(uncovered([rule('get', 'core', 'pods')], [long])).toHaveLength(10_001)
   const names = Array.from({ length: 5000 }, (_, index) => `n${index}`)
   const named = { ...rule('get,create', 'core', 'pods,secrets'), resourceNames: names }
   expect(uncovered([rule('get', 'core', '*'), rule('create', 'core', '*')], [named])).toEqual([])
+})
+
+test('a rule that needs over a million comparisons counts as not held, and names cost none if all are held', () => {
+  const owned = Array(999).fill(rule('*', '*', '*'))
+  const wanted = (count: number) => ({ ...rule('get', 'core', ''), resources: Array(count).fill('pods') })
+  const named = { ...wanted(1), resourceNames: Array(2000).fill('a') }
+  expect([wanted(1001), wanted(1002), named].map((one) => uncovered(owned, [one]).length)).toEqual([0, 1, 0])
 })

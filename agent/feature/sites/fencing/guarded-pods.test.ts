@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { bindingLabels } from '../../../../api/object/site.ts'
 import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import { localPathProvisioner, provisionedByAnnotation } from '../../../control/object/volume-match.ts'
-import { guardedPod } from './guarded-pods.ts'
+import { guardedPod, guardReasons } from './guarded-pods.ts'
 
 test.each([
   ['shop', 'ReplicaSet', 'copied', 'auto', ['handle']],
@@ -26,9 +26,14 @@ test.each([
     object: objects[[resource, ...key].join('/')],
   })
   const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'db', uid: 'owner', controller: true }]
-  const spec = { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }
+  const spec = {
+    containers: [],
+    volumes: ['data', 'unbound'].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+  }
   const pod = { metadata: { namespace: 'retail', name: 'db-0', ownerReferences }, spec }
-  expect<unknown>(guardedPod(pod, '', 'shop', { get } as never)?.volumes).toEqual(volumes)
+  expect<unknown>(guardedPod(pod, '', 'shop', { get } as never)).toEqual(
+    volumes && expect.objectContaining({ volumes }),
+  )
 })
 
 test.each([
@@ -37,9 +42,24 @@ test.each([
 ])('whether the pod of a Job that main lacks is guarded: %s', (concurrencyPolicy, isGuarded) => {
   const view = {
     get: () => ({ object: { metadata: { labels: bindingLabels('shop') } } }),
-    list: () => [{ metadata: { uid: 'cron' }, spec: { concurrencyPolicy } }],
+    list: () => [{ metadata: { uid: 'other' } }, { metadata: { uid: 'cron' }, spec: { concurrencyPolicy } }],
   }
   const records = new Map([['pods/retail/report', { value: { job: { cronUid: 'cron' } } }]])
   const pod = { metadata: { namespace: 'retail', name: 'report' } }
   expect<unknown>(guardedPod(pod, '', 'shop', view as never, records as never)?.isExclusiveJob).toBe(isGuarded)
+})
+
+test.each([
+  ['apps/v1', [], true],
+  ['apps/v1', ['unbound'], true],
+  ['apps/v1', ['unbound', 'local'], undefined],
+  ['example.com/v1', [], undefined],
+])('a StatefulSet of %s with the PVCs %j has a guarded ordinal: %p', (apiVersion, claims, isOrdinal) => {
+  const ownerReferences = [{ apiVersion, kind: 'StatefulSet', name: 'db', uid: 'owner', controller: true }]
+  const volumes = claims.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
+  const bound = { metadata: { annotations: { [provisionedByAnnotation]: localPathProvisioner } } }
+  const pod = { metadata: { ownerReferences }, spec: { containers: [], volumes } }
+  expect<unknown>(guardReasons(pod, (name) => (name === 'local' ? { bound } : {}), undefined)?.isOrdinal).toBe(
+    isOrdinal,
+  )
 })

@@ -32,3 +32,10 @@ test('a restored cluster learns of the log again, but a lost site does not regis
     undefined,
   ])
 })
+
+test('a founder does not begin a log again that has had a takeover', () => {
+  const { status, ...rest } = server(1, both)
+  expect(
+    registrationBy({ ...rest, status: { ...status, fork: 48 } }, { generation: 1, founder: 'a/1' })?.generation,
+  ).toBe(2)
+})

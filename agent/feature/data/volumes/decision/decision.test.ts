@@ -1,34 +1,12 @@
 import { expect, test } from 'bun:test'
-import type { VolumeMode, VolumeSpec, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { failOver, promoteSet } from './failover.ts'
 import { beginHandover, cancelHandover, completeHandover, markFlushed } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
-import type { NodeFacts, Nodes } from './node-facts.ts'
 import { place, replaceAfterMs } from './placement.ts'
 import { possibleHolders } from './possible-holders.ts'
 import { confirmPrimary, promote, refilledState } from './promote.ts'
-
-/** The first letter of a name is the node's site. */
-function nodesOf(names: string, changes: Record<string, Partial<NodeFacts>> = {}): Nodes {
-  const usual = {
-    health: 'ready',
-    forMs: 1e9,
-    isCordoned: false,
-    modes: ['copied', 'mirrored'],
-    freeBytes: 1e12,
-  } as const
-  return new Map(names.split(' ').map((name) => [name, { ...usual, name, site: name[0], ...changes[name] }]))
-}
-
-const specOf = (copies: number, mode: VolumeMode = 'copied'): VolumeSpec => ({
-  mode,
-  sizeBytes: 1e9,
-  claim: { namespace: 'shop', name: 'data', uid: '1' },
-  policy: { copies, everySeconds: 60, failover: 'auto', maxLossSeconds: 300 },
-})
-const alone: VolumeState = { epoch: 1, primary: 'a1', copies: [], populated: true }
-const copied: VolumeState = { ...alone, copies: ['a2'] }
-const report: HolderReport = { volume: 'v', node: 'a2', role: 'copy', epoch: 1, capacityBytes: 1e9 }
+import { alone, copied, nodesOf, report, specOf } from './test/samples.ts'
 
 test.each([
   ['a1 b1 a2', 1, 'a2'],
@@ -176,9 +154,12 @@ test('a repeated promotion names the primary, which shows that the first one has
 })
 
 test('a former full peer may hold any volume while it is awaited, and for a day after its return', () => {
-  const [away, back, joined] = ['away', 'back', 'joined'].map((name) => ({ name, role: 'peer', joinedMs: 0 }))
+  const [away, back, joined] = ['away', 'back', 'joined'].map((name) => ({ name, role: 'peer', joinedMs: 3600_000 }))
   const edge = { name: 'till', role: 'edge' }
   const at = (hours: number, ...awaited: unknown[]) =>
-    possibleHolders({ awaited, members: [back, joined], former: [{ member: back }] } as never, hours * 3600_000)
-  expect([at(99, away, edge), at(1, edge), at(25)]).toEqual([['away'], ['back'], []])
+    possibleHolders(
+      { awaited, members: [back, joined], former: [{ member: away }, { member: back }] } as never,
+      hours * 3600_000,
+    )
+  expect([at(99, away, edge), at(24, edge), at(25)]).toEqual([['away'], ['back'], []])
 })

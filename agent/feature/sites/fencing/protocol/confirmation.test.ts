@@ -1,8 +1,8 @@
-import { expect, test } from 'bun:test'
+import { expect, mock, test } from 'bun:test'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
-import { confirm, type GuardedServer } from './confirmation.ts'
+import { logWith, pod } from '../test/log-with.ts'
+import { confirm, type GuardedServer, needsConfirmation, type Order } from './confirmation.ts'
 
-const pod = { uid: 'first', name: 'shop/db-0', freezer: '', isOrdinal: true, volumes: ['data'] }
 const fenced = { 'fences/a': { isComplete: true } }
 const recorded = { 'pods/shop/db-0': { uid: 'first', node: 'a' } }
 
@@ -41,4 +41,104 @@ test.each<[string, object, Partial<GuardedServer>, string[]]>([
   await confirm(server, { own: logs.own, client })
   expect(calls).toEqual([...expected, 'without hosts', 'with hosts'])
   expect(logs.records.get('fences/a')).toBeUndefined()
+})
+
+const hosts = { b: '192.168.7.3' }
+
+/** The server `a`, which has made its promise and runs one pod. */
+function scene(records: object = {}, state: Partial<GuardedServer> = {}, voters = 'ab') {
+  const log = logWith({ 'guards/a': { hosts }, ...recorded, ...volume('a'), ...records }, voters)
+  const orders: Order[] = []
+  const server: GuardedServer = {
+    name: 'a',
+    order: { pods: [pod], confirmedMs: 0, hosts },
+    frozen: [],
+    uptimeMs: () => 1,
+    pods: () => [pod],
+    hosts: () => hosts,
+    instruct: (order) => orders.push(order),
+    kill: mock(),
+    ban: mock(),
+    exempt: mock(),
+    ...state,
+  }
+  const duringBarrier = (act: () => unknown) => Object.assign(log.own, { barrier: () => Promise.resolve().then(act) })
+  const beforeCommit = (others: object) => {
+    const { commit } = log.client
+    log.client.commit = (changes) => Promise.resolve(log.put(others)).then(() => commit(changes))
+  }
+  return { log, server, orders, duringBarrier, beforeCommit, run: () => confirm(server, log).catch(({ code }) => code) }
+}
+
+test('a lease counts from before the barrier, and the records from after it', async () => {
+  const { log, server, orders, duringBarrier, run } = scene()
+  duringBarrier(() => {
+    server.uptimeMs = () => 60_000
+    log.put(volume('b'))
+  })
+  await run()
+  expect(orders).toEqual([{ pods: [], confirmedMs: 1, hosts }])
+})
+
+test.each([volume('b'), fenced])('a fence stays if %j is written just before it is lifted', async (others) => {
+  const { server, orders, beforeCommit, run } = scene(fenced)
+  beforeCommit(others)
+  expect([await run(), orders]).toEqual(['PreconditionFailed', []])
+  expect(server.kill).not.toHaveBeenCalled()
+})
+
+test('a replaced pod is killed before its fence is lifted', async () => {
+  const { server, beforeCommit, run } = scene({ ...fenced, ...volume('b') })
+  beforeCommit(fenced)
+  await run()
+  expect(server.kill).toHaveBeenCalledWith(pod)
+})
+
+test('new hosts do not count if a fence by the old hosts has begun', async () => {
+  const { orders, beforeCommit, run } = scene({}, { hosts: () => ({}) })
+  beforeCommit(fenced)
+  expect([await run(), orders]).toEqual(['PreconditionFailed', [{ pods: [pod], confirmedMs: 1 }]])
+})
+
+test.each<[string, Partial<GuardedServer>, boolean]>([
+  ['a boot', { order: undefined, hosts: () => undefined }, false],
+  ['a write with an unknown outcome', { order: { pods: [], confirmedMs: 0 } }, true],
+])('whether the promise is written again after %s', async (_, state, isWritten) => {
+  const { log, orders, run } = scene({}, state)
+  await run()
+  expect([log.own.records.get('guards/a')!.version !== 100, orders.at(-1)!.hosts]).toEqual([isWritten, hosts])
+})
+
+test('a frozen pod without records survives a fence that was not completed', async () => {
+  const { server, run } = scene({ 'fences/a': { isComplete: false }, 'volumes/data': null }, { frozen: [pod] })
+  await run()
+  expect(server.kill).not.toHaveBeenCalled()
+})
+
+test.each([
+  ['a', 'a', {}, 1],
+  ['ab', 'a', {}, 0],
+  ['a', 'ab', {}, 0],
+  ['a', 'a', fenced, 0],
+])(
+  'the voters %s before the barrier and %s after it, and then %j: %d exemptions',
+  async (before, after, later, count) => {
+    const { log, server, duringBarrier, run } = scene({}, {}, before)
+    duringBarrier(() => Object.assign(log.own.status, { voters: [...after] }))
+    server.instruct = () => log.put(later)
+    await run()
+    expect(server.exempt).toHaveBeenCalledTimes(count)
+  },
+)
+
+test.each<[string, object, Partial<GuardedServer>, boolean]>([
+  ['no pods', {}, {}, false],
+  ['unknown hosts', {}, { hosts: () => undefined }, false],
+  ['other hosts', {}, { hosts: () => ({}) }, true],
+  ['a new pod', {}, { pods: () => [pod] }, true],
+  ['a pod that has ended', {}, ofJob, true],
+  ['a fence', fenced, {}, true],
+])('whether a server with %s needs a confirmation', (_, records, state, isNeeded) => {
+  const { server, log } = scene(records, { order: undefined, pods: () => [], ...state })
+  expect(needsConfirmation(server, log)).toBe(isNeeded)
 })

@@ -5,8 +5,9 @@ import stored from '../../../../../test/fixtures/site-failover-1.json'
 import { fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
+import { logWith, pod } from '../test/log-with.ts'
 import { Fencer } from './fencer.ts'
-import { isReplaced } from './records.ts'
+import { isForgotten, isReplaced, recordKeysOf, removalsOf } from './records.ts'
 
 const logs = new MemorySiteLogs('shop', 'other')
 await logs.of('shop')!.commit(stored.map((record) => ({ ...record, version: 0 })))
@@ -23,4 +24,48 @@ test('a volume record of the first format names the primary', () => {
 test('fences and guards of the first format still apply', () => {
   expect(['n2', 'n3'].filter((node) => fencedPrecondition(logs.records.list(fencePrefix), node))).toEqual(['n3'])
   expect(new Fencer('n3').changes(logs.own, () => ({ fromMs: 0, toMs: 0 }), 0)).toMatchObject([{ key: 'fences/n2' }])
+})
+
+test('only a complete fence is a precondition', () => {
+  const fences = logWith({ 'fences/a': { isComplete: false }, 'fences/b': { isComplete: true } }).own.records
+  const of = (node: string) => fencedPrecondition(fences.list(fencePrefix), node)
+  expect([of('a'), of('b')]).toEqual([undefined, { key: 'fences/b', version: 100 }])
+})
+
+const on = (primary: string, returnedAfter?: number) => ({ 'volumes/data': { status: { primary }, returnedAfter } })
+const ordinal = (uid: string, node: string) => ({ 'pods/shop/db-0': { uid, node } })
+
+test.each<[object, object, boolean, boolean]>([
+  [{}, {}, false, false],
+  [ordinal('second', 'a'), {}, true, false],
+  [ordinal('first', 'b'), {}, true, false],
+  [ordinal('first', 'b'), { isOrdinal: false }, false, false],
+  [on('b'), { volumes: ['new', 'data'] }, true, true],
+  [on('b', 1), {}, false, true],
+])('with the records %j, the pod %j is replaced: %p, and forgotten: %p', (changes, more, replaced, forgotten) => {
+  const { records } = logWith({ ...ordinal('first', 'a'), ...on('a'), ...changes }).own
+  expect([isReplaced({ ...pod, ...more }, 'a', records), isForgotten({ ...pod, ...more }, records)]).toEqual([
+    replaced,
+    forgotten,
+  ])
+})
+
+test("a Deployment's pod depends only on its volumes", () => {
+  expect(recordKeysOf({ ...pod, isOrdinal: false })).toEqual(['volumes/data'])
+})
+
+test.each<[object, string, boolean]>([
+  [{ ...ordinal('first', 'a'), ...on('a') }, 'a', true],
+  [on('b', 1), 'a', true],
+  [{}, 'a', true],
+  [{}, 'ab', false],
+  [on('b'), 'a', false],
+  [ordinal('first', 'b'), 'a', false],
+])('with the records %j and the voters %s, a removed server is forgotten: %p', (records, voters, isDeleted) => {
+  const { own } = logWith({ 'guards/b': {}, 'guards/c': {}, ...records }, voters)
+  const deletions = [
+    { key: 'guards/b', version: 100, value: null },
+    { key: 'fences/b', version: 0, value: null },
+  ]
+  expect(removalsOf(own, (node) => node === 'b')).toEqual(isDeleted ? deletions : [])
 })

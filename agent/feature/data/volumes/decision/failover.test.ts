@@ -1,0 +1,114 @@
+import { expect, test } from 'bun:test'
+import { siteOwnerAnnotation } from '../../../../../api/object/volume-kind.ts'
+import { failOver, failoverDueInMs, type Member, promoteSet, type SetOptions, type SetPromotion } from './failover.ts'
+import type { HolderReport } from './holder-report.ts'
+import type { NodeFacts } from './node-facts.ts'
+import { alone, inSync, mirrored, newest, nodesOf, report, specOf } from './test/samples.ts'
+
+type Changes = Record<string, Partial<NodeFacts>>
+const copies = (...reports: Partial<HolderReport>[]): Member => ({
+  spec: specOf(1),
+  status: { ...alone, copies: ['a2', 'a3', 'b1'] },
+  reports: reports.map((more) => ({ ...report, newest, lagSeconds: 300, ...more })),
+})
+const auto = copies({})
+const manual: Member = { ...auto, spec: { ...auto.spec, policy: { ...auto.spec.policy, failover: 'manual' } } }
+const mirror: Member = { spec: specOf(0, 'mirrored'), status: mirrored, reports: [inSync] }
+const bound = (member: Member): Member => ({
+  ...member,
+  metadata: { annotations: { [siteOwnerAnnotation]: '{"site":"a"}' } },
+})
+const nodes = (changes: Changes = {}) => nodesOf('a1 a2 a3 b1', { a1: { health: 'dead', forMs: 60_000 }, ...changes })
+const outcome = (result: SetPromotion | undefined) =>
+  !result ? 'not due' : 'to' in result ? `to ${result.to}` : result.refusal
+const off: Changes = { a1: { health: 'out-of-service' } }
+
+test.each<[string, NodeFacts['health'], Member[], number | undefined]>([
+  ['copied', 'dead', [auto], 35_000],
+  ['copied', 'away', [auto], undefined],
+  ['auto and manual', 'dead', [auto, manual], undefined],
+  ['manual and auto', 'dead', [manual, auto], undefined],
+  ['manual', 'out-of-service', [manual], 0],
+  ['mirrored', 'dead', [mirror], 0],
+  ['mirrored and copied', 'dead', [mirror, auto], 35_000],
+  ['bound', 'dead', [bound(auto)], 20_000],
+  ['bound and unbound', 'dead', [bound(auto), auto], 35_000],
+])('the wait of %s volumes whose primary has been %s for 10 s', (_, health, set, dueInMs) => {
+  expect<unknown>(failoverDueInMs(set, nodes({ a1: { health, forMs: 10_000 } }).get('a1')!)).toBe(dueInMs)
+})
+
+const taken = (takenAtMs: number, lagSeconds?: number) => copies({ lagSeconds, newest: { ...newest, takenAtMs } })
+
+test.each<[string, Member[], Changes]>([
+  ['not due', [], {}],
+  ['not due', [auto, manual], {}],
+  ['to a2', [auto], { a2: { forMs: 120_000 } }],
+  ['lack 939 s', [auto], { a2: { forMs: 119_999 } }],
+  ['lack 999 s', [copies({ isUnchecked: true })], {}],
+  ['a2 is not ready', [auto], { a2: { health: 'away' } }],
+  ['^the copy on a2 may lack 301 s', [copies({ lagSeconds: 301 })], {}],
+  ['^PVC data: the copy on a2 may lack 301 s', [auto, copies({ lagSeconds: 301 })], {}],
+  ['to a2', [copies({ lagSeconds: 301 })], off],
+  ['to a3', [copies({ lagSeconds: 301 }, { node: 'a3' })], {}],
+  ['to a3', [copies({ isUnchecked: true }, { node: 'a3' })], {}],
+  ['^the copy on a2 is damaged$', [copies({ node: 'a1', primaryEpoch: 1 }, { isDamaged: true })], {}],
+  ['to a2', [taken(940_000)], {}],
+  ['unknown period', [taken(940_001)], {}],
+  ['lack 301 s', [taken(940_000, 301)], { a2: { forMs: 0 } }],
+  ['unknown period', [{ ...auto, status: { ...auto.status, populated: false } }], {}],
+  ['to a2', [mirror], {}],
+  ['lack 301 s', [copies({ lagSeconds: 301 }, { node: 'a1', missing: true })], {}],
+  ['to a2', [bound(copies({ primarySilentMs: 90_000 }))], {}],
+  ['lack 331 s', [bound(copies({ primarySilentMs: 91_000 }))], {}],
+  ['lack 939 s', [bound(auto)], {}],
+])('automatic failover %#: %s', (expected, set, changes) => {
+  expect(outcome(failOver(set, nodes(changes), 1e6))).toMatch(new RegExp(expected))
+})
+
+const both = copies({}, { node: 'a3' })
+const flushed: Member = { ...both, status: { ...both.status, handover: { to: 'a3', flushed: true } } }
+
+test.each<[string, Member[], Changes, SetOptions]>([
+  ['to a2', [both], {}, {}],
+  ['to a3', [both], {}, { to: 'a3' }],
+  ['there is no node c1', [both], {}, { to: 'c1' }],
+  ['b1 has no copy or does not answer', [both], {}, { to: 'b1' }],
+  ['to a3', [both], { a2: { isCordoned: true } }, {}],
+  ['to a3', [both], { a2: { site: 'b' }, a3: { isCordoned: true } }, {}],
+  ['to a3', [flushed], { a3: { site: 'b' } }, {}],
+  ['to a2', [both, flushed], {}, {}],
+  ['to a3', [{ ...flushed, status: { ...flushed.status, populated: false } }], { a3: { site: 'b' } }, {}],
+  ['to a3', [both, copies({ node: 'a3' })], {}, {}],
+  ['to b1', [copies({}, { node: 'b1', newest: { ...newest, sequence: 2 } })], {}, {}],
+  [
+    'to a3',
+    [
+      copies(
+        { isDamaged: true, diverged: [{ snapshot: 's', keptAtMs: 0 }] },
+        { node: 'a3', isDamaged: true, newest: { ...newest, sequence: 2 } },
+      ),
+    ],
+    {},
+    {},
+  ],
+  ['to a2', [{ ...both, status: { ...both.status, primary: 'removed' } }], {}, {}],
+  ['b1 is outside site a', [bound(copies({ node: 'b1' }))], {}, { isForced: true }],
+  ['a2 has no complete copy', [copies({ newest: undefined })], {}, {}],
+  ['no node with a copy', [], {}, {}],
+])('promotion %#: %s', (expected, set, changes, options) => {
+  expect(outcome(promoteSet(set, nodes(changes), options))).toContain(expected)
+})
+
+test.each<[boolean, Member, Changes, SetOptions]>([
+  [false, bound(auto), {}, {}],
+  [true, bound(auto), {}, { isForced: true }],
+  [true, bound(auto), {}, { isStopped: true }],
+  [true, bound(auto), off, {}],
+  [false, auto, off, {}],
+  [false, bound(mirror), off, {}],
+])('promotion %# is marked to skip the fence: %p', (forced, member, changes, options) => {
+  expect(promoteSet([member], nodes(changes), options)).toHaveProperty('promoted.0.state.promotion', {
+    from: 'a1',
+    ...(forced && { forced }),
+  })
+})

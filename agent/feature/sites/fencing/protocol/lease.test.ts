@@ -1,0 +1,33 @@
+import { expect, test } from 'bun:test'
+import { answersNeeded, expiredLease, mayRun, reportsNeeded, withAnswer, withConfirmation } from './lease.ts'
+
+const hostsOf = (names: string) => Object.fromEntries([...names].map((name) => [name, '']))
+const lease = withConfirmation(expiredLease, 10_000)
+
+test.each([
+  ['b', 1, 1],
+  ['bc', 1, 2],
+  ['bcd', 2, 2],
+  ['bcde', 2, 3],
+])('the hosts %s: %d answers keep a lease, and %d reports fence', (names, answers, reports) => {
+  expect([answersNeeded(hostsOf(names)), reportsNeeded(hostsOf(names))]).toEqual([answers, reports])
+})
+
+test.each<[string, string | undefined, Record<string, number>, number]>([
+  ['no answer', 'b', {}, 25_000],
+  ['an answer', 'b', { b: 24_999 }, 39_999],
+  ['an answer after the expiry', 'b', { b: 25_000 }, 25_000],
+  ['an answer before the confirmation', 'b', { b: 5000 }, 25_000],
+  ['answers of a minority', 'bcd', { b: 20_000, x: 20_000 }, 25_000],
+  ['answers of a majority', 'bcd', { b: 20_000, c: 21_000 }, 35_000],
+  ['an answer while the hosts change', undefined, { b: 20_000 }, 25_000],
+])('the end of a lease with %s', (_, names, answers, endMs) => {
+  const extended = Object.entries(answers).reduce((old, [host, atMs]) => withAnswer(old, host, atMs), lease)
+  const hosts = names ? hostsOf(names) : undefined
+  expect([mayRun(extended, hosts, endMs - 1), mayRun(extended, hosts, endMs)]).toEqual([true, false])
+})
+
+test('a host boots without a lease, and an old confirmation does not shorten a lease', () => {
+  expect(mayRun(expiredLease, hostsOf('b'), 0)).toBe(false)
+  expect(withConfirmation(lease, 5000)).toEqual(lease)
+})
