@@ -9,6 +9,8 @@ export interface Group {
   tests?: string[]
   /** Simulators and tests with whole servers. Only the survivors of all other tests reach them. */
   slowTests?: string[]
+  /** The test that has the file's name cannot be used. */
+  ownTestNeedsRoot?: boolean
 }
 
 const sources = (folder: string, names: string): string[] => names.split(' ').map((name) => `${folder}/${name}.ts`)
@@ -17,6 +19,10 @@ const tests = (folder: string, names: string): string[] => sources(folder, names
 
 const fencing = 'agent/feature/sites/fencing'
 const volumes = 'agent/feature/data/volumes'
+const slowOfVolumes = tests(volumes, 'control/failover test/simulator/simulator')
+const slowOfSiteLog = tests('mesh/site-log', 'vote-controller site-log test/simulation')
+const slowOfRbac = tests('api', 'auth/reviews admission/permissions/rbac-escalation server/permissions')
+const slowOfAdmin = tests('agent/framework', 'admin-api/permissions')
 
 export const areas: Record<string, Group[]> = {
   fencing: [
@@ -29,59 +35,67 @@ export const areas: Record<string, Group[]> = {
       slowTests: tests(fencing, 'start test/simulation'),
     },
     { files: sources(fencing, 'cleanup gate guarded-pods own-server'), slowTests: tests(fencing, 'start') },
+    { files: sources(fencing, 'guard/guard'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },
   ],
   pairs: [
-    {
-      files: [
-        ...sources('mesh/pair', 'arbiter fork pair-voters'),
-        ...sources('mesh/consensus', 'pair-controller pair-selection'),
-      ],
-      slowTests: tests('mesh', 'site-log/site-log consensus/pair'),
-    },
+    { files: sources('mesh/pair', 'arbiter fork pair-voters'), tests: tests('mesh/pair', 'pair-voters') },
+    { files: sources('mesh/consensus', 'pair-controller pair-selection'), slowTests: tests('mesh/consensus', 'pair') },
     {
       files: sources('mesh/pair', 'witness-client witness-file witness-protocol witness-server witnesses'),
-      tests: tests('mesh/pair', 'witness'),
+      slowTests: tests('mesh/pair', 'witness'),
     },
   ],
   'site-log': [
+    { files: sources('mesh/site-log', 'first-state history'), tests: tests('mesh/site-log', 'history') },
+    { files: sources('mesh/site-log', 'log-file records replica site-voters'), slowTests: slowOfSiteLog },
     {
-      files: sources(
-        'mesh/site-log',
-        'first-state history log-file records replica site-log site-voters vote-controller',
-      ),
-      slowTests: tests('mesh/site-log', 'vote-controller site-log test/simulation'),
+      files: sources('mesh/site-log', 'site-log'),
+      tests: tests('mesh/site-log', 'lifecycle'),
+      slowTests: slowOfSiteLog,
+    },
+    {
+      files: sources('mesh/site-log', 'vote-controller'),
+      tests: tests('mesh/site-log', 'vote-rules'),
+      slowTests: slowOfSiteLog,
     },
     { files: sources('agent/feature/sites/site-log', 'arbiters peer-rpc registration') },
   ],
   volumes: [
     {
-      files: sources(
-        `${volumes}/decision`,
-        'choice failover handover inventory lineage move needs possible-holders primary-change promote',
-      ),
-      tests: tests(volumes, 'decision/decision'),
-      slowTests: tests(volumes, 'control/failover test/simulator/simulator'),
+      files: sources(`${volumes}/decision`, 'choice failover inventory lineage needs possible-holders promote'),
+      tests: tests(`${volumes}/decision`, 'decision'),
+      slowTests: slowOfVolumes,
+    },
+    {
+      files: sources(`${volumes}/decision`, 'handover move primary-change'),
+      tests: tests(`${volumes}/decision`, 'move decision'),
+      slowTests: slowOfVolumes,
     },
   ],
   permissions: [
     {
-      files: [
-        ...sources('agent/framework', 'admin-api/api-route admin-api/dispatch admin-call/policy'),
-        'api/server/request/delegate.ts',
-      ],
-      slowTests: tests('agent/framework', 'admin-api/permissions'),
+      files: sources('agent/framework', 'admin-api/api-route admin-api/dispatch admin-call/builder admin-call/policy'),
+      tests: tests('agent/framework', 'admin-api/api-route'),
+      slowTests: slowOfAdmin,
     },
+    { files: sources('api/server', 'delegated'), slowTests: slowOfAdmin },
+    { files: sources('api/auth', 'policy-rule rbac'), slowTests: slowOfRbac },
     {
-      files: sources('api', 'auth/policy-rule auth/rbac admission/permissions/rbac-escalation'),
-      slowTests: tests('api', 'auth/reviews admission/permissions/rbac-escalation server/permissions'),
+      files: sources('api/admission/permissions', 'rbac-escalation'),
+      tests: tests('api/admission/permissions', 'escalation-rules'),
+      slowTests: slowOfRbac,
     },
   ],
 }
 
 /** The tests for one file of a group, in the order in which they run. */
-export function testsFor(file: string, { tests = [], slowTests = [] }: Group, isFast = false): string[] {
+export function testsFor(
+  file: string,
+  { tests = [], slowTests = [], ownTestNeedsRoot }: Group,
+  isFast = false,
+): string[] {
   const own = testOf(file)
-  const hasOwn = !slowTests.includes(own) && existsSync(join(import.meta.dir, '../..', own))
+  const hasOwn = !ownTestNeedsRoot && !slowTests.includes(own) && existsSync(join(import.meta.dir, '../..', own))
   return [...new Set([...(hasOwn ? [own] : []), ...tests, ...(isFast ? [] : slowTests)])]
 }
 
