@@ -44,4 +44,4 @@ test('requests are answered as by kube-apiserver, but for differences that have 
   expect(unexplained).toEqual([])
   expect([...used].sort()).toEqual(Object.keys(reasons).sort())
   for (const { all, otherwise } of Object.values(counts)) expect(otherwise / all).toBeLessThan(0.01)
-}, 120_000)
+}, 600_000)

@@ -21,6 +21,7 @@ export function productFiles(): string[] {
 export function syntaxNodes(file: string, text: string): SyntaxNode[] {
   const { program } = parse(text, {
     sourceType: 'module',
+    attachComment: false,
     plugins: file.endsWith('x') ? ['typescript', 'jsx'] : ['typescript'],
   })
   return nodesIn(program)
@@ -28,6 +29,11 @@ export function syntaxNodes(file: string, text: string): SyntaxNode[] {
 
 export function nodesIn(value: unknown, into: SyntaxNode[] = []): SyntaxNode[] {
   if (typeof value !== 'object' || value === null) return into
+  if (Array.isArray(value)) {
+    // for...in would create a string for every index.
+    for (const each of value) nodesIn(each, into)
+    return into
+  }
   if ('type' in value) into.push(value as SyntaxNode)
   for (const field in value) if (field !== 'loc') nodesIn((value as SyntaxNode)[field], into)
   return into

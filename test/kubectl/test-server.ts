@@ -127,7 +127,8 @@ export async function startTestServer(
     fetch(`https://127.0.0.1:${server.ports[0]}${path}`, { ...init, tls, keepalive: false } as RequestInit)
   const kubectlWith: TestServer['kubectlWith'] = async ({ input, env, kubeconfig: path = admin }, ...args) => {
     const child = Bun.spawn([kubectlPath, '--kubeconfig', path, '--cache-dir', join(directory, 'cache'), ...args], {
-      env: { PATH: Bun.env.PATH, HOME: directory, ...env },
+      // Garbage collection takes an eighth of a short kubectl command.
+      env: { PATH: Bun.env.PATH, HOME: directory, GOGC: 'off', GOMEMLIMIT: '256MiB', ...env },
       stdin: input === undefined ? 'ignore' : new Blob([input]),
       stdout: 'pipe',
       stderr: 'pipe',

@@ -60,10 +60,10 @@ class Content {
   }
 }
 
+/** May change `bytes` in place. */
 function change(bytes: Buffer, { kind, offset, data }: Call): Buffer {
   const size = kind === 'truncate' ? offset : Math.max(bytes.byteLength, offset + data.byteLength)
-  const changed = Buffer.alloc(size)
-  bytes.copy(changed)
+  const changed = size === bytes.byteLength ? bytes : Buffer.concat([bytes], size)
   if (kind === 'write') changed.set(data, offset)
   return changed
 }
