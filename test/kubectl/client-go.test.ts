@@ -14,6 +14,7 @@ test('a program of client-go opens watches before there is an event, over HTTP/2
     const program = join(directory, 'client-go')
     const built = Bun.spawnSync(['go', 'build', unoptimised, '-o', program, '.'], {
       cwd: join(import.meta.dir, 'client-go'),
+      env: { ...process.env, GOGC: '400' },
       stderr: 'inherit',
     })
     expect(built.exitCode).toBe(0)
@@ -29,4 +30,4 @@ test('a program of client-go opens watches before there is an event, over HTTP/2
     await t.stop()
     rmSync(directory, { recursive: true, force: true })
   }
-}, 600_000)
+}, 1_200_000)

@@ -9,7 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/applyconfigurations/core/v1"
-	"k8s.io/client-go/kubernetes"
+	corev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/clientcmd"
 )
 
@@ -31,11 +31,11 @@ func watch(kubeconfig, protocol, encoding string) error {
 	}
 	config.NextProtos = []string{protocol}
 	config.ContentType = encoding
-	client, err := kubernetes.NewForConfig(config)
+	client, err := corev1.NewForConfig(config)
 	if err != nil {
 		return err
 	}
-	maps := client.CoreV1().ConfigMaps("default")
+	maps := client.ConfigMaps("default")
 	ctx := context.Background()
 	list, err := maps.List(ctx, metav1.ListOptions{})
 	if err != nil {
