@@ -15,6 +15,7 @@ import { type DressedPod, differences, fieldsOf, readDressed } from '../../test/
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
 import { until } from '../../test/lab/until.ts'
 import { bindTree } from './host/mount.ts'
+import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { testInNamespace } from './test/namespace.ts'
 import { createNodeDirectory, prepareNamespace, removeNode, testLogger, testWorkerOptions } from './test/node.ts'
 import { RecordingRuntime } from './test/recording-runtime.ts'
@@ -105,7 +106,11 @@ testInNamespace('what a node asks of its container runtime', import.meta.path, {
       for (const { metadata } of (await own.list()).items) await own.delete(metadata!.name!, { gracePeriodSeconds: 0 })
       await until('all are gone', async () => (await own.list()).items.length === 0)
     }
-    expect(found).toEqual([])
+    // The kubelet was recorded with cgroup v1 and swap accounting. On other machines, these fields differ.
+    const { cgroupVersion, limitsSwap } = readHostCapabilities(directory)
+    const isOfMachine = (line: string) =>
+      (cgroupVersion === 2 || !limitsSwap) && /resources\.(unified|memory_swap_limit_in_bytes)/.test(line)
+    expect(found.filter((line) => !isOfMachine(line))).toEqual([])
   })
 })
 

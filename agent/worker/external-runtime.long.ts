@@ -5,6 +5,7 @@ import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { unpackContainerd2 } from '../../test/fixtures/containerd-2.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
+import { cgroupDirectory, memoryLimitFile } from '../../test/lab/cgroups.ts'
 import { openPayload } from '../payload/payload.ts'
 import { Images } from './image/images.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
@@ -75,7 +76,7 @@ testInNamespace(
         exitCode: 0,
       })
       expect(await node.logs(pod, 'main')).toContain('"GET / HTTP/1.1" 200')
-      const limit = await node.exec(pod, 'main', ['cat', '/sys/fs/cgroup/memory/memory.limit_in_bytes'])
+      const limit = await node.exec(pod, 'main', ['cat', join(cgroupDirectory('memory'), memoryLimitFile)])
       expect(limit.output).toBe(`${64 << 20}\n`)
       const { containers } = await runtime.connection.runtime.listContainers({})
       expect(containers.map(({ id }) => `containerd://${id}`)).toEqual([statusOf({ status })!.containerID!])

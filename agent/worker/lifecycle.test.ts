@@ -1,8 +1,9 @@
 import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
 import { configmaps, pods, secrets, services } from '../../api/schema/generated/resources.ts'
 import type { Container, Pod } from '../../api/schema/generated/types/core-v1.ts'
+import { cgroupDirectory, isCgroupV2, memoryLimitFile } from '../../test/lab/cgroups.ts'
 import { until } from '../../test/lab/until.ts'
 import { testOnNode } from './test/namespace.ts'
 import { forever, inPhase, isReady, shell, statusOf } from './test/pod.ts'
@@ -66,19 +67,24 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     const resources = { requests: { cpu: '250m' }, limits: { cpu: '500m', memory: '32Mi' } }
     const pod = await node.createPod('limited', { containers: [shell(forever, { resources })] })
     const running = await node.podWhen('limited', isReady)
-    const inside = await node.exec(pod, 'main', [
-      'cat',
-      '/sys/fs/cgroup/memory/memory.limit_in_bytes',
-      '/sys/fs/cgroup/cpu/cpu.shares',
-      '/sys/fs/cgroup/cpu/cpu.cfs_quota_us',
-    ])
-    expect(inside.output).toBe(`${32 << 20}\n256\n50000\n`)
-    const level = `/${basename(node.directory)}/kubepods/burstable/pod${running.metadata!.uid}`
-    expect(readFileSync(`/sys/fs/cgroup/memory${level}/memory.limit_in_bytes`, 'utf8')).toBe(`${32 << 20}\n`)
-    const sharesOf = (path: string) =>
-      readFileSync(`/sys/fs/cgroup/cpu/${basename(node.directory)}/kubepods/${path}cpu.shares`, 'utf8').trim()
-    await until('a class counts by what its pods ask for', () => sharesOf('burstable/') === '256')
-    expect(sharesOf('besteffort/')).toBe('2')
+    const [weightFile, quotaFile] = isCgroupV2 ? ['cpu.weight', 'cpu.max'] : ['cpu.shares', 'cpu.cfs_quota_us']
+    const inside = async (controller: string, file: string) =>
+      (await node.exec(pod, 'main', ['cat', join(cgroupDirectory(controller), file)])).output.trim()
+    expect(await inside('memory', memoryLimitFile)).toBe(`${32 << 20}`)
+    // runc converts 256 shares to a weight of 35 since its version 1.3.2, and Kubernetes converts them to 10.
+    expect(await inside('cpu', weightFile)).toBe(isCgroupV2 ? '35' : '256')
+    expect(await inside('cpu', quotaFile)).toBe(isCgroupV2 ? '50000 100000' : '50000')
+    const above = (controller: string, path: string, file: string) =>
+      readFileSync(
+        join(cgroupDirectory(controller, `/${basename(node.directory)}/kubepods/${path}`), file),
+        'utf8',
+      ).trim()
+    expect(above('memory', `burstable/pod${running.metadata!.uid}`, memoryLimitFile)).toBe(`${32 << 20}`)
+    await until(
+      'a class counts by what its pods ask for',
+      () => above('cpu', 'burstable', weightFile) === (isCgroupV2 ? '10' : '256'),
+    )
+    expect(above('cpu', 'besteffort', weightFile)).toBe(isCgroupV2 ? '1' : '2')
     await node.createPod('greedy', {
       restartPolicy: 'Never',
       containers: [shell('x=$(head -c 200000000 /dev/zero | tr "\\\\0" x); echo "$x" | wc -c', { resources })],

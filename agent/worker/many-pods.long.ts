@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pods } from '../../api/schema/generated/resources.ts'
+import { podCgroups } from '../../test/lab/cgroups.ts'
 import { until } from '../../test/lab/until.ts'
 import { defaultLimits } from './node/flags.ts'
 import { testOnNode } from './test/namespace.ts'
@@ -59,11 +60,10 @@ function containerIds({ items }: { items: { status?: { containerStatuses?: { con
 
 /** Folders, logs, mounts, cgroups, addresses, interfaces and processes of pods. */
 function traces(directory: string): string[] {
-  const cgroups = readdirSync(`/sys/fs/cgroup/memory/${basename(directory)}/kubepods/besteffort`)
   const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n')
   const shims = readdirSync('/proc').filter((pid) => /^\d+$/.test(pid) && isShim(pid, directory))
   return [
-    ...cgroups.filter((name) => name.startsWith('pod')),
+    ...podCgroups(`/${basename(directory)}`),
     ...mounts.filter((line) => line.includes(`${directory}/worker/pods`)),
     ...['pods', 'logs'].flatMap((folder) => readdirSync(join(directory, 'worker', folder))),
     ...readdirSync(join(directory, 'cni-state/skein')).filter((name) => /^\d/.test(name)),

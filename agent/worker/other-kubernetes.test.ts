@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { cgroupDirectory } from '../../test/lab/cgroups.ts'
 import { until } from '../../test/lab/until.ts'
 import { removeWorker } from './remove.ts'
 import { testOnNode } from './test/namespace.ts'
@@ -13,8 +14,7 @@ testOnNode('the pods of another Kubernetes on the machine are left alone', impor
   /** Directories of a pod's cgroup: one a controller with version 1. */
   const cgroupsOf = (uid: string): string[] => {
     const path = join(basename(node.directory), 'kubepods/besteffort', `pod${uid}`)
-    const hierarchies = ['memory', 'pids', ''].map((name) => join('/sys/fs/cgroup', name))
-    return hierarchies.filter((root) => existsSync(join(root, 'cgroup.procs'))).map((root) => join(root, path))
+    return [...new Set(['memory', 'pids'].map((controller) => cgroupDirectory(controller, path)))]
   }
 
   beforeAll(async () => {

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
+import { podCgroups } from '../../test/lab/cgroups.ts'
 import { until } from '../../test/lab/until.ts'
 import { Random } from '../../test/random/random.ts'
 import { connectRuntime, containerdHeaders, type RuntimeConnection, runtimeMessage } from './runtime/connection.ts'
@@ -269,8 +270,7 @@ testInNamespace(
     }, 300_000)
 
     const traces = () => {
-      const root = `/sys/fs/cgroup/memory/${basename(directory)}/kubepods`
-      const cgroups = readdirSync(join(root, 'besteffort')).filter((name) => name.startsWith('pod'))
+      const cgroups = podCgroups(`/${basename(directory)}`)
       const mounts = readFileSync('/proc/self/mounts', 'utf8')
         .split('\n')
         .filter((line) => line.includes(`${directory}/worker/pods`))

@@ -1,8 +1,10 @@
 /** Pods are made, crash, are resized and deleted, round after round. SKEIN_CHURN_PODS: how many, 3000 by default. */
+
 import { afterAll, expect, test } from 'bun:test'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
+import { podCgroups } from '../lab/cgroups.ts'
 import { output, run } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { serverUse } from '../lab/process-use.ts'
@@ -59,7 +61,6 @@ async function traces({ host, dataDirectory }: Server): Promise<Record<string, s
   const find = async (...args: string[]) => lines((await run(['find', ...args])).stdout)
   const worker = join(dataDirectory, 'worker')
   const state = stateDirectoryOf(worker)
-  const roots = ['', ...readdirSync('/sys/fs/cgroup')].map((name) => join('/sys/fs/cgroup', name, host.name))
   const pids = lines(await output(['ip', 'netns', 'pids', host.name]))
   const mounts = lines(readFileSync('/proc/self/mounts', 'utf8')).map((line) => line.split(' ')[1]!)
   // The health probes have two devices and namespaces of their own.
@@ -68,7 +69,7 @@ async function traces({ host, dataDirectory }: Server): Promise<Record<string, s
   const probeIds = ofProbes.map((line) => /link-netnsid (\d+)/.exec(line)![1])
   return {
     mounts: mounts.filter((path) => path.startsWith(`${worker}/pods/`) || path.startsWith(`${state}/`)),
-    cgroups: await find(...roots.filter(existsSync), '-type', 'd', '-name', 'pod*'),
+    cgroups: podCgroups(host.name),
     namespaces: lines(await host.output(['ip', 'netns', 'list-id'])).filter(
       (line) => !probeIds.includes(line.split(' ')[1]),
     ),

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
+import { cgroupDirectories } from '../lab/cgroups.ts'
 import { run } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { runningSince } from '../lab/runtime-view.ts'
@@ -52,7 +53,7 @@ async function traces(server: Server): Promise<Record<string, string[]>> {
     mounts: readFileSync('/proc/self/mounts', 'utf8')
       .split('\n')
       .filter((line) => line.includes(dataDirectory)),
-    cgroups: readdirSync('/sys/fs/cgroup').filter((name) => existsSync(`/sys/fs/cgroup/${name}/${cgroup}`)),
+    cgroups: cgroupDirectories(cgroup),
     processes: readdirSync('/proc').filter((pid) => /^\d+$/.test(pid) && commandLine(pid).includes(dataDirectory)),
   }
 }

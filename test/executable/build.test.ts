@@ -49,7 +49,7 @@ describe('scripts/build', () => {
   test('SKEIN_PAYLOAD=none leaves the runtime out, and skein says what that means', () => {
     const outfile = join(scratch.path, 'bare')
     expect(build({ SKEIN_PAYLOAD: 'none' }, '--outfile', outfile).out).toContain('payload none')
-    const payloadBytes = statSync(join(dist, 'payload-linux-x64.tar.zst')).size
+    const payloadBytes = statSync(join(dist, `payload-${target}.tar.zst`)).size
     expect(statSync(outfile).size).toBeLessThanOrEqual(statSync(join(dist, 'skein')).size - payloadBytes)
     const { out } = run([outfile, 'check', '--data-dir', join(scratch.path, 'data')])
     expect(run([outfile, 'version', '--parts']).out).toContain('\nno bundled packages')

@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
+import { cgroupHierarchies, cgroupTree } from './cgroups.ts'
 import { type Finished, output, type RunOptions, run } from './command.ts'
 import { until } from './until.ts'
 
@@ -127,10 +128,7 @@ export class Container {
 
   /** One in each hierarchy. */
   #cgroups(): string[] {
-    const top = '/sys/fs/cgroup'
-    const isUnified = existsSync(join(top, 'cgroup.controllers'))
-    const hierarchies = isUnified ? [top] : readdirSync(top).map((name) => join(top, name))
-    return hierarchies.map((path) => join(path, this.#cgroup))
+    return cgroupHierarchies().map((path) => join(path, this.#cgroup))
   }
 
   run(command: string[], options?: RunOptions): Promise<Finished> {
@@ -166,7 +164,7 @@ export class Container {
     // The first process of its namespace: the others end with it. One that is not known yet ends with the outer one.
     if (this.#outer?.exitCode === null) process.kill(this.#pid || this.#outer.pid, 'SIGKILL')
     await this.#outer?.exited
-    for (const path of this.#cgroups()) removeCgroups(path)
+    for (const path of this.#cgroups().flatMap(cgroupTree)) rmdirSync(path)
     this.#pid = 0
   }
 }
@@ -178,12 +176,4 @@ function makeCgroup(path: string): void {
     const above = join(path, '..', name)
     if (existsSync(above)) writeFileSync(join(path, name), readFileSync(above))
   }
-}
-
-function removeCgroups(path: string): void {
-  if (!existsSync(path)) return
-  for (const entry of readdirSync(path, { withFileTypes: true })) {
-    if (entry.isDirectory()) removeCgroups(join(path, entry.name))
-  }
-  rmdirSync(path)
 }

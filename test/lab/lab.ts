@@ -7,6 +7,7 @@ import { makeImages } from '../fixtures/images/make.ts'
 import { addonDirectory } from './addon-directory.ts'
 import { output } from './command.ts'
 import { Host } from './host.ts'
+import { keepLogs } from './kept-logs.ts'
 import { type NatKind, NatLab, type Site, type SiteKind, type SiteOptions } from './nat-lab.ts'
 import { Server } from './server.ts'
 
@@ -61,6 +62,7 @@ export class Lab {
   static async removeLeft(name: string): Promise<void> {
     const lab = new Lab(name)
     const directory = directoryOf(name)
+    keepLogs(directory)
     for (const server of await readdir(directory).catch(() => [])) {
       const host = Host.find(lab.#hostName(server))
       if (host !== undefined) await lab.#serverOn(host, server).remove()
@@ -154,6 +156,7 @@ export class Lab {
   }
 
   async close(): Promise<void> {
+    keepLogs(directoryOf(this.#name))
     for (const { child } of this.#rendezvous.values()) child.kill()
     this.#rendezvous.clear()
     for (const server of this.#servers.splice(0)) {

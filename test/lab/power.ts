@@ -1,31 +1,46 @@
-import { readdirSync, readFileSync, readlinkSync, rmdirSync, rmSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isOpen } from '../../agent/feature/access/lock/disk/mounting.ts'
 import { detachLoopsBelow } from '../../agent/feature/data/volumes/image/loop.ts'
 import { thawAll } from '../../agent/worker/pod-freeze.ts'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
+import { cgroupDirectories, removeCgroups } from './cgroups.ts'
 import { output, run } from './command.ts'
 import type { Server } from './server.ts'
+import { untilEqual } from './until.ts'
 
-const cgroups = '/sys/fs/cgroup'
 const namespaces = '/run/netns'
 
 /**
  * Cuts a server's power: all its processes at once, and then what a machine's memory holds (mounts, links, tables,
- * namespaces, cgroups, /run). A server with a `disk` of its own also loses its unflushed data.
+ * namespaces, cgroups, /run). A server with a `disk` of its own also loses its unflushed data. Throws if a
+ * process survives.
  */
 export async function cutPower(server: Server, cgroupRoot: string): Promise<void> {
   const worker = join(server.dataDirectory, 'worker')
   const state = stateDirectoryOf(worker)
   const guard = `${state}-guard`
+  const processes = () => [
+    ...processesIn(cgroupRoot),
+    ...processesNaming([`${server.dataDirectory}/`, `${state}/`, `${guard}/`]),
+  ]
   // Read before the processes are gone: it is they who tell which namespaces are this server's.
-  const pids = [...processesIn(cgroupRoot), ...processesNaming([`${server.dataDirectory}/`, `${state}/`, `${guard}/`])]
-  const podNamespaces = namespacesOf(pids)
-  for (const pid of new Set(pids)) kill(pid)
+  const podNamespaces = namespacesOf(processes())
+  const killed = new Set<number>()
+  // Repeated, because a process can start another between the listing and the signal.
+  const killRemaining = async () => {
+    const found = processes()
+    for (const pid of new Set(found)) {
+      kill(pid)
+      killed.add(pid)
+    }
+    // With cgroup v1, a frozen process dies only when it is thawed.
+    thawAll(cgroupDirectories(cgroupRoot).map((directory) => join(directory, 'freezer.state')))
+    return [...new Set([...found, ...[...killed].filter(isAlive), ...containerProcesses(server)])]
+  }
+  await killRemaining()
   await server.end('SIGKILL')
-  // With cgroup v1, a frozen process dies only when it is thawed.
-  thawAll(cgroupDirectories(cgroupRoot).map((directory) => join(directory, 'freezer.state')))
-  await gone(pids)
+  await untilEqual(`no process of ${server.name} survives the power cut`, killRemaining, [])
   // A sandbox that is starting or stopping has a namespace, but no process.
   const recorded = read(join(worker, 'containerd/io.containerd.metadata.v1.bolt/meta.db'))
   podNamespaces.push(...list(namespaces).filter((name) => name.startsWith('cni-') && recorded.includes(name)))
@@ -49,31 +64,17 @@ function processesIn(cgroupRoot: string): number[] {
   const found: number[] = []
   for (const directory of cgroupDirectories(cgroupRoot)) {
     const procs = read(join(directory, 'cgroup.procs'))
-    found.push(...procs.split('\n').filter(Boolean).map(Number))
+    found.push(...procs.split('\n').map(Number).filter(Boolean))
   }
   return found
 }
 
-/** Deepest first; of every controller. */
-function cgroupDirectories(cgroupRoot: string): string[] {
-  const below = (directory: string): string[] => {
-    const names = list(directory).filter((name) =>
-      statSync(join(directory, name), { throwIfNoEntry: false })?.isDirectory(),
-    )
-    return [...names.flatMap((name) => below(join(directory, name))), directory]
-  }
-  const roots = ['', ...list(cgroups)].map((controller) => join(cgroups, controller, cgroupRoot))
-  return roots.filter((root) => statSync(root, { throwIfNoEntry: false })?.isDirectory()).flatMap(below)
-}
-
-function removeCgroups(cgroupRoot: string): void {
-  for (const directory of cgroupDirectories(cgroupRoot)) {
-    try {
-      rmdirSync(directory)
-    } catch {
-      // Two controllers in one hierarchy: gone under its other name.
-    }
-  }
+/** Found by their root file system and not by their cgroups, so that it can check what was killed by cgroup. */
+export function containerProcesses({ dataDirectory }: Pick<Server, 'dataDirectory'>): number[] {
+  const isOwnRoot = (line: string) => line.split(' ')[4] === '/' && line.includes(`${dataDirectory}/`)
+  return list('/proc')
+    .filter((pid) => /^\d+$/.test(pid) && read(`/proc/${pid}/mountinfo`).split('\n').some(isOwnRoot))
+    .map(Number)
 }
 
 /** The agent, containerd and its shims name their directories. */
@@ -91,7 +92,8 @@ function processesNaming(paths: string[]): number[] {
 function namespacesOf(pids: number[]): string[] {
   const inodes = new Set(pids.map((pid) => link(`/proc/${pid}/ns/net`).replace(/\D/g, '')))
   return list(namespaces).filter(
-    (name) => name.startsWith('cni-') && inodes.has(String(statSync(join(namespaces, name)).ino)),
+    (name) =>
+      name.startsWith('cni-') && inodes.has(String(statSync(join(namespaces, name), { throwIfNoEntry: false })?.ino)),
   )
 }
 
@@ -103,9 +105,8 @@ function kill(pid: number): void {
   }
 }
 
-async function gone(pids: number[]): Promise<void> {
-  const isThere = (pid: number) => !['', 'Z'].includes(/^State:\s+(\w)/m.exec(read(`/proc/${pid}/status`))?.[1] ?? '')
-  for (let tries = 0; pids.some(isThere) && tries < 500; tries++) await Bun.sleep(20)
+function isAlive(pid: number): boolean {
+  return !['', 'Z'].includes(/^State:\s+(\w)/m.exec(read(`/proc/${pid}/status`))?.[1] ?? '')
 }
 
 async function unmountBelow(directories: string[]): Promise<void> {

@@ -1,4 +1,5 @@
 /** Three nodes, two behind NAT, watched by what `skein monitoring` prints: from a pod behind a NAT, and from outside. */
+
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import rules from '../../agent/feature/operations/monitoring/rules.yaml'
 import { scrapeTargets } from '../../agent/feature/operations/monitoring/scrape.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { shimLibrary } from '../../mesh/hypercore-store/test/shim.ts'
+import { cgroupDirectory } from '../lab/cgroups.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
@@ -80,7 +82,7 @@ async function mountCountedDisk(): Promise<void> {
   const directory = join(s3.directory, 'disk')
   await SmallDisk.mount(directory, 16)
   mounted.push(directory)
-  const limit = `/sys/fs/cgroup/blkio/${s3.host.name}/blkio.throttle.write_iops_device`
+  const limit = join(cgroupDirectory('blkio', s3.host.name), 'blkio.throttle.write_iops_device')
   if (existsSync(limit)) writeFileSync(limit, `${(await output(['mountpoint', '-d', directory])).trim()} 1000000`)
 }
 

@@ -273,7 +273,7 @@ export class PodCgroups {
     for (const names of possibleNames('')) {
       for (const directory of this.#directories(this.#path(names.slice(0, -1)))) {
         for (const name of listDirectory(directory)) {
-          const uid = /^(?:kubepods-.*)?pod([0-9a-f][-_0-9a-f]{31,35})(?:\.slice)?$/.exec(name)?.[1]
+          const uid = /(?:^|-)pod([0-9a-f][-_0-9a-f]{31,35})(?:\.slice)?$/.exec(name)?.[1]
           if (uid) uids.add(uid.replaceAll('_', '-'))
         }
       }
@@ -336,7 +336,7 @@ function possibleNames(uid: string): string[][] {
 }
 
 /** `a`, `b-c` become `a.slice/a-b_c.slice`: a slice's name holds its path, so dashes within a name are written `_`. */
-function systemdPath(names: string[]): string {
+export function systemdPath(names: string[]): string {
   const escaped = names.map((name) => name.replaceAll('-', '_'))
   return escaped.map((_, index) => `${escaped.slice(0, index + 1).join('-')}.slice`).join('/')
 }

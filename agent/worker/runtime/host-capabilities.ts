@@ -46,7 +46,7 @@ function swapFile(version: 1 | 2): string {
   return join('/sys/fs/cgroup', own, 'memory.swap.max')
 }
 
-function cgroupDriver(): HostCapabilities['cgroupDriver'] {
+export function cgroupDriver(): HostCapabilities['cgroupDriver'] {
   const systemd = existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')
   return systemd ? 'systemd' : 'cgroupfs'
 }

@@ -1,6 +1,6 @@
 /** A node for tests: an API over a store in memory, and a worker with real containers, in a network namespace of its own. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Client } from '../../../api/client/client.ts'
 import type { SiteSwitch } from '../../../api/client/site-switch.ts'
@@ -11,6 +11,7 @@ import { type Clock, systemClock } from '../../../mesh/clock/clock.ts'
 import type { LogFields, Logger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
+import { removeCgroups } from '../../../test/lab/cgroups.ts'
 import { output } from '../../../test/lab/command.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { until } from '../../../test/lab/until.ts'
@@ -301,17 +302,7 @@ export function prepareNamespace(): void {
 export function removeNode(directory: string): void {
   removeFiles(directory)
   removeFiles(stateDirectoryOf(directory))
-  for (const controller of readdirSync('/sys/fs/cgroup')) {
-    const path = join('/sys/fs/cgroup', controller, basename(directory))
-    if (existsSync(path)) removeCgroups(path)
-  }
-}
-
-function removeCgroups(path: string): void {
-  for (const entry of readdirSync(path, { withFileTypes: true })) {
-    if (entry.isDirectory()) removeCgroups(join(path, entry.name))
-  }
-  rmdirSync(path)
+  removeCgroups(`/${basename(directory)}`)
 }
 
 /** A folder with whatever is mounted in it. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 
 /** Raises the kernel limits that all servers of a lab share, where they are too low. Returns a function that restores them. */
 export function raiseMachineLimits(nodes: number, podsPerNode: number): () => void {
@@ -13,6 +13,8 @@ export function raiseMachineLimits(nodes: number, podsPerNode: number): () => vo
   const original = new Map<string, string>()
   for (const [name, value] of Object.entries(needed)) {
     const file = `/proc/sys/${name}`
+    // A container cannot see the limits of the neighbour table, and has to do with its host's.
+    if (!existsSync(file)) continue
     const current = readFileSync(file, 'utf8')
     if (Number(current) >= value) continue
     writeFileSync(file, String(value))
