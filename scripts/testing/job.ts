@@ -1,16 +1,17 @@
-/** Runs `bun test` processes and reads their reports. */
+/** Runs one `bun test` process and reads its report. */
 
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { addonDirectory } from '../../test/lab/addon-directory.ts'
 import { hasRoot } from '../../test/lab/root.ts'
+import { type Costs, parseCosts } from './costs.ts'
 import { type Count, countPart } from './count.ts'
 import { failuresOf } from './failures.ts'
-import { LeftoverWatch } from './leftovers.ts'
+import type { LeftoverWatch } from './leftovers.ts'
+import { openMountNamespace } from './mount-namespace.ts'
 import { root } from './parts.ts'
-import type { Job, Queue } from './plan.ts'
 import { withoutRoot } from './privileges.ts'
+import type { Job } from './schedule.ts'
 import { skipsOf } from './skips.ts'
 
 export interface Outcome extends Count {
@@ -20,41 +21,49 @@ export interface Outcome extends Count {
   skips: string[]
 }
 
-/** When a job's output is shown: as it comes, when the job has ended, or only if it has failed. */
-type Output = 'live' | 'afterwards' | 'on-failure'
+export interface JobOutcome extends Outcome {
+  /** Empty after a failure, whose duration says nothing about the next run. */
+  costs: Costs
+}
+
+interface JobContext {
+  /** Gets the output, the report and the nodes' logs. It is removed unless a test fails. */
+  directory: string
+  /** Shows the output as it comes, instead of after a failure. */
+  isLive: boolean
+  watch: LeftoverWatch
+  signal: AbortSignal
+}
 
 const rootHint =
   'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use testAsRoot of test/lab/as-root.ts.'
 
-/** A test that failed or was killed may not have closed its labs, whose nodes would disturb the next tests. */
-async function removeLabsOf(pid: number): Promise<void> {
-  await Bun.spawn([process.execPath, join(root, 'test/lab/remove-left.ts'), `${pid}`], { stderr: 'inherit' }).exited
-}
+const readIfPresent = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
 
-async function runJob(
-  job: Job,
-  report: string,
-  output: Output,
-  watch: LeftoverWatch,
-  signal: AbortSignal,
-): Promise<Outcome> {
-  const { part, files, keepsRoot, logFile = `${report}.log` } = job
+export async function runJob(job: Job, { directory, isLive, watch, signal }: JobContext): Promise<JobOutcome> {
+  const { part, files, keepsRoot, logFile = join(directory, 'output.log') } = job
+  await using mounts = keepsRoot && hasRoot ? await openMountNamespace() : undefined
+  mkdirSync(directory)
+  const [report, costsFile] = [join(directory, 'report.xml'), join(directory, 'costs.tsv')]
+  const own = { SKEIN_ADDON_DIRECTORY: addonDirectory, SKEIN_TEST_LOGS: directory, SKEIN_TEST_COSTS: costsFile }
+  const env = { ...process.env, ...job.environment, ...own }
   const startedMs = performance.now()
   const title = `\n=== ${part.name}`
-  if (output === 'live') console.log(title)
-  const printed = output === 'live' ? 'inherit' : openSync(logFile, 'w')
+  if (isLive) console.log(title)
+  const printed = isLive ? 'inherit' : openSync(logFile, 'w')
   const command = [
     process.execPath,
     'test',
     // Tests end when what they wait for has happened. The default of 5 s fails on a busy machine.
     '--timeout=120000',
+    `--preload=${join(import.meta.dir, 'cost-meter.ts')}`,
     '--reporter=junit',
     `--reporter-outfile=${report}`,
     ...files.map((file) => `./${file}`),
   ]
-  const child = Bun.spawn(keepsRoot ? command : withoutRoot(command), {
+  const child = Bun.spawn(mounts?.enter(command) ?? withoutRoot(command), {
     cwd: root,
-    env: { ...process.env, SKEIN_ADDON_DIRECTORY: addonDirectory, ...job.environment },
+    env,
     stdin: 'ignore',
     stdout: printed,
     stderr: printed,
@@ -66,12 +75,12 @@ async function runJob(
   const exitCode = await child.exited
   ended()
   const seconds = Math.round((performance.now() - startedMs) / 1000)
-  const xml = existsSync(report) ? readFileSync(report, 'utf8') : undefined
+  const xml = readIfPresent(report)
   const count = countPart(xml, child.signalCode ? null : exitCode)
   const failures = failuresOf(xml ?? '')
   if (printed !== 'inherit') {
     closeSync(printed)
-    if (output === 'afterwards' || count.failed > 0) {
+    if (count.failed > 0) {
       console.log(`${title} (${seconds} s)\n${readFileSync(logFile, 'utf8').trimEnd()}`)
     } else {
       const more = files.length > 1 ? ` and ${files.length - 1} more` : ''
@@ -82,26 +91,16 @@ async function runJob(
     failures.push(`${part.name} was ended by ${child.signalCode} after ${seconds} s`)
     console.log(failures.at(-1))
   }
-  if (count.failed > 0 && keepsRoot && hasRoot) await removeLabsOf(child.pid)
-  if (count.failed > 0 && !keepsRoot) console.log(rootHint)
-  return { ...count, failures, skips: skipsOf(xml ?? '') }
-}
-
-export interface Run {
-  outcomes: Map<Job, Outcome>
-  /** What the jobs left on the machine. It counts as one failed test. */
-  leftovers: Outcome
-}
-
-function leftoversOf(watch: LeftoverWatch): Outcome {
-  const { own, unattributed } = watch.finish()
-  if (unattributed.length > 0) {
-    console.log(
-      `\nNot checked, because other nodes or tests run on this machine: ${unattributed.length} new namespaces, loop devices or files.`,
-    )
+  if (count.failed > 0 && mounts) {
+    // A test that failed or was killed may not have closed its labs, whose nodes would disturb the next tests.
+    const removal = mounts.enter([process.execPath, join(root, 'test/lab/remove-left.ts'), `${child.pid}`])
+    await Bun.spawn(removal, { env, stderr: 'inherit' }).exited
   }
-  const failures = own.map((resource) => `left behind: ${resource}`)
-  return { passed: 0, failed: Math.min(1, own.length), skipped: 0, failures, skips: [] }
+  if (count.failed > 0 && !keepsRoot) console.log(rootHint)
+  const costs = parseCosts(count.failed === 0 ? (readIfPresent(costsFile) ?? '') : '')
+  if (count.failed === 0 || signal.aborted) rmSync(directory, { recursive: true })
+  else failures.push(`logs of ${part.name}: ${directory}`)
+  return { ...count, failures, skips: skipsOf(xml ?? ''), costs }
 }
 
 export function sumOutcomes(outcomes: readonly Outcome[]): Outcome {
@@ -111,38 +110,4 @@ export function sumOutcomes(outcomes: readonly Outcome[]): Outcome {
     for (const key of ['failures', 'skips'] as const) total[key].push(...outcome[key])
   }
   return total
-}
-
-const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-
-/** After Ctrl-C, it stops the running tests, removes their labs, and throws. */
-export async function runQueues(queues: readonly Queue[]): Promise<Run> {
-  const reports = mkdtempSync(join(tmpdir(), 'skein-reports-'))
-  const outcomes = new Map<Job, Outcome>()
-  const watch = new LeftoverWatch()
-  const interruption = new AbortController()
-  const { signal } = interruption
-  const interrupt = (name: string) => interruption.abort(new Error(`interrupted by ${name}`))
-  for (const name of stopSignals) process.once(name, interrupt)
-  let started = 0
-  const waiting = queues.map(({ jobs }) => [...jobs])
-  const workers = queues.flatMap(({ width }, index) => {
-    const usual = width > 1 ? 'on-failure' : queues.length > 1 ? 'afterwards' : 'live'
-    const next = () => waiting[index]!.shift() ?? waiting[0]!.pop()
-    return Array.from({ length: width }, async () => {
-      for (let job = next(); job && !signal.aborted; job = next()) {
-        const output = job.logFile === undefined ? usual : 'on-failure'
-        outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output, watch, signal))
-      }
-    })
-  })
-  try {
-    await Promise.all(workers)
-    const leftovers = leftoversOf(watch)
-    if (signal.aborted) throw new Error([signal.reason.message, ...leftovers.failures].join('\n'))
-    return { outcomes, leftovers }
-  } finally {
-    for (const name of stopSignals) process.off(name, interrupt)
-    rmSync(reports, { recursive: true, force: true })
-  }
 }

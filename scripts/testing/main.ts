@@ -7,12 +7,15 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { readCommit } from '../executable/commit.ts'
 import { describeUpdates } from '../inputs/update.ts'
-import { type Outcome, runQueues, sumOutcomes } from './job.ts'
+import { costOf, readCosts, recordCosts } from './costs.ts'
+import { type Outcome, sumOutcomes } from './job.ts'
 import { root } from './parts.ts'
 import { planRun } from './plan.ts'
+import { runQueue } from './queue.ts'
 import { leftOut } from './release/budgets.ts'
 import { minutesOf, releaseParts } from './release/parts.ts'
 import { resultTable, runRelease } from './release/run.ts'
+import { budgets } from './tiers.ts'
 
 function printPart(name: string, { passed, failed, skipped, failures }: Outcome): void {
   const more = `${skipped > 0 ? `, ${skipped} skipped` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
@@ -26,6 +29,19 @@ function printTotal({ passed, failed, skipped, failures, skips }: Outcome): numb
   if (failures.length > 0) console.log(`\nfailed:\n${failures.join('\n')}\n`)
   console.log(`${passed} passed, ${failed} failed`)
   return failed === 0 ? 0 : 1
+}
+
+function skippedFile(file: string): Outcome {
+  const { tests } = costOf([file], readCosts())
+  return { passed: 0, failed: 0, skipped: tests, failures: [], skips: [`${file}: the whole file (needs root)`] }
+}
+
+function printOtherTier(files: readonly string[]): void {
+  console.log(`
+\`scripts/test --all\` adds ${costOf(files, readCosts()).tests} tests in ${files.length} files: the slow unit tests, and the shipped build with clusters, faults,
+packages and a browser. It needs root, installs more Debian packages, compiles the bundled programs once, and then
+takes about ${budgets.all.minutes} minutes on two cores.
+`)
 }
 
 async function release(args: string[]): Promise<number> {
@@ -55,8 +71,9 @@ async function main(args: string[]): Promise<number> {
   if (plan.explanation) console.log(plan.explanation)
   if (plan.isListOnly) return 0
   if (plan.pattern) process.env.SKEIN_PATTERN = plan.pattern
-  const run = await runQueues(plan.queues)
+  const run = await runQueue(plan.queue)
   const outcomes = [...run.outcomes]
+  if (plan.recordsCosts) recordCosts(new Map(outcomes.flatMap(([, { costs }]) => [...costs])))
   console.log('')
   for (const part of plan.parts) {
     printPart(part.name, sumOutcomes(outcomes.filter(([job]) => job.part === part).map(([, outcome]) => outcome)))
@@ -64,7 +81,8 @@ async function main(args: string[]): Promise<number> {
   if (run.leftovers.failed > 0) printPart('clean-up', run.leftovers)
   // A full run says whether the executable needs a new build; that is no failure of what was tested.
   if (plan.isFullRun) console.log(`\n${describeUpdates().text}`)
-  return printTotal(sumOutcomes([...run.outcomes.values(), run.leftovers]))
+  if (plan.otherFiles.length > 0) printOtherTier(plan.otherFiles)
+  return printTotal(sumOutcomes([...run.outcomes.values(), run.leftovers, ...plan.skippedFiles.map(skippedFile)]))
 }
 
 try {

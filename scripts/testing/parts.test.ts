@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { allParts, chosenParts, lanesOf, root } from './parts.ts'
+import { allParts, chosenParts, root } from './parts.ts'
 
 test('every test file of the repository is in one part', () => {
   const listing = Bun.spawnSync(['git', 'ls-files', '--cached', '--others', '--exclude-standard', '*.test.ts'], {
@@ -8,12 +8,6 @@ test('every test file of the repository is in one part', () => {
   const files = listing.stdout.toString().trim().split('\n').sort()
   const inParts = allParts().flatMap((part) => part.files)
   expect(inParts.sort()).toEqual(files)
-})
-
-test('whole clusters run beside the rest, and a part by itself runs alone', () => {
-  const lanes = (...asked: string[]) => lanesOf(chosenParts(asked)).map((lane) => lane.map(({ name }) => name))
-  expect(lanes('mesh', 'cluster/join', 'api')).toEqual([['mesh', 'api'], ['cluster/join']])
-  expect(lanes('mesh')).toEqual([['mesh']])
 })
 
 test('parts are chosen by name, by folder, by file', () => {

@@ -2,11 +2,11 @@ import { join } from 'node:path'
 
 export const root = join(import.meta.dir, '../..')
 
-/** A group of test files that runs in a process of its own, so that a crash costs only that group. */
+/** A group of test files that may share a process. */
 export interface Part {
   name: string
   files: string[]
-  /** The group is ended after this, and counts as one failure more. */
+  /** Each of its processes is ended after this, and counts as one failure more. */
   limitMinutes: number
 }
 
@@ -51,12 +51,6 @@ export function allParts(): Part[] {
   return parts.filter(({ files }) => files.length > 0)
 }
 
-/** Rows of parts that run beside each other: whole clusters mostly wait, and the other tests compute on one core. */
-export function lanesOf(parts: readonly Part[]): Part[][] {
-  const isCluster = ({ name }: Part) => /^(outside|conformance|cluster|fault|drill)\//.test(name)
-  return [parts.filter((part) => !isCluster(part)), parts.filter(isCluster)].filter((lane) => lane.length > 0)
-}
-
 /** The long runs (`*.long.ts`, in no full run) whose path has `name` in it. */
 export function longParts(name: string): Part[] {
   return find('{mesh,api,agent,test}/**/*.long.ts')
@@ -68,12 +62,18 @@ export function longParts(name: string): Part[] {
 export function chosenParts(names: readonly string[]): Part[] {
   const parts = allParts()
   if (names.length === 0) return parts
-  return names.flatMap((name) => {
+  const chosen = names.flatMap((name) => {
     const path = name.replace(/^\.\//, '').replace(/\/$/, '')
     const named = parts.filter((part) => part.name === path || part.name.startsWith(`${path}/`))
     if (named.length > 0) return named
-    const files = parts.flatMap((part) => part.files).filter((file) => file === path || file.startsWith(`${path}/`))
-    if (files.length === 0) throw new Error(`no tests at ${name}; parts are ${parts.map((p) => p.name).join(', ')}`)
-    return [{ name: path, files, limitMinutes: 30 }]
+    const below = only(parts, (file) => file === path || file.startsWith(`${path}/`))
+    if (below.length === 0) throw new Error(`no tests at ${name}; parts are ${parts.map((p) => p.name).join(', ')}`)
+    return below
   })
+  const files = new Set(chosen.flatMap((part) => part.files))
+  return only(parts, (file) => files.has(file))
+}
+
+export function only(parts: readonly Part[], isWanted: (file: string) => boolean): Part[] {
+  return parts.map((part) => ({ ...part, files: part.files.filter(isWanted) })).filter(({ files }) => files.length > 0)
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'bun:test'
 import { check } from 'recheck'
+import { devDependencies } from '../../package.json'
+import { cacheDirectory, readRecord, replaceFile } from '../../scripts/inputs/cache.ts'
 import { type Pattern, readPatterns } from './patterns.ts'
 import { readSource, sourceFiles } from './source-files.ts'
 
@@ -7,9 +9,8 @@ import { readSource, sourceFiles } from './source-files.ts'
 if (process.arch === 'x64') process.env.RECHECK_BACKEND ??= 'native'
 
 /** One line for each pattern whose time may grow faster than the text it is tried on. */
-async function doubtful(patterns: readonly Pattern[]): Promise<string[]> {
+async function doubtful(patterns: readonly Pattern[], judged = new Map<string, string>()): Promise<string[]> {
   const found: string[] = []
-  const judged = new Map<string, string>()
   for (const { at, source, flags } of patterns) {
     if (source === undefined) {
       found.push(`${at} puts a pattern together: only constant ones can be judged`)
@@ -37,7 +38,12 @@ test('patterns of the product run in linear time', async () => {
     .filter((file) => !/\/generated\/|\.(?:d|test|long|bench)\.ts$/.test(file))
   const patterns = files.flatMap((file) => readPatterns(file, readSource(file)))
   expect(patterns.length).toBeGreaterThan(100)
-  expect(await doubtful(patterns)).toEqual([])
+  // A proof depends only on the pattern and the checker's version, and all proofs take over a minute.
+  const proofs = cacheDirectory(`linear-patterns-${devDependencies.recheck}.json`)
+  const judged = new Map(readRecord<[string, string][]>(proofs))
+  const found = await doubtful(patterns, judged)
+  replaceFile(proofs, JSON.stringify([...judged].filter(([, verdict]) => verdict === '')))
+  expect(found).toEqual([])
 }, 900_000)
 
 test('a pattern that goes back and forth is named, however it is written', async () => {

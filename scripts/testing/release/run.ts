@@ -1,10 +1,11 @@
 /** Runs the parts of `scripts/test --release`, and keeps each step's result, so that a second run continues the first. */
 
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { tableText } from '../../../agent/framework/command/table-text.ts'
 import { readRecord } from '../../inputs/cache.ts'
-import { type Outcome, runQueues, sumOutcomes } from '../job.ts'
+import { type Outcome, sumOutcomes } from '../job.ts'
+import { runQueue } from '../queue.ts'
 import { environmentOf } from './environment.ts'
 import { partMinutes, type ReleasePart, type Step } from './parts.ts'
 
@@ -33,7 +34,7 @@ async function runStep(step: Step, limitMinutes: number, logFile: string): Promi
   }
   const files = [file]
   const job = { part: { name, files, limitMinutes }, files, keepsRoot: true, environment: environmentOf(step), logFile }
-  const { outcomes, leftovers } = await runQueues([{ jobs: [job], width: 1 }])
+  const { outcomes, leftovers } = await runQueue({ jobs: [job], width: 1 }, dirname(logFile))
   const outcome = sumOutcomes([outcomes.get(job)!, leftovers])
   if (outcome.passed + outcome.failed + outcome.skipped === 0)
     return { ...outcome, failed: 1, failures: [`${name} has no tests`] }
