@@ -24,3 +24,8 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-logs
+          path: dist/test-logs

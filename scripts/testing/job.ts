@@ -2,6 +2,7 @@
 
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { runtimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { addonDirectory } from '../../test/lab/addon-directory.ts'
 import { hasRoot } from '../../test/lab/root.ts'
 import { type Costs, parseCosts } from './costs.ts'
@@ -38,6 +39,9 @@ interface JobContext {
 const rootHint =
   'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use testAsRoot of test/lab/as-root.ts.'
 
+/** A node's settings of the allocator and the compiler save CPU time in tests too. Those of the heap would cost some. */
+const bunSettings = Object.fromEntries(Object.entries(runtimeSettings).filter(([name]) => /^MIMALLOC|FTL/.test(name)))
+
 const readIfPresent = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
 
 export async function runJob(job: Job, { directory, isLive, watch, signal }: JobContext): Promise<JobOutcome> {
@@ -46,7 +50,7 @@ export async function runJob(job: Job, { directory, isLive, watch, signal }: Job
   mkdirSync(directory)
   const [report, costsFile] = [join(directory, 'report.xml'), join(directory, 'costs.tsv')]
   const own = { SKEIN_ADDON_DIRECTORY: addonDirectory, SKEIN_TEST_LOGS: directory, SKEIN_TEST_COSTS: costsFile }
-  const env = { ...process.env, ...job.environment, ...own }
+  const env = { ...bunSettings, ...process.env, ...job.environment, ...own }
   const startedMs = performance.now()
   const title = `\n=== ${part.name}`
   if (isLive) console.log(title)
