@@ -146,6 +146,21 @@ need_lab_packages() {
   need_kubectl
 }
 
+# need_debian_mirror: Ubuntu's apt sources name no Debian mirror, but this package does. Only minimal images lack it.
+need_debian_mirror() {
+  if [ -z "${SKEIN_DEBIAN_MIRROR:-}" ] && grep -qs '^ID.*ubuntu' /etc/os-release; then
+    need_packages ca-certificates python-apt-common
+  fi
+}
+
+# quick_build: dist/skein with Debian's container runtime, and the packages and images of the demo's scene.
+quick_build() {
+  need_debian_mirror
+  # A pipeline runs both at once. A background job would ignore Ctrl-C.
+  { need_lab_packages && "$BUN" "$root/scripts/main-job/download.ts"; } >&2 | SKEIN_PAYLOAD=demo "$root/scripts/build"
+  need_kubectl
+}
+
 # need_kubectl: unpacks Debian's kubectl into the cache if there is none on the PATH. Needs no root.
 need_kubectl() {
   local folder

@@ -79,7 +79,7 @@ export function assertPayloadFits(directory: string): void {
   checkSpace(directory, source)
 }
 
-const copyNameOf = ({ checksum }: EmbeddedPayload): string => checksum.slice(0, 16)
+export const copyNameOf = ({ checksum }: EmbeddedPayload): string => checksum.slice(0, 16)
 
 /** Returns false if another process was faster: the target is not empty, or the source is gone. */
 function tryRename(from: string, to: string): boolean {

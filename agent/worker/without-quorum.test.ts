@@ -13,6 +13,7 @@ import { openVoter, voterIds } from '../../mesh/log/test/three-voters.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
+import { linkPayload } from '../../test/lab/linked-payload.ts'
 import { until } from '../../test/lab/until.ts'
 import { openPayload } from '../payload/payload.ts'
 import { removeWorker } from './remove.ts'
@@ -78,7 +79,11 @@ testInNamespace(
 
     beforeAll(async () => {
       prepareNamespace()
-      options = testWorkerOptions(directory, await openPayload({ directory: join(directory, 'payload'), log }), log)
+      options = testWorkerOptions(
+        directory,
+        await openPayload({ directory: await linkPayload(join(directory, 'payload')), log }),
+        log,
+      )
     })
 
     const start = (api: LocalApi, logger = log): Promise<Worker> => {

@@ -11,6 +11,7 @@ const globalInputs = [
   'bun.lock',
   'bunfig.toml',
   'package.json',
+  'scripts/machine.sh',
   'scripts/test',
   'scripts/toolchain.sh',
   'test/lab/own-configuration.ts',

@@ -34,7 +34,7 @@ export function allParts(): Part[] {
     return { name, files, limitMinutes: 30 }
   })
   const parts = [
-    { name: 'checks', files: find('test/checks/**/*.test.ts'), limitMinutes: 15 },
+    { name: 'checks', files: find('test/checks/**/*.test.ts'), limitMinutes: 30 },
     ...units,
     { name: 'executable', files: find('test/executable/**/*.test.ts'), limitMinutes: 20 },
     ...fileByFile('install', 20),

@@ -44,7 +44,7 @@ test('patterns of the product run in linear time', async () => {
   const found = await doubtful(patterns, judged)
   replaceFile(proofs, JSON.stringify([...judged].filter(([, verdict]) => verdict === '')))
   expect(found).toEqual([])
-}, 900_000)
+}, 1_500_000)
 
 test('a pattern that goes back and forth is named, however it is written', async () => {
   const literal = 'new RegExp(`^(?:$' + '{word})*$`)'

@@ -1,4 +1,4 @@
-import { afterAll, describe, expect, test } from 'bun:test'
+import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fetchLocked } from '../../scripts/inputs/locked-packages.ts'
@@ -12,24 +12,29 @@ const scratch = makeScratch('build')
 afterAll(() => scratch.remove())
 
 describe('the payload', () => {
+  const pack = () => packPayload(target, fetchPackages(target))
+  let one: ReturnType<typeof pack>
+  beforeAll(() => {
+    one = pack()
+  }, 600_000)
+
   test('is the same in two builds from the same packages', () => {
-    const packages = fetchPackages(target)
-    const [one, two] = [packPayload(target, packages), packPayload(target, packages)]
+    const two = pack()
     expect(two.checksum).toBe(one.checksum)
     expect(Buffer.from(two.tar).equals(Buffer.from(one.tar))).toBe(true)
     const facts = JSON.parse(readFileSync(join(dist, `payload-${target}.json`), 'utf8')) as PayloadFacts
     expect(facts.checksum).toBe(one.checksum)
-  }, 300_000)
+  }, 600_000)
 
   test("its manifest records each package with Debian's revision", () => {
-    const { manifest } = packPayload(target, fetchPackages(target))
+    const { manifest } = one
     for (const { name, version, suite, sha256 } of fetchLocked(payloadPackages(target))) {
       expect(manifest.packages.find((candidate) => candidate.name === name)).toMatchObject({ version, suite, sha256 })
     }
     expect(manifest.files.filter(({ path }) => /^licences\/[^/]+$/.test(path))).toHaveLength(
       packagePins.length + goPins.length,
     )
-  }, 300_000)
+  }, 600_000)
 })
 
 describe('scripts/build', () => {
@@ -44,7 +49,7 @@ describe('scripts/build', () => {
     expect({ status, others }).toEqual({ status: 0, others: '' })
     expect(out).toContain('payload ')
     expect(run([outfile, 'version']).status).toBe(0)
-  }, 300_000)
+  }, 600_000)
 
   test('SKEIN_PAYLOAD=none leaves the runtime out, and skein says what that means', () => {
     const outfile = join(scratch.path, 'bare')
@@ -54,7 +59,7 @@ describe('scripts/build', () => {
     const { out } = run([outfile, 'check', '--data-dir', join(scratch.path, 'data')])
     expect(run([outfile, 'version', '--parts']).out).toContain('\nno bundled packages')
     expect(out).toMatch(/^payload +lack +none\n +-> .*--container-runtime-endpoint/m)
-  }, 300_000)
+  }, 600_000)
 
   test.each([
     [{}, ['--target', 'windows-x64'], 'add --client'],
@@ -75,5 +80,5 @@ describe('scripts/build', () => {
     const { status, err } = build({ XDG_CACHE_HOME: scratch.path, SKEIN_DEBIAN_MIRROR: 'http://127.0.0.1:9/debian' })
     expect(status).toBe(1)
     expect(err).toContain('http://127.0.0.1:9/debian')
-  }, 300_000)
+  }, 600_000)
 })

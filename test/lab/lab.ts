@@ -8,6 +8,7 @@ import { addonDirectory } from './addon-directory.ts'
 import { output } from './command.ts'
 import { Host } from './host.ts'
 import { keepLogs } from './kept-logs.ts'
+import { linkPayload } from './linked-payload.ts'
 import { type NatKind, NatLab, type Site, type SiteKind, type SiteOptions } from './nat-lab.ts'
 import { Server } from './server.ts'
 
@@ -180,6 +181,7 @@ export class Lab {
     await mkdir(images, { recursive: true, mode: 0o700 })
     for (const archive of makeImages(equipment.images ?? ['busybox', 'nginx']))
       await cp(archive, join(images, basename(archive)))
+    if (equipment.executable === undefined) await linkPayload(join(server.dataDirectory, 'payload'))
     const source = equipment.executable ?? builtExecutable
     if (equipment.sharesExecutable) await link(source, server.executable)
     else await copyFile(source, server.executable, constants.COPYFILE_FICLONE)

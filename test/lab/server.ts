@@ -190,7 +190,9 @@ export class Server {
   kubectl(args: string[], options?: RunOptions): Promise<string> {
     // kubectl caches discovery by the API's address, which is the same in every lab.
     const own = ['--kubeconfig', this.kubeconfig, '--cache-dir', join(this.directory, 'kubectl-cache')]
-    return output(this.host.command(['kubectl', ...own, ...args]), options)
+    // Garbage collection would take an eighth of a short run's CPU time.
+    const env = { GOGC: 'off', GOMEMLIMIT: '256MiB', ...options?.env }
+    return output(this.host.command(['kubectl', ...own, ...args]), { ...options, env })
   }
 
   /** All its processes at once, and what its memory held; the disk stays. Start it again by `start`. */

@@ -13,6 +13,7 @@ import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
 import { removeCgroups } from '../../../test/lab/cgroups.ts'
 import { output } from '../../../test/lab/command.ts'
+import { linkPayload } from '../../../test/lab/linked-payload.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { until } from '../../../test/lab/until.ts'
 import { writeCniConfiguration } from '../../network/pod-network/cni-configuration.ts'
@@ -95,7 +96,7 @@ export class TestNode {
     this.#stageBeganMs = performance.now()
     prepareNamespace()
     if (this.#options.diskMb) await SmallDisk.mount(join(this.directory, 'worker'), this.#options.diskMb)
-    this.payload = await openPayload({ directory: join(this.directory, 'payload'), log: this.log })
+    this.payload = await openPayload({ directory: await linkPayload(join(this.directory, 'payload')), log: this.log })
     this.#endStage('payload')
     const clock = this.#clock
     const store = new MemoryStore({ clock })

@@ -19,6 +19,7 @@ import type { Ingress } from '../../../../../api/schema/generated/types/networki
 import { systemClock } from '../../../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { output, run } from '../../../../../test/lab/command.ts'
+import { linkPayload } from '../../../../../test/lab/linked-payload.ts'
 import { until, untilEqual } from '../../../../../test/lab/until.ts'
 import { join as connect, Namespace } from '../../../../network/test/namespace.ts'
 import { openPayload } from '../../../../payload/payload.ts'
@@ -129,7 +130,7 @@ export class ProxyLab {
       directory,
       clock: systemClock,
       log,
-      payload: await openPayload({ directory: join(this.directory, 'payload'), log }),
+      payload: await openPayload({ directory: await linkPayload(join(this.directory, 'payload')), log }),
       network: {
         surroundings: () => ({ avoided: new Map(), siteNodes: new Set() }),
         slices: (key) => this.#slices.get(key) ?? [],

@@ -14,6 +14,7 @@ import { createKeyring, type Keyring } from '../../../../../../mesh/identity/key
 import { LiveKeyring } from '../../../../../../mesh/identity/keys/live-keyring.ts'
 import { silentLogger as log } from '../../../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../../../mesh/store/test/memory.ts'
+import { linkPayload } from '../../../../../../test/lab/linked-payload.ts'
 import { claim } from '../../../../../../test/lab/script-pod.ts'
 import { until } from '../../../../../../test/lab/until.ts'
 import { AdminRegistry, type ItemStreamCall } from '../../../../../framework/admin-rpc.ts'
@@ -40,7 +41,7 @@ export async function backupLab(keys: Partial<Keyring> = {}) {
   const root = mkdtempSync(join(tmpdir(), 'skein-vb-'))
   const destination = join(root, 'destination')
   mkdirSync(destination)
-  const payload = await openPayload({ directory: join(root, 'payload'), log })
+  const payload = await openPayload({ directory: await linkPayload(join(root, 'payload')), log })
   const localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p' })
   const client = localApi.client('system:masters')
   for (const name of ['shop', 'kube-system'])

@@ -1,7 +1,7 @@
-import '../../test/lab/needs-root.ts'
+import '../test/lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
-import { run } from '../../test/lab/command.ts'
+import { run } from '../test/lab/command.ts'
 
 /** Runs the script in its own mount namespace, with the functions of machine.sh. */
 function shell(script: string, wrapper: string[] = []) {
@@ -29,7 +29,7 @@ test('only root with its capabilities and writable kernel settings gets the full
 
 test('a small overlay is refused, with what to mount and how much space is needed', async () => {
   const { exitCode, stderr } = await shell(`mount -t tmpfs -o size=1m tmpfs /tmp; cd /tmp; mkdir lower upper work
-    mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay /tmp; check_demo_machine /tmp/demo`)
+    mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay /tmp; check_lab_machine /tmp/demo`)
   expect(stderr).toMatch(/is an overlay.*--volume \/tmp\.\n.*4 GB/)
   expect(exitCode).toBe(1)
 })

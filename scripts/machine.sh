@@ -1,4 +1,4 @@
-# Sourced by scripts/quickstart, before it downloads anything: what the full demo needs from this machine.
+# Sourced by scripts/quickstart and scripts/test, before they download anything: what real containers need from this machine.
 
 # has_full_root: root with CAP_NET_ADMIN (bit 12) and CAP_SYS_ADMIN (bit 21), outside a user namespace, and with
 # writable kernel settings. Root in a container has all that only if the container is privileged.
@@ -11,20 +11,20 @@ has_full_root() {
 
 is_overlay() { [ "$(stat --file-system --format=%T "$1")" = overlayfs ]; }
 
-# check_demo_machine DIRECTORY: fails with the remedies if containers and replicated volumes cannot work there.
-check_demo_machine() {
+# check_lab_machine DIRECTORY: fails with the remedies if containers and replicated volumes cannot work there.
+check_lab_machine() {
   local parent=${1%/*} problems=()
   ! is_overlay "$parent" ||
     problems+=("$parent is an overlay, which cannot hold the pods' own overlays. Start this container with --volume $parent.")
   [ -e "$1" ] || (($(stat --file-system --format='%a * %S' "$parent") >= 4 * 10 ** 9)) ||
-    problems+=("The demo needs 4 GB of free space in $parent.")
+    problems+=("The servers need 4 GB of free space in $parent.")
   [ -e /dev/loop-control ] ||
     problems+=("The volume needs loop devices. Run 'modprobe loop' on the host, and start a container with --volume /dev:/dev.")
   grep -qw btrfs /proc/filesystems || grep -qs /btrfs.ko "/lib/modules/$(uname -r)/modules.dep" ||
     problems+=("The volume needs btrfs in the kernel. Run 'modprobe btrfs' on the host.")
   [ ${#problems[@]} = 0 ] && return
-  printf '%s\n' 'The full demo cannot run here.' "${problems[@]}" \
+  printf '%s\n' 'A cluster with real containers cannot run here.' "${problems[@]}" \
     'A container needs: --privileged --init --cgroupns=host --volume /tmp --volume /dev:/dev --volume /lib/modules:/lib/modules:ro' \
-    'For the demo without pods, run scripts/quickstart as an ordinary user.' >&2
+    'As an ordinary user, scripts/quickstart and scripts/test run without containers.' >&2
   return 1
 }
