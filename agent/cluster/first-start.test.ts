@@ -82,3 +82,15 @@ test('a configuration that leads elsewhere creates no cluster; a second node bes
   await releaseConfiguration(join(root, 'moved'))
   expect(await plannedStartMode(optionsFor('typo', configured))).toBe('creates')
 })
+
+test('--disable-worker is refused before the start for a former worker and for an edge node', async () => {
+  const plan = (name: string) => plannedStartMode({ ...optionsFor(name), disablesWorker: true })
+  await enter(optionsFor('peer'))
+  expect(await plan('peer')).toBe('resumes')
+  mkdirSync(join(root, 'peer/worker/pods'), { recursive: true })
+  await expect(plan('peer')).rejects.toThrow('may still have pods')
+  expect(await plannedStartMode(optionsFor('peer'))).toBe('resumes')
+  fill('edge', 'node.json', 'place.json')
+  writeFileSync(dataDirectoryAt(join(root, 'edge')).roster, '{}')
+  await expect(plan('edge')).rejects.toThrow('an edge node only runs pods')
+})

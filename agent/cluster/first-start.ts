@@ -14,7 +14,7 @@ import { assertNoPeerToken, findToken, isToken } from './token-source.ts'
 /** Whether a start resumes its cluster, joins one or creates one. */
 export type StartMode = 'resumes' | 'joins' | 'creates'
 
-type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'>
+type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'> & { disablesWorker?: boolean }
 
 /** Whether the directory holds the keys of a cluster member. */
 export function isMember({ keyring, roster, assignment }: DataDirectory): boolean {
@@ -44,6 +44,7 @@ export async function plannedStartMode(options: EntryOptions): Promise<StartMode
   const directory = dataDirectoryAt(options.dataDirectory)
   const { root, nodeKey, keyring, assignment } = directory
   assertUnlocked(root)
+  if (options.disablesWorker) await assertNeedsNoWorker(options, directory)
   // A restore or recovery that was interrupted brings its own keys.
   if (existsSync(join(dirname(directory.view), 'next', 'life.json'))) return 'resumes'
   const state = storedState(directory)
@@ -71,6 +72,16 @@ export async function plannedStartMode(options: EntryOptions): Promise<StartMode
   if (elsewhere !== undefined) throw new Error(otherDirectory(root, elsewhere))
   if (await startsAsEdge(options, directory)) await assertNoPeerToken(process.execPath)
   return token === undefined ? 'creates' : 'joins'
+}
+
+/** Containers outlive the agent, so those of a former worker would keep running beside their replacements. */
+async function assertNeedsNoWorker(options: EntryOptions, directory: DataDirectory): Promise<void> {
+  if (await startsAsEdge(options, directory))
+    throw new Error('an edge node only runs pods: remove --disable-worker, or join as a full peer')
+  if (existsSync(join(directory.worker, 'pods')))
+    throw new Error(
+      'this node has run a worker, and may still have pods and volumes: remove --disable-worker, and drain the node instead',
+    )
 }
 
 /**

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Role } from '../../mesh/link/links.ts'
@@ -30,7 +29,6 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   holdCompilers()
   const directory = await openDirectory(options.dataDirectory, log)
   const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
-  if (options.disablesWorker) assertNeedsNoWorker(role, directory)
   const list = options.disablesWorker ? controlPlaneFeatures : nodeFeatures
   const holds = holdsAfter(trackCrashes(join(directory.run, 'crashes.json')), list.entries)
   const running = new RunningFeatures({ role, signal, log })
@@ -49,15 +47,6 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
     await stop()
     throw error
   }
-}
-
-/** Containers outlive the agent, so those of a former worker would keep running beside their replacements. */
-function assertNeedsNoWorker(role: Role, directory: DataDirectory): void {
-  if (role === 'edge') throw new Error('an edge node only runs pods: remove --disable-worker, or join as a full peer')
-  if (existsSync(join(directory.worker, 'pods')))
-    throw new Error(
-      'this node has run a worker, and may still have pods and volumes: remove --disable-worker, and drain the node instead',
-    )
 }
 
 /** Creates the node's directories. Rejects if another node is running in them. */
