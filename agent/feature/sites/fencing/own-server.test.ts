@@ -125,3 +125,13 @@ test('a guard is started for pods, and to disarm the watchdog of its predecessor
   instruct()
   expect(ensure).toHaveBeenCalledTimes(2)
 })
+
+test('a ban that could not be written is written at the next attempt', async () => {
+  const { server, files, pod } = await scene()
+  spyOn(files, 'writeOrder').mockImplementationOnce(() => {
+    throw new Error('ENOSPC')
+  })
+  expect(() => server.ban(pod)).toThrow('ENOSPC')
+  server.ban(pod)
+  expect(files.order?.banned).toEqual([pod])
+})
