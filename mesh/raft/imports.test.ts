@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { readdirSync, readFileSync } from 'node:fs'
 
-const folder = new URL('.', import.meta.url).pathname
+const folder = Bun.fileURLToPath(new URL('.', import.meta.url))
 
 /** The core is a function of its input: nothing from outside of its folder, no clock, no luck, no runtime. */
 test('the core imports only its own folder and uses no clock, randomness or runtime', () => {

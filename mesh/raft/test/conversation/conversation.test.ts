@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { Conversation } from './conversation.ts'
 
-const folder = new URL('scripts/', import.meta.url).pathname
+const folder = Bun.fileURLToPath(new URL('scripts/', import.meta.url))
 
 /**
  * Scripts are blocks of comments, commands, a line `----`, and what the nodes did, with an empty line between blocks.

@@ -3,7 +3,7 @@ import { Invariants } from './invariants.ts'
 import type { Timing } from './releases.ts'
 import { type Outcome, simulate } from './simulation.ts'
 
-const seedsDirectory = new URL('seeds/', import.meta.url).pathname
+const seedsDirectory = Bun.fileURLToPath(new URL('seeds/', import.meta.url))
 
 /** Seeds that failed once: they are run again for ever. */
 export function keptSeeds(): number[] {
