@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { existsSync, writeFileSync } from 'node:fs'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
 import { parseCidr } from '../address/address.ts'
@@ -30,6 +31,9 @@ const sides = () => [
 function openTunnels(): Tunnel[] {
   return sides().map(({ namespace, number, other }) =>
     namespace.enter(() => {
+      // The kernel would send them after 4, 12 and 28 s, and the tunnel would count each as a drop.
+      const solicitations = '/proc/sys/net/ipv6/conf/default/router_solicitations'
+      if (existsSync(solicitations)) writeFileSync(solicitations, '0')
       const tunnel = new Tunnel({
         instance: 'test',
         nodeAddress: `10.44.0.${number}`,
