@@ -86,7 +86,7 @@ export const memberFlags = flagGroup({
     help: 'create the cluster without encrypting Secrets, so that nodes of the previous release can join it',
   }),
   disablesWorker: switchFlag('--disable-worker', {
-    help: 'run only the control plane, without pods and the pod network; such a node needs no root',
+    help: 'run only the control plane, without pods and without root; for a test cluster on loopback',
   }),
   listen: listFlag('--listen <address:port...>', {
     help: 'addresses on which the Kubernetes API listens',

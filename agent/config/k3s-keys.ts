@@ -20,7 +20,7 @@ const unsupported: Table = [
   ['kube-apiserver-arg', 'use the ConfigMaps audit-policy, authentication-configuration and admission-configuration in kube-system, and the audit-log-* keys'],
   ['kube-controller-manager-arg kube-controller-arg kube-scheduler-arg', 'the controllers and the scheduler take no arguments. For failover times, see skein failover'],
   ['disable-apiserver disable-controller-manager disable-scheduler disable-etcd', 'control plane roles are assigned automatically. For a node without them, join it as an edge node'],
-  ['disable-agent', 'set disable-worker, or node-taint: CriticalAddonsOnly=true:NoExecute to keep pods away'],
+  ['disable-agent', 'set node-taint: CriticalAddonsOnly=true:NoExecute to keep pods away'],
   ['no-deploy', 'set disable'],
   ['default-local-storage-path', 'set the parameter nodePath of a StorageClass'],
   ['embedded-registry', 'nodes share images unless disable-image-sharing is set'],

@@ -53,6 +53,7 @@ const refused: [GivenFlags, string][] = [
   [{ containerRuntimeEndpoint: 'containerd.sock' }, '--container-runtime-endpoint containerd.sock'],
   [{ advertise: ['shop:'] }, '--advertise shop:: expected ADDRESS or ADDRESS:PORT'],
   [{ rendezvous: ['meet'] }, '--rendezvous meet: expected ADDRESS:PORT'],
+  [{ disableWorker: true }, '--disable-worker is for a cluster on one machine'],
   [{ cgroupRoot: 'skein' }, '--cgroup-root skein'],
   [{ podManifestPath: 'manifests' }, '--pod-manifest-path manifests: expected a path that begins with /'],
   [{ device: ['scale'] }, '--device scale'],

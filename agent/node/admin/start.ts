@@ -69,7 +69,7 @@ export async function start(node: Needs): Promise<Started<{ adminNode: AdminNode
 function unknownReason({ options, running, role }: Needs): string | undefined {
   const failed = running.inactive.filter(({ state }) => state === 'failed').map(({ name }) => name)
   if (failed.length === 0 && options.disablesWorker)
-    return 'this command is not available on a node with --disable-worker: use another node'
+    return 'this command is not available on a node with --disable-worker'
   if (failed.length === 0) return role === 'edge' ? needsFullPeer : undefined
   return `this command is not available here, and these features have failed on this node: ${failed.join(', ')}. See skein status, or use ${role === 'edge' ? 'a full peer' : 'another node'}`
 }

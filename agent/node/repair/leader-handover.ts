@@ -7,7 +7,6 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 
 interface Needs {
-  options: { disablesWorker?: boolean }
   mesh: Mesh
   localApi: LocalApi
   running: RunningNode
@@ -17,10 +16,10 @@ interface Needs {
 /** Long enough for a brief failure to pass, and for the other voters to report theirs. */
 const checkMs = 15_000
 
-/** A leader with a failed or disabled feature would leave that feature's work undone for the whole cluster, so it hands over to a healthy voter. */
-export async function start({ options, mesh, localApi, running, log }: Needs): Promise<Started> {
+/** A leader with a failed feature would leave that feature's work undone for the whole cluster, so it hands over to a healthy voter. */
+export async function start({ mesh, localApi, running, log }: Needs): Promise<Started> {
   const { consensus, links } = mesh
-  const lacksFeature = () => options.disablesWorker || running.inactive.some(({ state }) => state === 'failed')
+  const hasFailure = () => running.inactive.some(({ state }) => state === 'failed')
   const isHealthy = (key: string): boolean => {
     const node = localApi.registry.view().get(nodes, '', mesh.nameOf(key) ?? '')?.object as Node | undefined
     const statusOf = (wanted: string) => node?.status?.conditions?.find(({ type }) => type === wanted)?.status
@@ -29,16 +28,16 @@ export async function start({ options, mesh, localApi, running, log }: Needs): P
   }
   const reconciler = new Reconciler({
     reconcile() {
-      if (!lacksFeature()) return undefined
+      if (!hasFailure()) return undefined
       const { role, configuration } = consensus.status
       const successor = role === 'leader' && configuration.voters.find(isHealthy)
       if (successor && consensus.log.transferLeadership(successor) === undefined)
-        log.info('handing leadership over, because a feature does not run here', { to: mesh.nameOf(successor) })
+        log.info('handing leadership over, because a feature has failed here', { to: mesh.nameOf(successor) })
       return checkMs
     },
     failed: ({ message }) => log.warn('leadership was not handed over; trying again', { error: message }),
     retry: checkMs,
   })
-  const unsubscribe = running.onChange(() => lacksFeature() && reconciler.wakeAfter(checkMs))
+  const unsubscribe = running.onChange(() => hasFailure() && reconciler.wakeAfter(checkMs))
   return { runnables: [{ runsOn: 'every-node', reconciler }], stop: async () => unsubscribe() }
 }
