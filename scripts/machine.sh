@@ -24,7 +24,7 @@ check_lab_machine() {
     problems+=("The volume needs btrfs in the kernel. Run 'modprobe btrfs' on the host.")
   [ ${#problems[@]} = 0 ] && return
   printf '%s\n' 'A cluster with real containers cannot run here.' "${problems[@]}" \
-    'A container needs: --privileged --init --cgroupns=host --volume /tmp --volume /dev:/dev --volume /lib/modules:/lib/modules:ro' \
+    'A container needs: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /dev:/dev --volume /lib/modules:/lib/modules:ro' \
     'As an ordinary user, scripts/quickstart and scripts/test run without containers.' >&2
   return 1
 }

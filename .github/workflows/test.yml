@@ -28,4 +28,4 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-logs
-          path: dist/test-logs
+          path: ~/.cache/skein/test-logs

@@ -2,9 +2,9 @@
 
 import { mkdirSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { cacheDirectory } from '../inputs/cache.ts'
 import { type JobOutcome, type Outcome, runJob } from './job.ts'
 import { LeftoverWatch } from './leftovers.ts'
-import { root } from './parts.ts'
 import { type Job, nextJob, type Queue } from './schedule.ts'
 
 export interface Run {
@@ -27,7 +27,7 @@ function leftoversOf(watch: LeftoverWatch): Outcome {
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /** Failed jobs leave their logs below `logs`. After Ctrl-C, it stops the running tests, removes their labs, and throws. */
-export async function runQueue({ jobs, width }: Queue, logs: string = join(root, 'dist/test-logs')): Promise<Run> {
+export async function runQueue({ jobs, width }: Queue, logs: string = cacheDirectory('test-logs')): Promise<Run> {
   mkdirSync(logs, { recursive: true })
   const runLogs = mkdtempSync(join(logs, `${new Date().toISOString().slice(0, 16).replace(':', '')}-`))
   const outcomes = new Map<Job, JobOutcome>()

@@ -77,7 +77,7 @@ export class NetworkLab {
 
   /** From now on nodes that start know a rendezvous host, which is no member. */
   async startRendezvous(): Promise<void> {
-    const main = new URL('../../agent/main.ts', import.meta.url).pathname
+    const main = Bun.fileURLToPath(new URL('../../agent/main.ts', import.meta.url))
     const command = ['nsenter', `--net=/run/netns/${this.outside.name}`, process.execPath, main]
     const child = Bun.spawn([...command, 'rendezvous', '--listen', this.#rendezvousAddress], {
       stdin: 'ignore',
@@ -116,7 +116,7 @@ export class NetworkLab {
       wireHosts,
       rendezvous,
     }
-    const script = new URL('network-node.ts', import.meta.url).pathname
+    const script = Bun.fileURLToPath(new URL('network-node.ts', import.meta.url))
     const command = [
       'nsenter',
       `--net=/run/netns/${node.name}`,

@@ -81,8 +81,10 @@ export class Server {
     if (this.#options.hasHostname) command.unshift(...naming)
     // In a session of its own: it goes on when the terminal of a show ends, or gets Ctrl-C.
     const ownSession = ['setsid', ...this.host.command(command)]
+    // The lab has no route to this machine's proxy.
+    const inherited = Object.entries(process.env).filter(([name]) => !/_proxy$/i.test(name))
     this.#agent = Bun.spawn(ownSession, {
-      env: { ...process.env, ...this.ownEnvironment, ...this.env },
+      env: { ...Object.fromEntries(inherited), ...this.ownEnvironment, ...this.env },
       stdin: 'ignore',
       stdout: log.fd,
       stderr: log.fd,
