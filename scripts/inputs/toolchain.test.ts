@@ -42,9 +42,12 @@ test('a download of Bun that differs from the lock file is not kept', () => {
   expect(cached.filter((path) => /(\/bun|verified)$|\.new-/.test(String(path)))).toEqual([])
 })
 
-test('the quickstart asks for root first', () => {
-  const refused = { exitCode: 1, error: expect.stringContaining('sudo scripts/quickstart'), cached: [] }
-  expect(runScript(['quickstart'], { id: 'echo 1000' })).toEqual(refused)
+test('without root, the quickstart goes to the demo without pods, and uses neither apt nor sudo', () => {
+  const forbidden = 'echo "$0 was called" >&2; exit 1'
+  const bun = `case $1 in --version) echo ${Bun.version} ;; *.ts) basename "$1" >&2 ;; esac`
+  const { exitCode, error } = runScript(['quickstart'], { id: 'echo 1000', bun, sudo: forbidden, 'apt-get': forbidden })
+  expect([exitCode, error]).toEqual([0, expect.stringMatching(/rootless\.ts\n$/)])
+  expect(error).not.toContain('was called')
 })
 
 test('saved inputs of another commit are refused, and their unpacked copy is removed', () => {

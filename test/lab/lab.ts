@@ -66,7 +66,11 @@ export class Lab {
     keepLogs(directory)
     for (const server of await readdir(directory).catch(() => [])) {
       const host = Host.find(lab.#hostName(server))
-      if (host !== undefined) await lab.#serverOn(host, server).remove()
+      if (host === undefined) continue
+      const left = lab.#serverOn(host, server)
+      // An agent that is still starting cannot be asked to stop, and `skein uninstall` refuses its directory.
+      await left.powerOff()
+      await left.remove().catch((error: Error) => console.error(error.message))
     }
     for (const host of Host.all(`${lab.#prefix}-`)) {
       await host.endProcesses()
