@@ -99,7 +99,7 @@ export function testsFor(
   return [...new Set([...(hasOwn ? [own] : []), ...tests, ...(isFast ? [] : slowTests)])]
 }
 
-/** Every test file that `scripts/mutate` may run. None needs root, and all belong to the quick tier. */
+/** Every test file that `scripts/mutate` may run. None needs root, and all belong to the default tier. */
 export function safetyTests(): string[] {
   const groups = Object.values(areas).flat()
   return [...new Set(groups.flatMap((group) => group.files.flatMap((file) => testsFor(file, group))))]

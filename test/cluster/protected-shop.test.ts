@@ -1,6 +1,7 @@
 import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
 import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
+import { containerProcesses } from '../lab/power.ts'
 import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
@@ -44,3 +45,10 @@ test('orders are copied to the returned server while the line is cut', async () 
   await shop.cutLine()
   await till.untilCopied()
 }, 300_000)
+
+test('the check after a power cut sees containers while they run, and none afterwards', async () => {
+  const running = () => shop.servers.flatMap(containerProcesses)
+  expect(running()).not.toEqual([])
+  await shop.cluster.powerOffAll()
+  expect(running()).toEqual([])
+})
