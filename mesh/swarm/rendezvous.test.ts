@@ -1,5 +1,7 @@
 import { afterEach, expect, test } from 'bun:test'
 import HyperDHT from 'hyperdht'
+import { testAsRoot } from '../../test/lab/as-root.ts'
+import { run } from '../../test/lab/command.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { probe } from './reachability.ts'
 import { maxRelayClientsPerKey, Rendezvous } from './rendezvous.ts'
@@ -101,4 +103,15 @@ test('its relay refuses who is not allowed, and too many of one key', async () =
   }
   expect(await Promise.race([...refused, roundTrips()])).toBe('not answered')
   expect(rendezvous.status().clients).toBe(maxRelayClientsPerKey)
+})
+
+testAsRoot('its own client sockets do not take the ports that it binds later', async () => {
+  const script = `import { Rendezvous } from ${JSON.stringify(`${import.meta.dir}/rendezvous.ts`)}
+    import { silentLogger as log } from ${JSON.stringify(`${import.meta.dir}/../logger/logger.ts`)}
+    const options = { host: '${host}', address: '${host}', ports: [49737, 49738, 49739, 49740], bootstrap: [], log }
+    for (let round = 0; round < 10; round++) await (await Rendezvous.open(options)).close()
+    process.exit(0)`
+  const fewPorts = 'ip link set lo up; echo 49737 49746 >/proc/sys/net/ipv4/ip_local_port_range; exec "$@"'
+  const finished = await run(['unshare', '--net', 'sh', '-ec', fewPorts, 'sh', process.execPath, '-e', script])
+  expect(finished).toMatchObject({ exitCode: 0, stderr: '' })
 })

@@ -69,11 +69,19 @@ export class Rendezvous {
   /** Rejects with one sentence, such as of a port that is taken. */
   static async open(options: RendezvousOptions): Promise<Rendezvous> {
     const rendezvous = new Rendezvous(options)
+    // Each DHT node also binds a port of the kernel's choice, which could be that of a later node.
+    const udx = new UDX()
+    const reserved = new Map(options.ports.map((port) => [port, udx.createSocket()]))
     try {
-      for (const port of options.ports) await rendezvous.#openNode(port)
+      for (const [port, socket] of reserved) bind(socket, options.host, port)
+      for (const [port, socket] of reserved) {
+        await socket.close()
+        await rendezvous.#openNode(port)
+      }
       rendezvous.#introduceNodes()
       await rendezvous.#openRelay()
     } catch (error) {
+      for (const socket of reserved.values()) await socket.close()
       await rendezvous.close()
       throw error
     }
@@ -195,4 +203,12 @@ export function bindError(error: unknown, host: string, port: number): Error {
   if (code === 'EADDRNOTAVAIL') return new Error(`${host} is not an address of this machine`)
   if (code === 'EACCES') return new Error(`UDP port ${port} of ${host} is privileged: choose a port above 1023`)
   return new Error(`UDP port ${port} of ${host} cannot be used: ${message}`)
+}
+
+function bind(socket: UDXSocket, host: string, port: number): void {
+  try {
+    socket.bind(port, host)
+  } catch (error) {
+    throw bindError(error, host, port)
+  }
 }
