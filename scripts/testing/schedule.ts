@@ -24,7 +24,7 @@ const jobSeconds = 60
 /** The labs share the kernel's neighbour table and inotify instances. */
 const maxWidth = 8
 /** The share of the cores that recorded CPU time fills. The rest is containerd, containers, kernel threads and waits. */
-const utilisation = 0.8
+const utilisation = 0.84
 
 /** The longest job is first. There are two jobs per core, because tests wait about half of their time. */
 export function queueOf(
