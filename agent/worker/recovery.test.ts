@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
-import { podCgroups } from '../../test/lab/cgroups.ts'
+import { cgroupPath, podCgroups } from '../../test/lab/cgroups.ts'
 import { until } from '../../test/lab/until.ts'
 import { Random } from '../../test/random/random.ts'
 import { connectRuntime, containerdHeaders, type RuntimeConnection, runtimeMessage } from './runtime/connection.ts'
@@ -210,7 +210,7 @@ testInNamespace(
       const { containerId } = await connection.runtime.createContainer({
         podSandboxId,
         config,
-        sandboxConfig: { metadata, linux: {} },
+        sandboxConfig: { metadata, linux: { cgroupParent: cgroupPath(`/${basename(directory)}`) } },
       })
       // A task wants a root file system; that of a container of the same image serves.
       const other = (await running())[0]!

@@ -7,6 +7,8 @@ import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 
 const fixtures = resolve(import.meta.dir, '../fixtures/older-node')
+// The fixtures' volumes have absolute paths.
+process.env.TMPDIR = '/tmp'
 
 describe.each(Object.keys(releases) as Release[])('the data directory of a node of release %s', (release) => {
   let lab: Lab

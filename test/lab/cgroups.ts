@@ -10,7 +10,7 @@ export const isCgroupV2: boolean = existsSync(join(top, 'cgroup.controllers'))
 export const memoryLimitFile: string = isCgroupV2 ? 'memory.max' : 'memory.limit_in_bytes'
 
 /** `path` is written as for `--cgroup-root`, such as `/lab/kubepods`. Under systemd, each level is a slice. */
-function cgroupPath(path: string): string {
+export function cgroupPath(path: string): string {
   return cgroupDriver() === 'systemd' ? `/${systemdPath(path.split('/').filter(Boolean))}` : path
 }
 
