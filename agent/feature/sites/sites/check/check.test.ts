@@ -72,6 +72,7 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['', {}],
   ['', { pods: [pod(), pod({ nodeName: 'b' })] }],
   ['no-room no-room', { pods: [pod(), pod(), pod({ nodeName: 'b' })] }],
+  ['no-room', { pods: [pod({ priority: 1 }), pod({ priority: 1 }), pod({ nodeName: 'b' })] }],
   ['no-matching-node', { pods: [pod({ nodeSelector: { host: 'a' } })] }],
   ['no-matching-node', { replicaSets: replicaSets() }],
   ['toleration', { pods: [pod({ tolerations: [{ operator: 'Exists' }] })] }],

@@ -1,17 +1,17 @@
 /** Predicts each failure of a site for each of its workloads, and derives the findings from that. Pure. */
 import { boundSiteOf } from '../../../../../api/object/site.ts'
 import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1.ts'
-import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isEligibleNode } from '../../../../control/object/eligible-node.ts'
 import { nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import type { SchedulerCache } from '../../../../control/scheduler/cache.ts'
 import { podInfo } from '../../../../control/scheduler/model/node-info.ts'
+import { listsAllImages, placePod, schedulerCache, unlistedImages } from '../../../data/volumes/index.ts'
 import { checkAddresses } from './addresses.ts'
 import { belongsToNode, checkCut } from './cut.ts'
 import { type CheckedSite, type ClusterFacts, isReported, nodeNamed, workloadOf } from './facts.ts'
 import { type Finding, finding, type SiteReport } from './finding.ts'
-import { missingImages, place, schedulerCache } from './placement.ts'
-import { type Failure, type Outcome, type Prediction, subjectOf, type Workload, worst } from './prediction.ts'
+import { type Failure, type Outcome, type Prediction, stops, subjectOf, type Workload, worst } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { replacementOf } from './replacement.ts'
 import { Scenario, serversOf, thirdVoteOf } from './scenario.ts'
@@ -87,8 +87,10 @@ function podResult(pod: Pod, scenario: Scenario, cluster: SchedulerCache): Pick<
   const lease = leaseObstacle(pod, scenario)
   if (nodeName !== failure.node) return { outcome: lease ?? survivorOutcome(pod, scenario) }
   const { candidates, ...outcome } = replacementOf(pod, scenario)
-  const fitting = candidates ? place(pod, candidates, cluster) : outcome
-  if (!Array.isArray(fitting)) return { outcome: fitting }
+  if (!candidates) return { outcome }
+  const fitting = placePod(pod, candidates, cluster)
+  if ('code' in fitting)
+    return { outcome: stops(fitting.code, `no neighbour of ${nodeName} can run it: ${fitting.reason}`) }
   const images = fitting.flatMap((node) => missingImages(pod, node, subjectOf(workloadOf(pod, facts))))
   return { outcome: lease ?? imageDoubt(images, scenario) ?? outcome, images }
 }
@@ -102,6 +104,13 @@ function cronJobResult(cronJob: CronJob, scenario: Scenario): Result {
     .filter((node) => isEligibleNode(pod, node))
     .flatMap((node) => missingImages(pod, node, subjectOf(workload)))
   return { workload, failure, outcome: imageDoubt(images, scenario) ?? outcome, images }
+}
+
+function missingImages(pod: Pod, node: Node, subject: string): Finding[] {
+  const [verb, severity] = listsAllImages(node) ? (['does', 'problem'] as const) : (['may', 'note'] as const)
+  return unlistedImages(pod, node).map((image) =>
+    finding('image-missing', subject, `${nameOf(node)} ${verb} not have the image ${image}`, severity),
+  )
 }
 
 /** The outcome is unknown, because a neighbour or a registry in the site may have the image. */
