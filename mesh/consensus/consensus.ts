@@ -1,6 +1,7 @@
 import { setAlignedInterval } from '../clock/aligned-interval.ts'
 import type { Clock } from '../clock/clock.ts'
 import { ClusterClock, skewWarningMs } from '../clock/cluster-clock.ts'
+import { claimCheckMs, missedPulseMs, raftTickMs } from '../clock/mesh-timing.ts'
 import type { Links } from '../link/links.ts'
 import { awaitReadmission } from '../log/await-readmission.ts'
 import { timeSetLevel } from '../log/codec/feature-level.ts'
@@ -24,7 +25,7 @@ import { RaftChannel } from './raft-channel.ts'
 import type { Report } from './report.ts'
 import { Reports } from './reports.ts'
 import { fetchState, type StateImages, serveState } from './state-tunnel.ts'
-import { pulseTicks, Tree } from './tree.ts'
+import { Tree } from './tree.ts'
 import { type Lagging, medianRttMs, VoterController } from './voter-controller.ts'
 import type { VoterRules } from './voter-selection.ts'
 
@@ -81,10 +82,8 @@ export interface ConsensusStatus extends Leadership {
   applied: number
 }
 
-const checkTicks = 10
+const checkTicks = claimCheckMs / raftTickMs
 const reportTicks = 50
-/** A node responds to a pulse within this time, including the wait for the nodes below it. */
-const responseTicks = 50
 /** The election timeout in median round trips, and what change of it is worth another timeout. */
 const timeoutRtts = 10
 const timeoutChange = 0.2
@@ -115,7 +114,7 @@ export class Consensus {
 
   /** Serves its protocols; before the links know any peer. */
   constructor(options: ConsensusOptions) {
-    const { links, tunnels, clock, tickMs = 100 } = options
+    const { links, tunnels, clock, tickMs = raftTickMs } = options
     this.#options = options
     this.damage = new StoredDamage(options)
     this.clock = new ClusterClock(clock)
@@ -170,7 +169,7 @@ export class Consensus {
    * before, so a missing log is an error.
    */
   async open(isFounder: boolean, hadLog = false): Promise<MemberLog> {
-    const { links, tunnels, state, logger, tickMs = 100 } = this.#options
+    const { links, tunnels, state, logger, tickMs = raftTickMs } = this.#options
     const identity = this.#options
     this.#stopTimers.push(setAlignedInterval(() => this.#check(), checkTicks * tickMs))
     const log = await openMemberLog({
@@ -232,7 +231,7 @@ export class Consensus {
 
   /** Who the members are, once the state above the log is there: from now on this node, when it leads, sees to who votes. */
   keepVoters(source: MemberSource): void {
-    const { links, logger, rules, knownFeatureLevel, tickMs = 100 } = this.#options
+    const { links, logger, rules, knownFeatureLevel, tickMs = raftTickMs } = this.#options
     if (this.#log === undefined) throw new Error('the log is not open')
     const voterController = new VoterController({
       self: links.self,
@@ -241,7 +240,7 @@ export class Consensus {
       pair: this.pair,
       heardMs: (id) => this.#channel.heardMs(id),
       reports: () => new Map<string, Report>([...this.#reports.received, [links.self, this.#own.describe()]]),
-      heartbeatGapMs: (pulseTicks + responseTicks) * tickMs,
+      heartbeatGapMs: (missedPulseMs / raftTickMs) * tickMs,
       clock: this.clock,
       logger,
       rules,

@@ -1,5 +1,6 @@
 import type { Clock } from '../clock/clock.ts'
 import { msUntilNextInterval } from '../clock/interval-boundary.ts'
+import { pulseMs, raftTickMs } from '../clock/mesh-timing.ts'
 import type { PeerKey } from '../link/links.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import { votersOf } from '../raft/configuration.ts'
@@ -12,8 +13,7 @@ interface TreeOptions extends FeedTunnelOptions {
   clock: Clock
 }
 
-/** The pulse is the only regular traffic between sites. It is frequent enough for NATs that forget a mapping after 30 s. */
-export const pulseTicks = 150
+const pulseTicks = pulseMs / raftTickMs
 /** The pulse leaves this long after each mark of cluster time, so that it carries what was written at the mark. */
 const pulseDelayTicks = 20
 

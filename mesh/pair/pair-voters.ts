@@ -1,9 +1,7 @@
+import { arbiterPatienceMs } from '../clock/mesh-timing.ts'
 import type { Configuration, ConfigurationTarget } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { Arbiter } from './arbiter.ts'
-
-/** A pair without its arbiter survives no failure. After this time one server gets the only vote, and survives the other. */
-export const arbiterPatienceMs = 60_000
 
 export interface PairFacts {
   configuration: Configuration

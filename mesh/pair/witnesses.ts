@@ -1,8 +1,8 @@
+import { witnessPollMs } from '../clock/mesh-timing.ts'
 import { type Arbiter, type Claim, type Grant, grantAfter } from './arbiter.ts'
 import { WitnessClient } from './witness-client.ts'
 import { digestOf, type Signer, signerOf } from './witness-protocol.ts'
 
-export const witnessPollMs = 30_000
 const maxKept = 8
 
 /** `witness/KEY@HOST:PORT/LOG/NODE/NODE`. A pairing thus fixes its register, whatever each node knows of settings and members. */

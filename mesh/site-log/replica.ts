@@ -1,4 +1,5 @@
 import type { Clock } from '../clock/clock.ts'
+import { raftTickMs, siteHeartbeatMs, siteRequestMs } from '../clock/mesh-timing.ts'
 import { Signal } from '../concurrency/signal.ts'
 import type { Effects, ReadyReads } from '../raft/effects.ts'
 import type { Entry, Index, NodeId } from '../raft/entry.ts'
@@ -20,10 +21,9 @@ interface ReplicaOptions {
   failed(error: Error): void
 }
 
-const tickMs = 100
-const limits = { slowVoterTicks: 20, slowLearnerTicks: 20, maxUncommittedEntries: 1024 }
+const heartbeatTicks = siteHeartbeatMs / raftTickMs
+const limits = { slowVoterTicks: heartbeatTicks, slowLearnerTicks: heartbeatTicks, maxUncommittedEntries: 1024 }
 const paths = { takesSlowHeartbeats: () => true, roundTripTicks: () => undefined, isLocal: () => true }
-const requestMs = 5000
 
 /** Drives Raft on one file, and applies its entries to the records. */
 export class Replica {
@@ -48,7 +48,7 @@ export class Replica {
     this.raft = new Raft({ id, base, entries, hardState, applied: commit, random: Math.random, limits, paths })
     this.#timer = new DeadlineTimer(this.raft, {
       clock: options.clock,
-      tickMs,
+      tickMs: raftTickMs,
       due: () => this.input(() => this.#timer.tick()),
       after(delayMs, act) {
         const timer = setTimeout(act, delayMs)
@@ -114,7 +114,7 @@ export class Replica {
 
   async #until(holds: () => boolean): Promise<boolean> {
     const { clock } = this.#options
-    const endMs = clock.monotonicMs() + requestMs
+    const endMs = clock.monotonicMs() + siteRequestMs
     while (!holds() && !this.#isStopped && clock.monotonicMs() < endMs)
       await this.#progress.next(Math.ceil(endMs - clock.monotonicMs()))
     return holds()

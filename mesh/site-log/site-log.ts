@@ -1,3 +1,4 @@
+import { claimCheckMs } from '../clock/mesh-timing.ts'
 import { votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import { emptyLog, ownLog } from './first-state.ts'
@@ -9,7 +10,6 @@ import type { RecordChange, Records } from './records.ts'
 import { Replica } from './replica.ts'
 import { VoteController } from './vote-controller.ts'
 
-const checkMs = 1000
 const reopenMs = 5000
 /** For handing over the vote during a graceful stop. */
 const [leaveMs, leaveStepMs] = [3000, 50]
@@ -17,7 +17,7 @@ const [leaveMs, leaveStepMs] = [3000, 50]
 /** One node's part in its site's log. */
 export class SiteLog {
   readonly #options: SiteLogOptions
-  readonly #timer = setInterval(() => this.#check(), checkMs)
+  readonly #timer = setInterval(() => this.#check(), claimCheckMs)
   #open: { file: LogFile; replica: Replica; votes: VoteController }
   #reopening: Promise<void> | undefined
   #failure: { message: string; atMs: number } | undefined

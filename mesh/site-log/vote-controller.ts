@@ -1,3 +1,4 @@
+import { claimAfterMs, sitePresentMs } from '../clock/mesh-timing.ts'
 import { askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
 import { claimablePairing, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -8,12 +9,8 @@ import type { SiteLogOptions } from './options.ts'
 import type { Replica } from './replica.ts'
 import { isSameSet, type Member, siteVoters } from './site-voters.ts'
 
-/** More than two heartbeats. */
-const presentMs = 5000
 /** A node must have responded this recently to get a vote, because nothing proceeds without it then. */
 const rollCallMs = 1500
-/** Without a leader. The server with the lower weight waits twice as long, so that a broken path moves no volume. */
-const claimAfterMs = 2000
 const maxLag = 16
 
 /** On the leader, chooses the voters. On one of two voters without a leader, asks the arbiter. */
@@ -51,7 +48,7 @@ export class VoteController {
   }
 
   /** What the node said last, unless it is silent. */
-  present(node: string, withinMs = presentMs): Pick<Envelope, 'from' | 'hasLog' | 'isLeaving'> | undefined {
+  present(node: string, withinMs = sitePresentMs): Pick<Envelope, 'from' | 'hasLog' | 'isLeaving'> | undefined {
     const heard = this.#heard.get(node)
     return heard && this.#options.clock.monotonicMs() - heard.atMs <= withinMs ? heard : undefined
   }

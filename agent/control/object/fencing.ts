@@ -6,12 +6,6 @@
  */
 import type { RecordChange, SiteRecord } from '../../framework/state/site-logs.ts'
 
-/** A server freezes its guarded pods when it has been isolated for this long. */
-export const freezeAfterMs = 15_000
-
-/** From the moment that a server is found silent, which is when it gets the verdict `dead`, until it is fenced. */
-export const fencedAfterMs = 30_000
-
 export const fencePrefix = 'fences/'
 
 /** The value under `fences/NODE`. Only the feature `fencing` writes it. */

@@ -4,6 +4,7 @@ import { derivedRenewalAnnotation, maxPauseMs, nodeLeaseNamespace } from '../../
 import { microTimestamp } from '../../../api/object/time.ts'
 import { leases, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { pulseMs } from '../../../mesh/clock/mesh-timing.ts'
 
 interface NodeLeaseOptions {
   client: Client
@@ -17,7 +18,7 @@ interface NodeLeaseOptions {
 
 const leaseSeconds = 40
 /** The leader renews the Lease every 30 s. A renewal that misses its pulse arrives 15 s later. */
-const leaderPatienceMs = 44_000
+const leaderPatienceMs = 3 * pulseMs - 1000
 /** The interval of the node's own renewals, while the leader does not hear it. */
 const ownIntervalMs = 34_000
 const annotations = { [derivedRenewalAnnotation]: 'true' }

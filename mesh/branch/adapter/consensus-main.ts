@@ -1,9 +1,8 @@
+import { missedPulseMs } from '../../clock/mesh-timing.ts'
 import type { Consensus } from '../../consensus/consensus.ts'
 import { StoreError } from '../../store/store.ts'
 import type { Main } from '../options.ts'
 
-/** A pulse comes every 15 s, and may be held up for a few seconds on its way. */
-const overdueMs = 20_000
 /** Raft keeps every read until a leader responds, so during a long cut only its own probes look for the leader. */
 const maxReadingSilenceMs = 60_000
 
@@ -19,7 +18,7 @@ export function consensusMain(consensus: Consensus, store: Main['store']): Main 
     silenceMs: () => consensus.leaderSilenceMs,
     onOverdue: (listener) =>
       consensus.onCheck(() => {
-        if (consensus.leadership.leader === null || consensus.leaderSilenceMs > overdueMs) listener()
+        if (consensus.leadership.leader === null || consensus.leaderSilenceMs > missedPulseMs) listener()
       }),
   }
 }

@@ -1,5 +1,6 @@
 import type { Duplex } from 'streamx'
 import type { Clock } from '../../clock/clock.ts'
+import { missedPulseMs } from '../../clock/mesh-timing.ts'
 import { type IsSecret, MessageCompressor } from '../../compression/message-compressor.ts'
 import { Signal } from '../../concurrency/signal.ts'
 import { send } from '../../tunnel/tunnel-io.ts'
@@ -27,7 +28,7 @@ interface FeedSenderOptions extends FeedPolicy {
 }
 
 /** The longest delay when no pulse comes. */
-const maxDelayMs = 20_000
+const maxDelayMs = missedPulseMs
 /** Counted for each operation, so that a batch of empty ones has a limit too. */
 const overheadBytes = 128
 

@@ -1,5 +1,7 @@
 /** Tells a dead node from one that is cut off. DESIGN.md gives the reasons for the rules. */
+
 import type { Verdict } from '../../../../api/object/site.ts'
+import { missedPulseMs, unheardMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { gracePeriodMs } from './lifecycle.ts'
 
 /** What the leader knows about a node. All times are ages, and a new leader counts them from its start. */
@@ -29,10 +31,6 @@ export interface JudgeRules {
   isLost: boolean
 }
 
-/** A node that has been silent for this long has missed a pulse of the mesh. */
-export const missedPulseMs = 20_000
-/** A node that changes its parent in the mesh can be unheard for 35 s. */
-const unheardMs = 36_000
 /** A report needs a longer silence than this, so a sign of life this shortly before it refutes it. */
 const refutingMs = 4000
 /** The time in which the reported node can still contradict. */

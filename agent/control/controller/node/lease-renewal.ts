@@ -11,6 +11,7 @@ import { microTimestamp, millisOf } from '../../../../api/object/time.ts'
 import { leases } from '../../../../api/schema/generated/resources.ts'
 import type { Lease } from '../../../../api/schema/generated/types/coordination-v1.ts'
 import { msUntilNextInterval } from '../../../../mesh/clock/interval-boundary.ts'
+import { missedPulseMs, unheardMs } from '../../../../mesh/clock/mesh-timing.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
@@ -31,10 +32,8 @@ export interface LeaderRenewal {
   nodes?: ReadonlySet<string>
 }
 
-/** Nodes are heard every 15 s. A node that changes its parent in the mesh can be unheard for 35 s. */
-const freshMs = 36_000
 /** A new leader hears every node within this time. Until then it renews the Leases that the former leader renewed. */
-const takeoverMs = 20_000
+const takeoverMs = missedPulseMs
 
 /**
  * Renews the Leases of the nodes that the leader hears over the mesh: at the start of its term, and at each 30 s mark
@@ -105,7 +104,7 @@ export function leaseRenewalController(
     return known.list().filter((lease) => {
       if (namespaceOf(lease) !== nodeLeaseNamespace) return false
       const atMs = heardMs.get(nameOf(lease))
-      if (atMs !== undefined) return nowMs - atMs < freshMs
+      if (atMs !== undefined) return nowMs - atMs < unheardMs
       const intervalMs = renewalIntervalMs + (liveness?.writer.isPausedFor(nameOf(lease)) ? maxPauseMs : 0)
       return isTakingOver && isOurs(lease) && clock.nowMs() - millisOf(lease.spec?.renewTime) < intervalMs + takeoverMs
     })

@@ -4,12 +4,13 @@ import { defaultLostAfter, type Site, sites } from '../../../../api/object/site-
 import { replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { configmaps, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { missedPulseMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { durationMs } from '../../../framework/duration.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { verdictTimeMs } from '../../object/failed-over.ts'
 import { nameOf } from '../../object/meta.ts'
 import { failoverConfigMapKey, failoverSettings } from './failover-settings.ts'
-import { freshReportMs, judge, missedPulseMs, type NodeEvidence } from './judge.ts'
+import { freshReportMs, judge, type NodeEvidence } from './judge.ts'
 import type { NodeObservations } from './observations.ts'
 
 export interface Judgement {

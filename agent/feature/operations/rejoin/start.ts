@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { countUnmergedRecords } from '../../../../mesh/branch/adapter/file-disk.ts'
+import { pulseMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { clusterKeyPair, joinKeyPair } from '../../../../mesh/identity/cluster-key.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import { keySets, lockoutCount } from '../../../../mesh/identity/keys/key-sets.ts'
@@ -26,7 +27,7 @@ interface Needs extends ReturningNeeds {
 }
 
 /** Three pulses, at which an idle learner hears the leader. */
-const leaderSilenceMs = 45_000
+const leaderSilenceMs = 3 * pulseMs
 const keptWarningMs = 7 * 24 * 3600_000
 
 export async function start(node: Needs): Promise<Started> {

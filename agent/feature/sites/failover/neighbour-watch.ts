@@ -1,4 +1,12 @@
 import type { Role } from '../../../../mesh/link/links.ts'
+import {
+  bootMs,
+  maxGapMs,
+  maxUnwitnessedMs,
+  roundMs,
+  silentRounds,
+  slowRoundMs,
+} from '../../../control/object/failover-timing.ts'
 
 /** The outcome of one round of ARP or neighbour discovery for a neighbour whose link is down. */
 export interface ProbeResult {
@@ -15,18 +23,7 @@ export interface Silence {
   toMs: number
 }
 
-export const roundMs = 1000
-/** Used once every probed neighbour is reported. */
-const slowRoundMs = 5000
-/** A link takes 2 to 6 s to fail, so a full peer is reported after about 10 s. An edge node then still gets a probe of 5 s. */
-const silentRounds: Record<Role, number> = { peer: 7, edge: 3 }
-/** After a power cut, the other servers may need this much longer to boot. */
-const bootMs = 120_000
-/** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
-const maxGapMs = 2800
 const unwitnessedRounds = 30
-/** Without a witness for longer than this, the neighbour had the time to take this node for dead. */
-const maxUnwitnessedMs = 6500
 /** From the last contact with a neighbour to the first round: a heartbeat, the link's timeout, and slack. */
 const firstRoundMs = 15_000
 

@@ -5,6 +5,7 @@ import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
+import { confirmEveryMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -41,8 +42,6 @@ interface Gives {
   shareNeighbours(monitor: NeighbourMonitor): void
 }
 
-/** Only in a site that has a log. */
-const recheckMs = 2000
 const guardStartMs = 20_000
 
 export async function start(node: Needs): Promise<Started<Gives>> {
@@ -93,7 +92,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
       else if (server.order?.pods.length) server.instruct({ ...server.order, pods: [] })
       failure = undefined
-      return current && recheckMs
+      return current && confirmEveryMs
     },
     failed(error) {
       failure = error
@@ -112,10 +111,10 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       wasFrozen = pods !== ''
       if (gate.hasChanged()) podGates.worker?.wakeHeld()
       cleaner.wake()
-      return siteLogs.of(site()) || server.banned.length > 0 ? recheckMs / 2 : undefined
+      return siteLogs.of(site()) || server.banned.length > 0 ? confirmEveryMs / 2 : undefined
     },
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
-    retry: recheckMs,
+    retry: confirmEveryMs,
   })
   const isMember = (name: string): boolean => {
     const { membership } = node.mesh
@@ -140,13 +139,13 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       const current = fencingLog()
       const hasChanged = current && (await report(current, neighbours))
       reportFailure.note(undefined)
-      return hasChanged ? 0 : current && recheckMs
+      return hasChanged ? 0 : current && confirmEveryMs
     },
     failed({ message }) {
       log.debug('a fence was not recorded', { error: message })
       reportFailure.note(message)
     },
-    retry: recheckMs,
+    retry: confirmEveryMs,
   })
   const reconcilers = [confirmer, keeper, cleaner, reporter]
   const wake = (): void => {

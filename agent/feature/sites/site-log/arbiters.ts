@@ -1,4 +1,5 @@
 import { formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
+import { missedPulseMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type Arbiter, createRouterArbiter, grantAfter } from '../../../../mesh/pair/arbiter.ts'
 import { nameOf } from '../../../../mesh/site-log/message.ts'
@@ -6,9 +7,6 @@ import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
 import { serversOf, specOf } from './site-facts.ts'
-
-/** An idle learner hears the leader every 15 s, and the message may be held up on its way. */
-const pulseMs = 20_000
 
 /** The arbiters that a site's two servers can have. Their names begin with their kind. */
 export function arbitersOf(
@@ -24,7 +22,7 @@ export function arbitersOf(
     name: `cluster/${lineageOf(keyring)?.slice(0, 16) ?? keyring.operations.generation}`,
     get silentForMs() {
       const silenceMs = mesh.consensus.leaderSilenceMs
-      return silenceMs < pulseMs && mesh.consensus.leadership.leader !== null ? 0 : silenceMs
+      return silenceMs < missedPulseMs && mesh.consensus.leadership.leader !== null ? 0 : silenceMs
     },
     get grant() {
       return registrations.known.get(site)?.grant

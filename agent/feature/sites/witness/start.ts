@@ -7,8 +7,8 @@ import {
   sites,
 } from '../../../../api/object/site-kind.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
+import { witnessPollMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
-import { witnessPollMs } from '../../../../mesh/pair/witnesses.ts'
 import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { onFirstObject } from '../../../framework/lifecycle/first-object.ts'

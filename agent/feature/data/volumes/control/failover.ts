@@ -12,7 +12,7 @@ import {
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { creationTimeMs, verdictTimeMs } from '../../../../control/object/failed-over.ts'
-import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'

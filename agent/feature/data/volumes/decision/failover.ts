@@ -2,7 +2,7 @@
 
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
-import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
 import { choose } from './choice.ts'

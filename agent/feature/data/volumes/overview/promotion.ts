@@ -9,7 +9,7 @@ import {
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
-import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'

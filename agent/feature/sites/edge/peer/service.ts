@@ -3,6 +3,7 @@ import { createInformer } from '../../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { missedPulseMs } from '../../../../../mesh/clock/mesh-timing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { edgeSilent, edgeWarnings } from '../protocol/warnings.ts'
 import { ApiTunnels, type PeerSources } from './api-tunnels.ts'
@@ -10,8 +11,8 @@ import { LivenessReports } from './liveness-reports.ts'
 import { EdgeProbes, respondsToProbe } from './probes.ts'
 import { EdgeSessions } from './sessions.ts'
 
-/** An idle learner hears the leader every 15 s. */
-const leaderSilenceMs = 25_000
+/** An idle learner hears the leader only at each pulse. */
+const leaderSilenceMs = missedPulseMs + 5000
 
 /** Everything that a full peer does for edge nodes. */
 export class EdgeService {

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { until } from '../../../../../test/lab/until.ts'
-import { freezeAfterMs } from '../../../../control/object/fencing.ts'
+import { freezeAfterMs } from '../../../../control/object/failover-timing.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { freeze, isFrozen } from '../../../../worker/pod-freeze.ts'
 import { hierarchies } from '../../../data/backup/volume/test/test-cgroup.ts'

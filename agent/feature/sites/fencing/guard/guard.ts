@@ -1,7 +1,9 @@
 /** The guard process. It outlives the agent, and nothing else freezes or thaws pods for fencing. */
+
 import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
+import { guardTickMs, probeAfterMs } from '../../../../control/object/failover-timing.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
 import { Prober } from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
@@ -10,9 +12,6 @@ import { GuardFiles, uptimeMs } from './files.ts'
 import { freezePod, killPod, thawPod } from './freezer.ts'
 import { Watchdog } from './watchdog.ts'
 
-const tickMs = 1000
-/** After two missed confirmations. */
-const probeAfterMs = 5000
 /** When the host shuts down, the pods get SIGTERM together with the guard. */
 const terminationMs = 10_000
 
@@ -27,7 +26,7 @@ export async function runGuard(directory: string, watchdogPath?: string): Promis
   process.on('SIGTERM', () => {
     leaveMs ??= uptimeMs() + terminationMs
   })
-  for (; ; await Bun.sleep(tickMs)) {
+  for (; ; await Bun.sleep(guardTickMs)) {
     // In this order, the exemption held at `atMs` or later.
     const atMs = uptimeMs()
     const { isExempt, order } = files

@@ -3,10 +3,8 @@ import { join } from 'node:path'
 import type { Subprocess } from 'bun'
 import { startProgram } from '../../../../../mesh/program/program.ts'
 import { isCompiled } from '../../../../../mesh/thread/thread.ts'
+import { guardHangsAfterMs } from '../../../../control/object/failover-timing.ts'
 import { type GuardFiles, uptimeMs } from './files.ts'
-
-/** Shorter than the watchdog's timeout. */
-const hangsAfterMs = 6000
 
 /** Keeps a guard of this release running. */
 export class GuardLauncher {
@@ -21,7 +19,7 @@ export class GuardLauncher {
 
   get isWorking(): boolean {
     const { report, guardPid } = this.#files
-    return guardPid !== undefined && report !== undefined && uptimeMs() - report.atMs < hangsAfterMs
+    return guardPid !== undefined && report !== undefined && uptimeMs() - report.atMs < guardHangsAfterMs
   }
 
   ensure(): void {

@@ -1,11 +1,9 @@
-import { fencedAfterMs, fencePrefix } from '../../../../control/object/fencing.ts'
+import { fencedAfterMs, provenSilenceMs } from '../../../../control/object/failover-timing.ts'
+import { fencePrefix } from '../../../../control/object/fencing.ts'
 import type { OwnSiteLog, RecordChange } from '../../../../framework/state/site-logs.ts'
 import type { Silence } from '../../failover/index.ts'
 import { reportsNeeded } from './lease.ts'
 import { type FenceRecord, type GuardRecord, guardPrefix, isSoleVoter } from './records.ts'
-
-/** The silence is known only up to the last round of probes. It must outlast the lease; the rest of the wait is for the watchdog. */
-const provenSilenceMs = fencedAfterMs - 6000
 
 /** Decides when this server begins and completes the fence of a silent neighbour. Pure. */
 export class Fencer {

@@ -1,5 +1,5 @@
+import { freezeAfterMs } from '../../../../control/object/failover-timing.ts'
 /** Whether a server's guarded pods may run. Pure; all times are milliseconds since the host booted. */
-import { freezeAfterMs } from '../../../../control/object/fencing.ts'
 
 /** Addresses by node name: the servers that can fence this one, and whose hosts it asks while it has no quorum. */
 export type Hosts = Readonly<Record<string, string>>

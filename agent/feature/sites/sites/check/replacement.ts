@@ -1,11 +1,12 @@
 /** Whether and when the pod of a dead node gets a replacement. Pure. */
+
 import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { isAutonomous, verdictAnnotation } from '../../../../../api/object/site.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
 import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
-import { fencedAfterMs } from '../../../../control/object/fencing.ts'
+import { fencedAfterMs, reactionMs } from '../../../../control/object/failover-timing.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -15,9 +16,6 @@ import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
 import { nodeNamed, storageOf, workloadOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
-
-/** An allowance for the neighbours' report, the verdict and the start of a container. */
-export const reactionMs = 20_000
 
 /** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
 export type Replacement = Outcome & { candidates?: Node[] }

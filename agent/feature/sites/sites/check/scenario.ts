@@ -1,10 +1,11 @@
 /** Which nodes and which logs still work for a site after a failure. Pure. */
+
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { type ArbiterChoice, clusterArbiter, siteArbiter } from '../../../../../api/object/site-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { arbiterPatienceMs } from '../../../../../mesh/pair/pair-voters.ts'
+import { arbiterPatienceMs } from '../../../../../mesh/clock/mesh-timing.ts'
 import {
   type Configuration,
   claimablePairing,

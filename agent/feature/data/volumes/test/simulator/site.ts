@@ -1,7 +1,9 @@
 /** A bound volume on three servers. Main and a branch on each server decide at once, from outdated copies and with wrong verdicts. */
+
 import { type ReplicatedVolume, siteOwnerOf, type VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import { Random } from '../../../../../../test/random/random.ts'
-import { type Fence, fencedAfterMs, fencePrefix, freezeAfterMs } from '../../../../../control/object/fencing.ts'
+import { fencedAfterMs, freezeAfterMs } from '../../../../../control/object/failover-timing.ts'
+import { type Fence, fencePrefix } from '../../../../../control/object/fencing.ts'
 import { isSameLog, proposalFor, withRecord } from '../../../../../control/volume-state/ownership.ts'
 import { promote } from '../../decision/promote.ts'
 import { withDiskEpoch } from '../../holder/decisions.ts'

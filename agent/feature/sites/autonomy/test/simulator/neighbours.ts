@@ -1,6 +1,7 @@
 import type { Client } from '../../../../../../api/client/client.ts'
+import { roundMs } from '../../../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../../../framework/reconciler.ts'
-import { NeighbourWatch, roundMs } from '../../../failover/neighbour-watch.ts'
+import { NeighbourWatch } from '../../../failover/neighbour-watch.ts'
 import { ReportWriter } from '../../../failover/report-writer.ts'
 import type { Host } from './host.ts'
 

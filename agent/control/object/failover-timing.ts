@@ -1,0 +1,40 @@
+/**
+ * The times of a failover, in the order of its steps. The test beside this file asserts how they must relate.
+ * Servers of two releases rely on each other's `freezeAfterMs`, `watchdogMs` and `fencedAfterMs`.
+ */
+
+/** Fencing is safe while no clock runs faster or slower than real time by more than this fraction. */
+export const clockError = 0.1
+
+/** Between the probes of a neighbour whose link is down. */
+export const roundMs = 1000
+/** The same, once every probed neighbour is reported. */
+export const slowRoundMs = 5000
+/** A link takes 2 to 6 s to fail, so a full peer is reported after about 10 s. An edge node then still gets a probe of 5 s. */
+export const silentRounds = { peer: 7, edge: 3 } as const
+/** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
+export const maxGapMs = 3 * roundMs - 200
+/** Without a witness for longer than this, the neighbour had the time to take this node for dead. */
+export const maxUnwitnessedMs = (silentRounds.peer - 0.5) * roundMs
+/** After a power cut, the other servers may need this much longer to boot. */
+export const bootMs = 120_000
+
+/** How often the agent renews the lease from the site log, and checks the fences. */
+export const confirmEveryMs = 2000
+export const guardTickMs = 1000
+/** The guard asks the other hosts after two missed confirmations. */
+export const probeAfterMs = 2 * confirmEveryMs + guardTickMs
+/** The agent replaces a guard that has not reported for this long. */
+export const guardHangsAfterMs = 6000
+/** The watchdog resets a host whose guard has not run for this long. */
+export const watchdogMs = 12_000
+/** The lease: a server freezes its guarded pods when it has been isolated for this long. */
+export const freezeAfterMs = 15_000
+
+/** From the moment that a server is found silent, which is when it gets the verdict `dead`, until it is fenced. */
+export const fencedAfterMs = 30_000
+/** The part of that wait for which probes must show the silence. It is known only up to the last round. */
+export const provenSilenceMs = fencedAfterMs - slowRoundMs - roundMs
+
+/** What `skein site check` allows for the neighbours' report, the verdict and the start of a container. */
+export const reactionMs = 20_000
