@@ -31,6 +31,11 @@ export function cancelHandover(state: VolumeState): VolumeState | undefined {
   return handover && { ...rest, epoch: state.epoch + 1 }
 }
 
+/** The primary has announced that it stops, and its successor may lack the last writes. The complete data will probably return. */
+export function hasUnflushedStop({ handover }: VolumeState): boolean {
+  return handover !== undefined && !handover.flushed
+}
+
 export function isCurrentPeer({ mirror }: VolumeState, node: string): boolean {
   return mirror?.peer === node && mirror.state === 'current'
 }

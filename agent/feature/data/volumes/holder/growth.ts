@@ -16,11 +16,12 @@ export async function allocate(held: HeldState): Promise<boolean> {
   return true
 }
 
-/** Gives the filesystem and its size limit what is allocated. */
-export async function applySize(held: HeldState): Promise<void> {
+/** Gives the filesystem and its size limit what is allocated. False while a mirror keeps its old size, because its peer is away. */
+export async function applySize(held: HeldState): Promise<boolean> {
   const { image } = held
   const { sizeBytes } = image.record
-  if (held.appliedBytes === sizeBytes || held.role === 'orphan' || held.seal || !image.isMounted) return
-  await image.resize(sizeBytes)
+  if (held.appliedBytes === sizeBytes || held.role === 'orphan' || held.seal || !image.isMounted) return true
+  if (!(await image.resize(sizeBytes))) return false
   held.appliedBytes = sizeBytes
+  return true
 }

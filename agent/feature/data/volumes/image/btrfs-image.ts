@@ -46,12 +46,13 @@ export class BtrfsImage extends ImageFile implements Image {
     })
   }
 
-  async resize(sizeBytes: number): Promise<void> {
+  async resize(sizeBytes: number): Promise<boolean> {
+    const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
+    if (sectors * 512 < imageBytesFor(sizeBytes)) return false
     await this.#btrfs('filesystem', 'resize', 'max', this.top)
     if (this.#hasData) this.#countedBytes = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
     await this.#sync()
-    const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
-    if (sectors * 512 < imageBytesFor(sizeBytes)) throw new Error(`the device ${this.device} has not grown yet`)
+    return true
   }
 
   hasData(): boolean {

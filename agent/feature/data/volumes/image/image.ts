@@ -79,8 +79,8 @@ export interface Image {
   close(): Promise<void>
   /** Grows the file and the loop device for a claim of this size. Never shrinks. */
   allocate(sizeBytes: number): Promise<void>
-  /** Grows the filesystem to its device, and limits `data` to this size. */
-  resize(sizeBytes: number): Promise<void>
+  /** Grows the filesystem to its device, and limits `data` to this size. Does nothing and returns false if the device is too small. */
+  resize(sizeBytes: number): Promise<boolean>
 
   hasData(): boolean
   /** Creates `data` atomically: empty, from the named snapshot, or filled by a function. Rejects if it exists. */

@@ -186,6 +186,21 @@ ${drbdsetup} connect r0 ipv4:127.0.2.1:7788 ipv4:127.0.2.2:7788 --protocol=C`)
     await primary.powerOn()
   },
 
+  async 'a growth that only the peer has begun waits for the former primary'(scene, primary, peer) {
+    const sizeBytes = scene.volume.spec.sizeBytes + 2 ** 25
+    await write(primary, 'growing')
+    await primary.volume!.shutDown()
+    scene.store({ spec: { ...scene.volume.spec, sizeBytes } })
+    await scene.until('the peer has grown', async () => (await peer.report())?.capacityBytes === sizeBytes)
+    await primary.powerOff()
+    await scene.failOver()
+    await expectServed(scene, peer, 'growing')
+    await write(peer, 'waiting')
+    assert.doesNotMatch((await peer.report())?.error ?? '', /grown/)
+    await primary.powerOn()
+    await scene.until('it has grown', () => scene.state.capacityBytes === sizeBytes)
+  },
+
   async 'both versions are kept if both nodes were forced'(scene, primary, peer) {
     await assert.rejects(peer.volume!.force(), /connected/)
     scene.hasQuorum = false
