@@ -40,8 +40,6 @@ export class Mesh extends NodeMesh {
   failedEdges: () => readonly PeerKey[] = () => []
   /** On the leader: when each edge node was last known to work (`clock.monotonicMs()`). */
   edgesAlive: () => ReadonlyMap<PeerKey, number> = () => new Map()
-  /** Whether this neighbour's host is silent, and the router has responded ever since that contact (`performance.now()`). */
-  hasOutlived: (name: string, contactMs: number) => boolean = () => false
 
   private constructor(sources: MeshSources, opened: Transports, failed: (error: Error) => void) {
     const { directory, nodeKey, keyring, log } = sources

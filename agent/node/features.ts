@@ -49,7 +49,7 @@ import { usage, usageRecorder } from '../feature/operations/usage/feature.ts'
 import { conflicts } from '../feature/sites/autonomy/conflicts/feature.ts'
 import { autonomy } from '../feature/sites/autonomy/feature.ts'
 import { edge, edgeLinks } from '../feature/sites/edge/feature.ts'
-import { failover } from '../feature/sites/failover/feature.ts'
+import { failover, neighbours } from '../feature/sites/failover/feature.ts'
 import { fencing } from '../feature/sites/fencing/feature.ts'
 import { siteDeployment } from '../feature/sites/site-deployment/feature.ts'
 import { siteLog } from '../feature/sites/site-log/feature.ts'
@@ -117,6 +117,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(core.siteClient)
   .optional(portMapping)
   .essential(lock)
+  .essential(neighbours)
   .essential(siteLog)
   .essential(fencing)
   .optional(bandwidth)

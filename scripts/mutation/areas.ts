@@ -35,7 +35,7 @@ export const areas: Record<string, Group[]> = {
       slowTests: tests(fencing, 'start test/simulation'),
     },
     { files: sources(fencing, 'cleanup gate guarded-pods own-server'), slowTests: tests(fencing, 'start') },
-    { files: sources(fencing, 'guard/guard'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },
+    { files: sources(fencing, 'guard/guard guard/tick'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },
   ],
   pairs: [
     { files: sources('mesh/pair', 'arbiter fork pair-voters'), tests: tests('mesh/pair', 'pair-voters') },

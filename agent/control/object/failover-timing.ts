@@ -28,6 +28,10 @@ export const probeAfterMs = 2 * confirmEveryMs + guardTickMs
 export const guardHangsAfterMs = 6000
 /** The watchdog resets a host whose guard has not run for this long. */
 export const watchdogMs = 12_000
+/** The watchdog stays armed for this long after an exemption begins, so that the agent can rely on the guard's last report. */
+export const stayArmedMs = 5000
+/** The guard kills an agent whose heartbeats have stopped for this long. */
+export const agentHangsAfterMs = 30_000
 /** The lease: a server freezes its guarded pods when it has been isolated for this long. */
 export const freezeAfterMs = 15_000
 

@@ -4,6 +4,7 @@ import type { Witnesses } from '../../../mesh/pair/witnesses.ts'
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
+import { NeighbourWatch } from '../../feature/sites/failover/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter } from '../../framework/metrics.ts'
 import { TrafficAttribution } from '../../framework/traffic-attribution.ts'
@@ -19,13 +20,19 @@ interface Needs extends MeshSources {
   ended(error: Error): void
 }
 
+interface Gives {
+  mesh: Mesh
+  witnesses: Witnesses
+  /** Which full peers are silent. The log's arbiter needs it before the store opens; the component `neighbours` probes for it. */
+  neighbourWatch: NeighbourWatch
+  attribution: TrafficAttribution
+}
+
 /** The stopped machine cannot say when it has been dealt with, so the warning ends by itself. */
 const cloneWarningMs = 3600_000
 
 /** Opens the transports to other nodes. No link is established before the store starts. */
-export async function start(
-  node: Needs,
-): Promise<Started<{ mesh: Mesh; witnesses: Witnesses; attribution: TrafficAttribution }>> {
+export async function start(node: Needs): Promise<Started<Gives>> {
   const failed = (cause: Error) =>
     node.ended(new Error(`${cause.message}; correct the problem, then start the node again`, { cause }))
   const diskGuard = await DiskGuard.open({
@@ -47,8 +54,10 @@ export async function start(
       if (kind === 'rolled-back') return [nodeRolledBack(name)]
       return systemClock.monotonicMs() - atMs < cloneWarningMs ? [nodeCloned(name)] : []
     })
+  const neighbourWatch = new NeighbourWatch()
+  const witnesses = connectArbiters(mesh, node, neighbourWatch)
   return {
-    gives: { mesh, witnesses: connectArbiters(mesh, node), attribution: new TrafficAttribution() },
+    gives: { mesh, witnesses, neighbourWatch, attribution: new TrafficAttribution() },
     stop: () => mesh.stop().finally(() => diskGuard.stop()),
     status: () => ({ clusterTime: new Date(consensus.clock.nowMs()).toISOString(), links: named() }),
     warnings: () => [

@@ -1,6 +1,16 @@
 import { defineFeature } from '../../../framework/feature.ts'
 
-/** Reports neighbours that have gone silent. The node controller decides from these reports which nodes are dead. */
+/**
+ * Reports neighbours that have gone silent. The node controller decides from these reports which nodes are dead. It is essential
+ * because fencing and the router tie-breaker need it.
+ */
+export const neighbours = defineFeature({
+  name: 'neighbours',
+  load: () => import('./neighbours.ts'),
+  edge: { note: 'The feature `failover` watches its neighbours.' },
+})
+
+/** The settings, status and metrics of fast failover. */
 export const failover = defineFeature({
   name: 'failover',
   neededFor: 'serving',

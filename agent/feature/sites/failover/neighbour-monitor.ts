@@ -1,10 +1,9 @@
 import { uptime } from 'node:os'
-import type { Role } from '../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { roundMs } from '../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { NeighbourWatch, type Silence } from './neighbour-watch.ts'
+import type { NeighbourWatch, Silence } from './neighbour-watch.ts'
 import type { Prober } from './prober.ts'
 import type { NeighbourStatus } from './rpc.ts'
 import { noWitness, probeFailed } from './warnings.ts'
@@ -16,8 +15,7 @@ export interface Neighbour {
 }
 
 interface MonitorOptions {
-  /** Of the watched neighbours; by default full peers. */
-  role?: Role
+  watch: NeighbourWatch
   /** The witnesses that the Site names. */
   witnesses(): Promise<string[]>
   report(silent: string[]): void
@@ -44,7 +42,7 @@ export class NeighbourMonitor {
 
   constructor(options: MonitorOptions) {
     this.#options = options
-    this.#watch = new NeighbourWatch(options.role)
+    this.#watch = options.watch
   }
 
   set(neighbours: readonly Neighbour[]): void {

@@ -11,14 +11,17 @@ import type { NodeAssignment } from '../../../cluster/assignment/node-assignment
 import type { ClusterView } from '../../../cluster/cluster.ts'
 import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
+import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { type KnownNeighbours, parseNeighbours, updateNeighbours } from './known-neighbours.ts'
 import { NeighbourMonitor } from './neighbour-monitor.ts'
+import { NeighbourWatch } from './neighbour-watch.ts'
 import { ReportWriter } from './report-writer.ts'
 import type { NeighbourStatus } from './rpc.ts'
 
 export interface NeighbourSources {
+  options: { disablesWorker?: boolean }
   assignment: NodeAssignment
   directory: DataDirectory
   mesh: NodeMesh
@@ -36,32 +39,47 @@ interface Neighbours {
 
 const annotations: Record<Role, string> = { peer: silentNeighboursAnnotation, edge: silentEdgesAnnotation }
 
+export interface Gives {
+  /** Watches the full peers on this node's network. */
+  neighbours: NeighbourMonitor
+  /** Includes edge nodes. */
+  neighbourStatus(): NeighbourStatus[]
+}
+
+export async function start(node: NeighbourSources & { neighbourWatch: NeighbourWatch }): Promise<Started<Gives>> {
+  const { monitors, status, warnings, stop } = await watchNeighbours(node, [
+    node.neighbourWatch,
+    new NeighbourWatch('edge'),
+  ])
+  return { gives: { neighbours: monitors.get('peer')!, neighbourStatus: status }, warnings, stop }
+}
+
 /** Reports silent neighbours. Each role has its own monitor, so an edge node is never the witness against a full peer. */
-export async function watchNeighbours(
-  node: NeighbourSources,
-  client: Client,
-  roles: readonly Role[],
-): Promise<Neighbours> {
+export async function watchNeighbours(node: NeighbourSources, ofRoles: readonly NeighbourWatch[]): Promise<Neighbours> {
   const log = node.log.child('failover')
-  const watches = roles.map((role) => {
+  const client = node.siteClient(`system:node:${node.assignment.nodeName}`)
+  const isPeer = ofRoles.some(({ role }) => role === 'peer')
+  const watches = ofRoles.map((watch) => {
+    const { role } = watch
     const writer = new ReportWriter(client, node.assignment.nodeName, log, annotations[role])
     // An edge node may not read its Site.
-    const witnesses = async () => (roles.includes('peer') ? witnessesOf(client, siteOf(writer.node)) : [])
+    const witnesses = async () => (isPeer ? witnessesOf(client, siteOf(writer.node)) : [])
     return {
       role,
       writer,
-      monitor: new NeighbourMonitor({ role, witnesses, report: (silent) => writer.set(silent), log }),
+      monitor: new NeighbourMonitor({ watch, witnesses, report: (silent) => writer.set(silent), log }),
     }
   })
   const monitors = new Map(watches.map(({ role, monitor }) => [role, monitor]))
-  const unfollow = await followNeighbours(node, monitors, log)
+  // A node without a worker may share its host, and may lack the permission to probe.
+  const unfollow = node.options.disablesWorker ? undefined : await followNeighbours(node, monitors, log)
   return {
     monitors,
     status: () => watches.flatMap(({ monitor }) => monitor.status),
     warnings: () => watches.map(({ monitor }) => monitor.warnings).find((some) => some.length > 0) ?? [],
     async stop() {
       for (const { writer } of watches) writer.stop()
-      await Promise.all([unfollow(), ...watches.map(({ monitor }) => monitor.stop())])
+      await Promise.all([unfollow?.(), ...watches.map(({ monitor }) => monitor.stop())])
     },
   }
 }

@@ -3,7 +3,7 @@ import type { NeighbourMonitor } from '../failover/index.ts'
 import { Fencer } from './protocol/fencer.ts'
 import { type FencingLog, isSoleVoter } from './protocol/records.ts'
 
-type Report = (current: FencingLog, neighbours: NeighbourMonitor | undefined) => Promise<boolean>
+type Report = (current: FencingLog, neighbours: Pick<NeighbourMonitor, 'endBootWait' | 'silenceOf'>) => Promise<boolean>
 
 /** The returned function records the fences of silent neighbours, and tells whether it has changed any. */
 export function fenceReporter(nodeName: string, forkAtStart: number | undefined, log: Logger): Report {
@@ -12,9 +12,9 @@ export function fenceReporter(nodeName: string, forkAtStart: number | undefined,
   return async ({ own, client }, neighbours) => {
     const { status } = own
     // Whoever takes over has declared that the other servers are off, and not still booting.
-    if (status.fork > (lastFork ?? status.fork) && isSoleVoter(status, nodeName)) neighbours?.endBootWait()
-    if (neighbours) lastFork = status.fork
-    const changes = fencer.changes(own, (name) => neighbours?.silenceOf(name), performance.now())
+    if (status.fork > (lastFork ?? status.fork) && isSoleVoter(status, nodeName)) neighbours.endBootWait()
+    lastFork = status.fork
+    const changes = fencer.changes(own, (name) => neighbours.silenceOf(name), performance.now())
     if (changes.length === 0) return false
     await client.commit(changes)
     log.info('fencing a silent server', { changes: JSON.stringify(changes) })

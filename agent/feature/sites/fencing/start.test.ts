@@ -22,7 +22,9 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
     await site.found()
     const own = site.nodes[0]!.log!
     await own.takeOver()
-    const { gives, runnables } = await start({
+    const endBootWait = mock()
+    const { runnables } = await start({
+      neighbours: { endBootWait },
       options: { worker: { cgroupRoot: '/lab' } },
       assignment: { nodeName: 'a' },
       directory: { worker: '/nonexistent' },
@@ -31,8 +33,6 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
       podGates: new PodGates(),
       log: silentLogger,
     } as never)
-    const endBootWait = mock()
-    gives!.shareNeighbours({ endBootWait } as never)
     const { reconciler: reporter } = runnables!.at(-1) as { reconciler: Reconciler }
     await reporter.runNow()
     expect(endBootWait).not.toHaveBeenCalled()
@@ -59,7 +59,9 @@ async function startOn(records: object, banned: object[] = []) {
     const object = objects.get(`${resource}/${name}`)
     return object && { object }
   }
+  const neighbours = { status: [], silenceOf: (): unknown => undefined }
   const started = await start({
+    neighbours,
     options: { worker: { cgroupRoot: '/lab' } },
     assignment: { nodeName: 'a' },
     localApi: { registry: { view: () => ({ get }), refresh } },
@@ -69,7 +71,7 @@ async function startOn(records: object, banned: object[] = []) {
     log: silentLogger,
   } as never)
   cleanUp.defer(await startRunnables(started.runnables!, undefined, started.stop))
-  return Object.assign(cleanUp, { started, siteLogs, podGates, objects, members, refresh })
+  return Object.assign(cleanUp, { started, neighbours, siteLogs, podGates, objects, members, refresh })
 }
 
 const fenced = { 'guards/b': { hosts: { a: '192.168.7.2' } }, 'fences/b': { isComplete: true } }
@@ -95,7 +97,7 @@ test.each<string>(['pod', 'volume', 'member', 'newer Node'])(
       objects.clear()
       await client.commit(Object.keys(held).map((key) => ({ key, version: 1, value: null })))
       await sleep(5000)
-      expect(records.list()).toEqual([])
+      expect(records.list().map(({ key }) => key)).toEqual(['guards/a'])
 
       // A new server of the same name can be fenced, but only after the whole wait.
       members.add('b')
@@ -138,7 +140,7 @@ test('a fence that keeps failing is a warning, unless the site log has no leader
     await using node = await startOn({ 'guards/b': fenced['guards/b'] })
     const { started, siteLogs } = node
     node.members.add('b')
-    started.gives!.shareNeighbours({ silenceOf: silence, status: [] } as never)
+    node.neighbours.silenceOf = silence
     const apply = spyOn(siteLogs.records, 'apply').mockReturnValue(new StoreError('TooLarge', 'the log is full'))
     const after = (ms: number) => sleep(ms).then(async () => (await started.warnings!()).map(({ text }) => text))
     siteLogs.hasQuorum = false

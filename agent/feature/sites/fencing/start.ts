@@ -33,19 +33,16 @@ interface Needs {
   directory: Pick<DataDirectory, 'worker'>
   localApi: Pick<LocalApi, 'registry'>
   mesh: Pick<Mesh, 'membership'>
+  neighbours: NeighbourMonitor
   siteLogs: SiteLogs
   podGates: PodGates
   log: Logger
 }
 
-interface Gives {
-  shareNeighbours(monitor: NeighbourMonitor): void
-}
-
 const guardStartMs = 20_000
 
-export async function start(node: Needs): Promise<Started<Gives>> {
-  const { siteLogs, podGates } = node
+export async function start(node: Needs): Promise<Started> {
+  const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
   const { registry } = node.localApi
@@ -67,7 +64,6 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       : undefined
   }
   const onLink = new OnLinkHosts()
-  let neighbours: NeighbourMonitor | undefined
   let failure: Error | undefined
   let workedMs = performance.now()
   const server: OwnServer = new OwnServer({
@@ -78,8 +74,8 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
     ownAddresses: () => onLink.ownAddresses,
     hosts() {
-      const servers = neighbours?.status.filter(({ name }) => isServer(name))
-      return servers && onLink.of(Object.fromEntries(servers.map(({ name, address }) => [name, address])))
+      const servers = neighbours.status.filter(({ name }) => isServer(name))
+      return onLink.of(Object.fromEntries(servers.map(({ name, address }) => [name, address])))
     },
     log,
   })
@@ -182,11 +178,6 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     }
   }
   return {
-    gives: {
-      shareNeighbours(monitor) {
-        neighbours = monitor
-      },
-    },
     // As `one-node`, so that a stopping agent does not wait for a quorum.
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
     stop: async () => unsubscribe(),

@@ -16,7 +16,7 @@ export function arbitersOf(
   generation: () => number,
 ): SiteLogOptions['arbiter'] {
   const { mesh, keyring } = node
-  const router = createRouterArbiter((partner, contactMs) => mesh.hasOutlived(nameOf(partner), contactMs))
+  const router = createRouterArbiter((partner, contactMs) => node.neighbours.hasOutlived(nameOf(partner), contactMs))
   const cluster: Arbiter = {
     // A restore or recovery may forget a grant.
     name: `cluster/${lineageOf(keyring)?.slice(0, 16) ?? keyring.operations.generation}`,

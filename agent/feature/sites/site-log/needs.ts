@@ -6,6 +6,7 @@ import type { NodeAssignment } from '../../../cluster/assignment/node-assignment
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
+import type { NeighbourMonitor } from '../failover/index.ts'
 
 export interface Needs {
   assignment: NodeAssignment
@@ -13,6 +14,7 @@ export interface Needs {
   keyring: Keyring
   mesh: Mesh
   witnesses: Witnesses
+  neighbours: Pick<NeighbourMonitor, 'hasOutlived'>
   cluster: OpenCluster
   localApi: LocalApi
   log: Logger

@@ -4,18 +4,16 @@ import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
 import type { Order } from '../protocol/confirmation.ts'
-import type { Lease } from '../protocol/lease.ts'
+import type { GuardState } from './tick.ts'
 
 /** What the guard tells the agent, and the guard that replaces it. Add only optional fields. */
-export interface GuardReport {
+export interface GuardReport extends GuardState {
   pid: number
   /** The inode of its executable. */
   executable: number
   atMs: number
-  lease: Lease
-  /** The freezer files of the pods that it guards, and of those that it has frozen. */
+  /** The freezer files of the pods that it guards. */
   guarded: string[]
-  frozen: string[]
   hasWatchdog: boolean
 }
 

@@ -3,13 +3,15 @@
 import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
-import { guardTickMs, probeAfterMs } from '../../../../control/object/failover-timing.ts'
+import { guardTickMs } from '../../../../control/object/failover-timing.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
 import { Prober } from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
-import { expiredLease, type Hosts, type Lease, mayRun, withAnswer, withConfirmation } from '../protocol/lease.ts'
+import { expiredLease } from '../protocol/lease.ts'
+import type { GuardedPod } from '../protocol/records.ts'
 import { GuardFiles, uptimeMs } from './files.ts'
 import { freezePod, killPod, thawPod } from './freezer.ts'
+import { type GuardState, type TickFacts, tick } from './tick.ts'
 import { Watchdog } from './watchdog.ts'
 
 /** When the host shuts down, the pods get SIGTERM together with the guard. */
@@ -21,36 +23,34 @@ export async function runGuard(directory: string, watchdogPath?: string): Promis
   using _lock = await replaceOtherGuard(files)
   const [watchdog, probes] = [new Watchdog(watchdogPath), new HostProbes()]
   const identity = { pid: process.pid, executable: statSync('/proc/self/exe').ino }
-  let { lease = expiredLease, frozen = [] } = files.report ?? {}
+  let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
   let leaveMs: number | undefined
   process.on('SIGTERM', () => {
     leaveMs ??= uptimeMs() + terminationMs
   })
   for (; ; await Bun.sleep(guardTickMs)) {
-    // In this order, the exemption held at `atMs` or later.
     const atMs = uptimeMs()
     const { isExempt, order } = files
-    const guarded = (order?.pods ?? []).map(({ freezer }) => freezer)
-    if (order) lease = probes.extend(withConfirmation(lease, isExempt ? atMs : order.confirmedMs), order, atMs)
-    const isLeaving = leaveMs !== undefined && (atMs >= leaveMs || !guarded.some(hasProcesses))
-    const stopped = isLeaving || !mayRun(lease, order?.hosts, uptimeMs()) ? guarded : []
-    if (order?.isFinal) stopped.forEach(killPod)
-    const wanted = order?.isFinal ? [] : stopped
-    frozen.filter((freezer) => !wanted.includes(freezer)).forEach(thawPod)
-    frozen = wanted
+    const isLeaving = leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses))
+    const next = tick(state, { atMs, order, isExempt, isLeaving, replies: probes.collect(), nowMs: uptimeMs() })
+    state = next.state
+    if (next.probes) probes.ask(order!, atMs)
+    else probes.close()
+    next.kill.forEach(killPod)
+    next.thaw.forEach(thawPod)
     try {
-      files.writeReport({ ...identity, atMs, lease, guarded, frozen, hasWatchdog: watchdog.isArmed })
+      files.writeReport({ ...identity, ...state, atMs, guarded: next.guarded, hasWatchdog: watchdog.isArmed })
     } catch {
       // A full /run must not prevent the freeze. The agent warns of the outdated report.
     }
-    frozen.forEach(freezePod)
+    state.frozen.forEach(freezePod)
     // Also before an exit, because a killed guard may have left it armed.
     watchdog.feed()
-    if (isLeaving || guarded.length === 0) return watchdog.disarm()
+    if (next.exits) return watchdog.disarm()
   }
 }
 
-const hasProcesses = (freezer: string): boolean => processesBelow(dirname(freezer)).length > 0
+const hasProcesses = ({ freezer }: GuardedPod): boolean => processesBelow(dirname(freezer)).length > 0
 
 /** The other guard hangs or is of another release. It ends only now, so that the pods are never unguarded. */
 async function replaceOtherGuard(files: GuardFiles): Promise<Disposable> {
@@ -67,20 +67,19 @@ class HostProbes {
   #prober: Prober | undefined
   #askedMs = 0
 
-  extend(lease: Lease, { hosts, ownAddresses = {} }: Order, nowMs: number): Lease {
-    let extended = lease
-    for (const { name, hasResponded } of this.#prober?.collect({ repliesOnly: true }) ?? [])
-      if (hasResponded) extended = withAnswer(extended, name, this.#askedMs)
-    if (hosts && nowMs - lease.confirmedMs >= probeAfterMs && mayRun(extended, hosts, nowMs))
-      this.#ask(hosts, ownAddresses, nowMs)
-    else {
-      this.#prober?.close()
-      this.#prober = undefined
-    }
-    return extended
+  collect(): TickFacts['replies'] {
+    const results = this.#prober?.collect({ repliesOnly: true }) ?? []
+    return results
+      .filter(({ hasResponded }) => hasResponded)
+      .map(({ name }) => ({ host: name, askedMs: this.#askedMs }))
   }
 
-  #ask(hosts: Hosts, ownAddresses: Hosts, nowMs: number): void {
+  close(): void {
+    this.#prober?.close()
+    this.#prober = undefined
+  }
+
+  ask({ hosts = {}, ownAddresses = {} }: Order, nowMs: number): void {
     try {
       this.#askedMs = nowMs
       this.#prober ??= new Prober()

@@ -1,0 +1,65 @@
+/** What the guard decides once a second. Pure; all times are milliseconds since the host booted. */
+import { probeAfterMs, stayArmedMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import type { Order } from '../protocol/confirmation.ts'
+import { type Lease, mayRun, withAnswer, withConfirmation } from '../protocol/lease.ts'
+
+/** It is part of the report, so the next guard continues from it. */
+export interface GuardState {
+  lease: Lease
+  /** The freezer files of the frozen pods. */
+  frozen: string[]
+  /** A promise: no exemption disarms the watchdog before this time. */
+  armedUntilMs?: number
+}
+
+export interface TickFacts {
+  /** Taken before the other facts, so the exemption held at this time or later. */
+  atMs: number
+  order: Order | undefined
+  isExempt: boolean
+  /** The hosts that have replied to the last probe, and when it was sent. */
+  replies: { host: string; askedMs: number }[]
+  /** The guard got SIGTERM, and its pods have exited or had their time. */
+  isLeaving: boolean
+  /** Taken after the other facts. */
+  nowMs: number
+}
+
+export interface Tick {
+  state: GuardState
+  /** These three are freezer files. */
+  guarded: string[]
+  kill: string[]
+  thaw: string[]
+  probes: boolean
+  /** Without another tick, the host must be reset within this time. Undefined disarms the watchdog. */
+  resetWithinMs: number | undefined
+  exits: boolean
+}
+
+export function tick(before: GuardState, { atMs, order, isExempt, replies, isLeaving, nowMs }: TickFacts): Tick {
+  const guarded = (order?.pods ?? []).map(({ freezer }) => freezer)
+  let lease = order ? withConfirmation(before.lease, isExempt ? atMs : order.confirmedMs) : before.lease
+  for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs)
+  const lasts = (forMs: number): boolean => mayRun(lease, order?.hosts, nowMs + forMs)
+  const stopped = isLeaving || !lasts(0) ? guarded : []
+  const frozen = order?.isFinal ? [] : stopped
+  const exits = isLeaving || guarded.length === 0
+  const armedUntilMs = isExempt ? (before.armedUntilMs ?? 0) : atMs + stayArmedMs
+  // A hardware watchdog's timeout counts twice. Without the rest of the lease, the agent would have no time to replace a guard.
+  const spareMs = [12_000, 8000, 4000].find((forMs) => stopped.length > 0 || lasts(forMs)) ?? 0
+  return {
+    state: { lease, frozen, armedUntilMs },
+    guarded,
+    kill: order?.isFinal ? stopped : [],
+    thaw: before.frozen.filter((freezer) => !frozen.includes(freezer)),
+    probes: order?.hosts !== undefined && atMs - lease.confirmedMs >= probeAfterMs && lasts(0),
+    resetWithinMs: exits || atMs >= armedUntilMs ? undefined : watchdogMs + spareMs,
+    exits,
+  }
+}
+
+/** Whether the only voter may give another server a vote. Withdraw the exemption first, and read the arguments afterwards. */
+export function mayShareVote(order: Order | undefined, reported: GuardState | undefined, nowMs: number): boolean {
+  return !order?.pods.length || nowMs < (reported?.armedUntilMs ?? 0)
+}
