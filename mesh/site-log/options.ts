@@ -14,6 +14,8 @@ export interface SiteLogOptions {
   arbiter(name?: string): Arbiter | undefined
   /** Without an arbiter, the server with the highest weight gets the only vote. */
   weightOf(node: string): number
+  /** Asked by the only voter directly before it gives another server a vote, and again at each check until it is true. */
+  prepareToShareVote?(): boolean
   /** The records or the status may have changed. */
   changed(): void
   disk: BranchDisk

@@ -79,6 +79,7 @@ export class VoteController {
       const needed = target.voters.filter((id) => id !== this.#id && (target.voters.length < 3 || !voters.includes(id)))
       if (!needed.every((id) => this.present(nameOf(id), rollCallMs)))
         return void this.#replica.input((raft) => raft.pulse(false))
+      if (voters.length === 1 && this.#options.prepareToShareVote?.() === false) return
       log.info('changing the voters of the site log', { voters: target.voters.map(nameOf).join(' ') })
     }
     this.#replica.input((raft) => raft.proposeConfiguration(target))
