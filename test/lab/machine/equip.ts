@@ -108,8 +108,6 @@ export function equip(root: string, engine: Engine, options: MachineOptions): vo
     hosts: `127.0.0.1 localhost\n127.0.1.1 ${hostname}\n`,
     'machine-id': `${crypto.randomUUID().replaceAll('-', '')}\n`,
     'resolv.conf': '',
-    // In place of the watchdog of a server's chipset.
-    'modules-load.d/softdog.conf': 'softdog\n',
   }
   for (const [name, text] of Object.entries(scripts))
     writeFileSync(vacated(`usr/local/sbin/${name}`), text, { mode: 0o755 })

@@ -28,7 +28,7 @@ describe.each([
     expect(await machine.output('systemctl is-system-running --wait || systemctl --failed')).toBe('running')
     expect(await machine.output('busctl list')).toContain('org.freedesktop.login1')
     expect(await machine.output('stat -fc %T /sys/fs/cgroup')).toBe('cgroup2fs')
-    expect(await machine.output('modprobe -a drbd btrfs && cat /proc/drbd')).toStartWith('version: 8.4')
+    expect(await machine.output('modprobe -a drbd btrfs softdog && cat /proc/drbd')).toStartWith('version: 8.4')
     expect(await machine.output('cat /sys/class/watchdog/watchdog0/identity')).toBe('Software Watchdog')
   })
 

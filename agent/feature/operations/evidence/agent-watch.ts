@@ -1,5 +1,6 @@
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { recentLogLines } from '../../../framework/logging/recent-lines.ts'
+import type { HungAgent } from '../../sites/fencing/index.ts'
 import { type AgentRun, causeOfStop, currentRun, endingOf, writeRun } from './agent-run.ts'
 import type { EvidenceExchange } from './exchange.ts'
 
@@ -18,6 +19,7 @@ export async function watchAgent(
   exchange: EvidenceExchange,
   nowMs: () => number,
   signal: AbortSignal,
+  hungAgent?: HungAgent,
 ): Promise<() => Promise<void>> {
   const run = currentRun()
   // There is no file before the first start.
@@ -26,7 +28,10 @@ export async function watchAgent(
     .catch(() => undefined)
   if (previous) {
     const restartedMs = nowMs()
-    await exchange.record({ id: previous.id, restartedMs, ...(await endingOf(previous, run, restartedMs)) })
+    const ending = await endingOf(previous, run, restartedMs)
+    // It is no cause of its own, because release 0.4.0 refuses unknown causes.
+    if (hungAgent?.pid === previous.pid) ending.lines = [...(ending.lines ?? []), hungAgent.reason]
+    await exchange.record({ id: previous.id, restartedMs, ...ending })
   }
   writeRun(file, run)
 

@@ -11,6 +11,7 @@ import type { Peer } from '../../../framework/peer-rpc.ts'
 import { encryptionOf } from '../../../worker/host/fscrypt.ts'
 import { lastLogLines } from '../../../worker/log/termination-message.ts'
 import type { WorkerOptions } from '../../../worker/worker-options.ts'
+import type { HungAgent } from '../../sites/fencing/index.ts'
 import { watchAgent } from './agent-watch.ts'
 import { EvidenceExchange, type FindEvidence } from './exchange.ts'
 import { holdersOf } from './holders.ts'
@@ -21,6 +22,7 @@ interface Needs {
   cluster: ClusterView
   /** Absent on an edge node. */
   localApi?: LocalApi
+  hungAgent?: HungAgent
   assignment: NodeAssignment
   directory: DataDirectory
   signal: AbortSignal
@@ -48,7 +50,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     log: log.child('evidence'),
   })
   const unwatch = links.onChange(() => exchange.linksChanged())
-  const finishRun = await watchAgent(directory.agentRun, exchange, nowMs, signal)
+  const finishRun = await watchAgent(directory.agentRun, exchange, nowMs, signal, node.hungAgent)
   return {
     gives: {
       findEvidence: exchange.find,

@@ -5,6 +5,7 @@ export const fencing = defineFeature({
   name: 'fencing',
   warnings: () => [import('./warnings.ts')],
   hooks: {
+    checkHost: () => import('./host-watchdog.ts'),
     statusRows: () => import('./status.ts'),
     uninstallBeforePods: () => import('./uninstall.ts'),
     uninstallAfterPods: () => import('./uninstall.ts'),

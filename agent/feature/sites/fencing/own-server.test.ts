@@ -51,7 +51,7 @@ async function scene() {
     name: 'a',
     files,
     log,
-    watchdog: undefined,
+    deviceRoot: undefined,
     found: (): GuardedPod[] => [],
     isBound: () => true,
     hosts: () => ({}),

@@ -10,7 +10,8 @@ import type { GuardedPod } from './protocol/records.ts'
 interface OwnServerOptions {
   name: string
   files: GuardFiles
-  watchdog: string | undefined
+  /** Where the guard looks for watchdogs. Undefined if it must not reset this machine. */
+  deviceRoot: string | undefined
   /** The worker's pods that need a guard. None until the worker has started. */
   found(): GuardedPod[]
   isBound(pod: GuardedPod): boolean
@@ -31,7 +32,7 @@ export class OwnServer implements GuardedServer {
     this.#options = options
     this.name = options.name
     this.order = options.files.order
-    this.launcher = new GuardLauncher(options.files, options.watchdog)
+    this.launcher = new GuardLauncher(options.files, options.deviceRoot)
   }
 
   /** A pod stays guarded while it has a cgroup, even if its object or its PVC is gone. */

@@ -18,7 +18,6 @@ import type { NeighbourMonitor } from '../failover/index.ts'
 import { forgetRemovedServers, reviewBans } from './cleanup.ts'
 import { FencingGate } from './gate.ts'
 import { GuardFiles } from './guard/files.ts'
-import { hostWatchdog } from './guard/launcher.ts'
 import { guardedPod, isBound } from './guarded-pods.ts'
 import { OnLinkHosts } from './hosts.ts'
 import { OwnServer } from './own-server.ts'
@@ -26,6 +25,7 @@ import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, warningsOf } from './status.ts'
+import { type HungAgent, Supervision } from './supervision.ts'
 
 interface Needs {
   options: { worker: { cgroupRoot: string } }
@@ -41,7 +41,7 @@ interface Needs {
 
 const guardStartMs = 20_000
 
-export async function start(node: Needs): Promise<Started> {
+export async function start(node: Needs): Promise<Started<{ hungAgent?: HungAgent }>> {
   const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
@@ -63,13 +63,14 @@ export async function start(node: Needs): Promise<Started> {
       ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
       : undefined
   }
+  const supervision = new Supervision(files, node.options.worker.cgroupRoot, log)
   const onLink = new OnLinkHosts()
   let failure: Error | undefined
   let workedMs = performance.now()
   const server: OwnServer = new OwnServer({
     name: nodeName,
     files,
-    watchdog: hostWatchdog(node.options.worker.cgroupRoot),
+    deviceRoot: supervision.deviceRoot,
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
     isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
     ownAddresses: () => onLink.ownAddresses,
@@ -101,6 +102,7 @@ export async function start(node: Needs): Promise<Started> {
   const keeper = new Reconciler({
     reconcile() {
       server.keepGuard()
+      supervision.update({ hasSiteLog: siteLogs.own !== undefined, hasGuard: server.guarded.length > 0 })
       if (server.guarded.length === 0 || server.launcher.isWorking) workedMs = performance.now()
       const pods = namesOf(server.frozen).join(' ')
       if (pods && !wasFrozen) log.warn('pods are frozen, because this server is isolated from its site', { pods })
@@ -174,13 +176,18 @@ export async function start(node: Needs): Promise<Started> {
       waiting,
       isExempt: files.isExempt,
       hasWatchdog: files.report?.hasWatchdog === true,
+      watchdogProblem: supervision.deviceRoot && files.report?.watchdogProblem,
       error,
     }
   }
   return {
+    gives: { hungAgent: supervision.hungAgent },
     // As `one-node`, so that a stopping agent does not wait for a quorum.
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
-    stop: async () => unsubscribe(),
+    async stop() {
+      unsubscribe()
+      supervision.stop()
+    },
     status: () => ({ fencing: status() }),
     warnings: () => [...warningsOf(status()), ...reportFailure.warnings, ...cleanupFailure.warnings],
     metrics: () => [

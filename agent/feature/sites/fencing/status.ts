@@ -1,6 +1,6 @@
 import type { NodeStatus } from '../../../framework/status.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { guardFailing, podsFenced } from './warnings.ts'
+import { guardFailing, noWatchdog, podsFenced } from './warnings.ts'
 
 /** Pods are given as NAMESPACE/NAME. */
 export interface FencingStatus {
@@ -10,6 +10,8 @@ export interface FencingStatus {
   waiting: string[]
   isExempt: boolean
   hasWatchdog: boolean
+  /** Absent on a node that shares its machine, and therefore uses no watchdog. */
+  watchdogProblem?: string | undefined
   error?: string | undefined
 }
 
@@ -22,16 +24,24 @@ declare module '../../../framework/status.ts' {
 /** The row of `skein status`, if the node has guarded pods. */
 export function statusRows({ fencing }: NodeStatus): string[][] {
   if (fencing === undefined) return []
-  const { guarded, frozen, waiting, isExempt, hasWatchdog, error } = fencing
+  const { guarded, frozen, waiting, isExempt, hasWatchdog, watchdogProblem, error } = fencing
   if (error !== undefined) return [['fencing', 'failed', error]]
   const held = [...new Set([...frozen, ...waiting])].join(', ')
   if (held) return [['fencing', frozen.length > 0 ? 'frozen' : 'waiting', `until the site has a quorum: ${held}`]]
+  const watchdog = hasWatchdog ? 'yes' : `no${watchdogProblem ? ` (${watchdogProblem})` : ''}`
   const exemption = isExempt ? '; exempt as the only voter' : ''
-  return [['fencing', 'ready', `guarded pods: ${guarded.length}; watchdog: ${hasWatchdog ? 'yes' : 'no'}${exemption}`]]
+  return [['fencing', 'ready', `guarded pods: ${guarded.length}; watchdog: ${watchdog}${exemption}`]]
 }
 
-export function warningsOf({ frozen = [], waiting = [], error }: Partial<FencingStatus> = {}): Warning[] {
+export function warningsOf({
+  frozen = [],
+  waiting = [],
+  error,
+  watchdogProblem,
+  isExempt,
+}: Partial<FencingStatus> = {}): Warning[] {
   if (error !== undefined) return [guardFailing(error)]
   if (frozen.length > 0) return [podsFenced(frozen, true)]
-  return waiting.length > 0 ? [podsFenced(waiting, false)] : []
+  if (waiting.length > 0) return [podsFenced(waiting, false)]
+  return watchdogProblem && !isExempt ? [noWatchdog(watchdogProblem)] : []
 }

@@ -28,3 +28,17 @@ export const guardFailing = defineWarning(
   },
   (reason: string) => ({ text: `fencing does not work: ${reason}`, remedy: 'free memory, and space in /run' }),
 )
+
+export const watchdogRemedy =
+  'install the kernel module softdog, or set RuntimeWatchdogSec=0 if systemd holds the hardware watchdog'
+
+export const noWatchdog = defineWarning(
+  {
+    code: 'fencing-no-watchdog',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'No watchdog resets this server if its guard hangs, so a database could then run twice.',
+    remedy: 'Install the kernel module softdog, or set RuntimeWatchdogSec=0 if systemd holds the hardware watchdog.',
+  },
+  (reason: string) => ({ text: `fencing has no watchdog: ${reason}`, remedy: watchdogRemedy }),
+)

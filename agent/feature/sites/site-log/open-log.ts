@@ -39,12 +39,13 @@ export async function openLog(
     arbiter: arbitersOf(node, site, registrations, () => log.status.generation),
     weightOf: (name) =>
       log.records.list<VolumeRecord>(volumeRecordPrefix).filter(({ value }) => value.status.primary === name).length,
+    prepareToShareVote: () => guard.prepareToShareVote(),
     changed,
     disk: fileDisk(node.directory.siteLog),
     transport: {
       listen: (receive) => transport.listen(receive),
       send(to, envelope) {
-        // Before another server can learn that it has a vote, and so the means to take over.
+        // The only vote can also end without preparation, when this server meets a later fork of the log.
         if (guard.isExempt && !isSoleVoter(log.status, node.assignment.nodeName)) guard.setExempt(false)
         transport.send(to, envelope)
       },

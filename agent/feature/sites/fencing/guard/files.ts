@@ -4,7 +4,7 @@ import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
 import type { Order } from '../protocol/confirmation.ts'
-import type { GuardState } from './tick.ts'
+import { type GuardState, mayShareVote } from './tick.ts'
 
 /** What the guard tells the agent, and the guard that replaces it. Add only optional fields. */
 export interface GuardReport extends GuardState {
@@ -14,7 +14,16 @@ export interface GuardReport extends GuardState {
   atMs: number
   /** The freezer files of the pods that it guards. */
   guarded: string[]
+  /** Also true while it is disarmed. */
   hasWatchdog: boolean
+  watchdogProblem?: string | undefined
+}
+
+/** The last agent that the guard has killed. */
+export interface AgentKill {
+  pid: number
+  /** Of its main thread, as the letter that ps prints. */
+  state: string
 }
 
 /** The same for all processes, and it includes the time in which the host was suspended. */
@@ -53,6 +62,27 @@ export class GuardFiles {
     if (isExempt === this.isExempt) return
     if (isExempt) writeFileSync(join(this.directory, 'exempt'), '')
     else rmSync(join(this.directory, 'exempt'))
+  }
+
+  /** Withdraws the exemption, and tells whether the guard has armed its watchdog again. */
+  prepareToShareVote(): boolean {
+    this.setExempt(false)
+    return mayShareVote(this.order, this.report, uptimeMs())
+  }
+
+  get heartbeatPath(): string {
+    return join(this.directory, 'heartbeat.json')
+  }
+
+  writeKill(kill: AgentKill): void {
+    writeAtomicallySync(join(this.directory, 'kill.json'), JSON.stringify(kill), { sync: 'none' })
+  }
+
+  /** Returns each kill once. */
+  takeKill(): AgentKill | undefined {
+    const kill = this.#read<AgentKill>('kill.json')
+    if (kill) rmSync(join(this.directory, 'kill.json'))
+    return kill
   }
 
   /** Undefined unless the guard that wrote the report still runs. */

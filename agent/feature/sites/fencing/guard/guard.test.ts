@@ -6,11 +6,11 @@ import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { freeze, isFrozen } from '../../../../worker/pod-freeze.ts'
 import { hierarchies } from '../../../data/backup/volume/test/test-cgroup.ts'
 import { Prober } from '../../failover/index.ts'
+import { ownsMachine } from '../host-watchdog.ts'
 import { confirm } from '../protocol/confirmation.ts'
 import { GuardedHost, hosts } from '../test/guarded-host.ts'
 import { uninstallAfterPods, uninstallBeforePods } from '../uninstall.ts'
 import { uptimeMs } from './files.ts'
-import { hostWatchdog } from './launcher.ts'
 
 const instruct = ({ server, pod }: GuardedHost, leftMs: number) =>
   server.instruct({ pods: [pod], hosts, confirmedMs: uptimeMs() - freezeAfterMs + leftMs })
@@ -102,6 +102,19 @@ scene('an exempt pod runs without its partner, and a terminated guard freezes it
   expect(readFileSync(host.watchdog, 'latin1')).toEndWith('V')
 })
 
+scene('an exempt guard disarms, and the vote is not shared until it has armed again', async (host) => {
+  const { files, server } = host
+  const isArmed = () => readFileSync(host.watchdog, 'latin1').endsWith('.')
+  server.exempt()
+  await until('the watchdog is disarmed', () => !isArmed() && files.report!.atMs >= files.report!.armedUntilMs!)
+  process.kill(files.guardPid!, 'SIGSTOP')
+  const mayShare = files.prepareToShareVote()
+  process.kill(files.guardPid!, 'SIGCONT')
+  expect(mayShare).toBe(false)
+  await until('the vote may be shared', () => files.prepareToShareVote())
+  expect(isArmed()).toBe(true)
+})
+
 scene(
   'uninstalling kills a frozen pod and ends the guard',
   async (host) => {
@@ -116,5 +129,5 @@ scene(
 )
 
 test("lab nodes and tests never get the machine's watchdog", () => {
-  expect([hostWatchdog('/lab'), hostWatchdog('')]).toEqual([undefined, undefined])
+  expect([ownsMachine('/lab'), ownsMachine('')]).toEqual([false, false])
 })

@@ -11,6 +11,8 @@ import { expiredLease } from '../protocol/lease.ts'
 import type { GuardedPod } from '../protocol/records.ts'
 import { GuardFiles, uptimeMs } from './files.ts'
 import { freezePod, killPod, thawPod } from './freezer.ts'
+import { HeartbeatWatch } from './heartbeat.ts'
+import { lockCode } from './lock-code.ts'
 import { type GuardState, type TickFacts, tick } from './tick.ts'
 import { Watchdog } from './watchdog.ts'
 
@@ -18,10 +20,12 @@ import { Watchdog } from './watchdog.ts'
 const terminationMs = 10_000
 
 /** Returns when no pod is left to guard. An error leaves the watchdog armed. */
-export async function runGuard(directory: string, watchdogPath?: string): Promise<void> {
+export async function runGuard(directory: string, deviceRoot?: string): Promise<void> {
   const files = new GuardFiles(directory)
+  lockCode()
   using _lock = await replaceOtherGuard(files)
-  const [watchdog, probes] = [new Watchdog(watchdogPath), new HostProbes()]
+  const [watchdog, probes] = [new Watchdog(deviceRoot), new HostProbes()]
+  const agent = new HeartbeatWatch(files)
   const identity = { pid: process.pid, executable: statSync('/proc/self/exe').ino }
   let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
   let leaveMs: number | undefined
@@ -30,23 +34,36 @@ export async function runGuard(directory: string, watchdogPath?: string): Promis
   })
   for (; ; await Bun.sleep(guardTickMs)) {
     const atMs = uptimeMs()
-    const { isExempt, order } = files
+    const { isExempt: wasExempt, order } = files
+    // An agent without guarded pods shares the vote without waiting, and may then have written this order.
+    const isExempt = wasExempt && files.isExempt
     const isLeaving = leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses))
     const next = tick(state, { atMs, order, isExempt, isLeaving, replies: probes.collect(), nowMs: uptimeMs() })
     state = next.state
     if (next.probes) probes.ask(order!, atMs)
     else probes.close()
     next.kill.forEach(killPod)
+    // The watchdog is armed before a pod may run, but gets more time only after the freeze.
+    const freezes = state.frozen.length > 0
+    if (!freezes) watchdog.set(next.resetWithinMs)
     next.thaw.forEach(thawPod)
     try {
-      files.writeReport({ ...identity, ...state, atMs, guarded: next.guarded, hasWatchdog: watchdog.isArmed })
+      const watchdogProblem = watchdog.problem
+      files.writeReport({
+        ...identity,
+        ...state,
+        atMs,
+        guarded: next.guarded,
+        hasWatchdog: !watchdogProblem,
+        watchdogProblem,
+      })
     } catch {
       // A full /run must not prevent the freeze. The agent warns of the outdated report.
     }
     state.frozen.forEach(freezePod)
-    // Also before an exit, because a killed guard may have left it armed.
-    watchdog.feed()
-    if (next.exits) return watchdog.disarm()
+    if (freezes) watchdog.set(next.resetWithinMs)
+    if (next.exits) return
+    agent.killIfHung(atMs)
   }
 }
 

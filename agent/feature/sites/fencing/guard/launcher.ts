@@ -1,4 +1,4 @@
-import { readFileSync, readlinkSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
 import { startProgram } from '../../../../../mesh/program/program.ts'
@@ -9,12 +9,12 @@ import { type GuardFiles, uptimeMs } from './files.ts'
 /** Keeps a guard of this release running. */
 export class GuardLauncher {
   readonly #files: GuardFiles
-  readonly #watchdog: string | undefined
+  readonly #deviceRoot: string | undefined
   #child: Subprocess | undefined
 
-  constructor(files: GuardFiles, watchdog: string | undefined) {
+  constructor(files: GuardFiles, deviceRoot: string | undefined) {
     this.#files = files
-    this.#watchdog = watchdog
+    this.#deviceRoot = deviceRoot
   }
 
   get isWorking(): boolean {
@@ -29,7 +29,7 @@ export class GuardLauncher {
     if (isStarting) return
     const script = isCompiled ? [] : [join(import.meta.dir, '../../../../main.ts')]
     // The installed file may have been replaced by another release.
-    const command = [`/proc/${process.pid}/exe`, ...script, directory, ...(this.#watchdog ? [this.#watchdog] : [])]
+    const command = [`/proc/${process.pid}/exe`, ...script, directory, ...(this.#deviceRoot ? [this.#deviceRoot] : [])]
     this.#child = startProgram(command, {
       argv0: 'skein-guard',
       cwd: '/',
@@ -38,18 +38,5 @@ export class GuardLauncher {
       isUrgent: true,
     })
     this.#child.unref()
-  }
-}
-
-/** Only a node that has the machine to itself may reset it. That excludes all nodes of the test lab. */
-export function hostWatchdog(cgroupRoot: string): string | undefined {
-  if (cgroupRoot || !isCompiled) return undefined
-  try {
-    const hasHostNetwork = readlinkSync('/proc/self/ns/net') === readlinkSync('/proc/1/ns/net')
-    const canDisarm = readFileSync('/sys/class/watchdog/watchdog0/nowayout', 'latin1').trim() === '0'
-    return hasHostNetwork && canDisarm ? '/dev/watchdog' : undefined
-  } catch {
-    // There is no device, or the kernel does not say whether it can be disarmed.
-    return undefined
   }
 }

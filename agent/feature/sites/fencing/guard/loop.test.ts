@@ -9,6 +9,7 @@ import type { Order } from '../protocol/confirmation.ts'
 import * as guardFiles from './files.ts'
 import * as freezer from './freezer.ts'
 import { runGuard } from './guard.ts'
+import * as memory from './lock-code.ts'
 import { Watchdog } from './watchdog.ts'
 
 afterEach(() => void mock.restore())
@@ -49,7 +50,12 @@ test.each<[string, Record<number, Step>, string]>([
   ['replies to the known address', { 1: replies(true), 2: order({ ownAddresses: { b: 'current' } }) }, '5 probe'],
   ['replies to a new address', { 1: replies(true), 2: order({ ownAddresses: { b: 'former' } }) }, isolated],
   ['changing hosts', { 1: replies(true), 2: order({ hosts: undefined }) }, '15 freeze'],
-  ['an exemption', { 1: ({ files }) => files.setExempt(true) }, ''],
+  ['an exemption', { 1: ({ files }) => files.setExempt(true) }, '5 disarm'],
+  [
+    'a shared vote',
+    { 1: ({ files }) => files.setExempt(true), 20: ({ files }) => files.prepareToShareVote() },
+    '5 disarm, 20 arm',
+  ],
   ['a final order', { 17: order({ isFinal: true }) }, `${isolated}, 17 kill, 17 thaw`],
   ['no order', { 1: ({ remove }) => remove('order.json') }, '1 disarm'],
   ['SIGTERM', { 1: terminate }, '5 probe, 11 freeze, 11 disarm'],
@@ -64,8 +70,12 @@ test.each<[string, Record<number, Step>, string]>([
   const note = (name: string) => () => void events.push(`${second} ${name}`)
   for (const name of ['freeze', 'thaw', 'kill'] as const)
     spyOn(freezer, `${name}Pod`).mockReturnValue().mockImplementationOnce(note(name))
-  spyOn(Watchdog.prototype, 'disarm').mockImplementation(note('disarm'))
-  const feed = spyOn(Watchdog.prototype, 'feed')
+  spyOn(memory, 'lockCode').mockReturnValue()
+  let isArmed = true
+  const feed = spyOn(Watchdog.prototype, 'set').mockImplementation((resetWithinMs) => {
+    if (isArmed !== (resetWithinMs !== undefined)) note(isArmed ? 'disarm' : 'arm')()
+    isArmed = resetWithinMs !== undefined
+  })
   const kill = spyOn(process, 'kill').mockImplementation(() => lock[Symbol.dispose]() as never)
   const prototype = guardFiles.GuardFiles.prototype
   cleanUp.adopt(Object.getOwnPropertyDescriptor(prototype, 'guardPid')!, (real) =>

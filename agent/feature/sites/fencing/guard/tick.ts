@@ -61,5 +61,6 @@ export function tick(before: GuardState, { atMs, order, isExempt, replies, isLea
 
 /** Whether the only voter may give another server a vote. Withdraw the exemption first, and read the arguments afterwards. */
 export function mayShareVote(order: Order | undefined, reported: GuardState | undefined, nowMs: number): boolean {
-  return !order?.pods.length || nowMs < (reported?.armedUntilMs ?? 0)
+  // A guard reports a freeze before it freezes the pods and arms the watchdog.
+  return !order?.pods.length || (nowMs < (reported?.armedUntilMs ?? 0) && reported?.frozen.length === 0)
 }

@@ -1,42 +1,99 @@
 import { dlopen } from 'bun:ffi'
-import { closeSync, constants, openSync, writeSync } from 'node:fs'
+import { closeSync, constants, existsSync, openSync, writeSync } from 'node:fs'
 import { watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { type WatchdogDevice, watchdogDevices } from './watchdog-devices.ts'
 
 const { symbols: libc } = dlopen('libc.so.6', { ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' } })
 /** WDIOC_SETTIMEOUT of linux/watchdog.h */
 const setTimeoutRequest = 0xc0045706
 
+/** Returns the timeout that the device has chosen, or Infinity if it refuses. */
+function setDeviceTimeout(descriptor: number, seconds: number): number {
+  const value = Int32Array.of(seconds)
+  return libc.ioctl(descriptor, setTimeoutRequest, value) === 0 ? value[0]! : Infinity
+}
+
+/** Some chipsets, such as Intel's, reset only at the second expiry. */
+const timeoutSeconds = ({ isSoftware }: WatchdogDevice, resetWithinMs: number): number =>
+  Math.floor((isSoftware ? watchdogMs : resetWithinMs / 2) / 1000)
+
+const ticksPerSearch = 5
+
+interface Slot {
+  device: WatchdogDevice
+  descriptor?: number
+  seconds?: number
+  /** Undefined until the device has been opened. */
+  isSuitable?: boolean
+  problem?: string
+}
+
 /** Resets the host if the guard hangs or is killed. See the kernel's watchdog-api.rst. */
 export class Watchdog {
-  readonly #path: string | undefined
-  #descriptor: number | undefined
+  readonly #slots = new Map<string, Slot>()
+  #ticks = 0
 
-  constructor(path: string | undefined) {
-    this.#path = path
+  /** @param root see `watchdogDevices`; without it, no device is used */
+  constructor(
+    readonly root: string | undefined,
+    readonly requestTimeout = setDeviceTimeout,
+  ) {}
+
+  /** Undefined if a device works, even if it is disarmed now. */
+  get problem(): string | undefined {
+    const problems = [...this.#slots.values()].map(({ problem }) => problem)
+    return problems.includes(undefined) ? undefined : problems.join(', ') || 'the kernel has no suitable device'
   }
 
-  get isArmed(): boolean {
-    return this.#descriptor !== undefined
-  }
-
-  feed(): void {
-    if (this.#path === undefined) return
-    try {
-      if (this.#descriptor === undefined) {
-        this.#descriptor = openSync(this.#path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)
-        // A device that refuses keeps its own timeout.
-        libc.ioctl(this.#descriptor, setTimeoutRequest, Int32Array.of(watchdogMs / 1000))
+  /** Call it at each tick. Undefined disarms. */
+  set(resetWithinMs: number | undefined): void {
+    if (this.root !== undefined && this.#ticks++ % ticksPerSearch === 0) {
+      for (const [path, { descriptor, isSuitable }] of this.#slots)
+        if (descriptor === undefined && (isSuitable === undefined || !existsSync(path))) this.#slots.delete(path)
+      for (const device of watchdogDevices(this.root))
+        if (!this.#slots.has(device.path)) this.#slots.set(device.path, { device })
+    }
+    for (const slot of this.#slots.values()) {
+      try {
+        // Every device is opened once, because a killed guard may have left it armed.
+        if (slot.isSuitable === undefined) this.#examine(slot)
+        if (slot.isSuitable && resetWithinMs !== undefined) this.#feed(slot, resetWithinMs)
+        else disarm(slot)
+      } catch (error) {
+        const { code, message } = error as NodeJS.ErrnoException
+        slot.problem = code === 'EBUSY' ? `another program holds ${slot.device.path}` : message
+        slot.isSuitable = undefined
       }
-      writeSync(this.#descriptor, '.')
-    } catch {
-      // There is no device, or another program holds it.
     }
   }
 
-  disarm(): void {
-    if (this.#descriptor === undefined) return
-    writeSync(this.#descriptor, 'V')
-    closeSync(this.#descriptor)
-    this.#descriptor = undefined
+  #examine(slot: Slot): void {
+    const { device } = slot
+    const [descriptor, shortest] = [open(slot), timeoutSeconds(device, watchdogMs)]
+    slot.seconds = undefined
+    slot.isSuitable =
+      device.isSoftware || (!device.isAlarmOnly && this.requestTimeout(descriptor, shortest) <= shortest)
+    slot.problem = slot.isSuitable ? undefined : `${device.identity} cannot reset the server in time`
   }
+
+  #feed(slot: Slot, resetWithinMs: number): void {
+    const [descriptor, seconds] = [open(slot), timeoutSeconds(slot.device, resetWithinMs)]
+    if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
+      this.requestTimeout(descriptor, timeoutSeconds(slot.device, watchdogMs))
+    slot.seconds = seconds
+    // After a rollback, the old guard kills this one and feeds only the first device. With "V", the others stop at that kill.
+    writeSync(descriptor, slot.device.isFirst ? '.' : 'V')
+  }
+}
+
+function open(slot: Slot): number {
+  slot.descriptor ??= openSync(slot.device.path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)
+  return slot.descriptor
+}
+
+function disarm(slot: Slot): void {
+  if (slot.descriptor === undefined) return
+  writeSync(slot.descriptor, 'V')
+  closeSync(slot.descriptor)
+  slot.descriptor = slot.seconds = undefined
 }

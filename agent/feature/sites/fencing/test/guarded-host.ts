@@ -11,6 +11,7 @@ import { OnLinkHosts } from '../hosts.ts'
 import { OwnServer } from '../own-server.ts'
 import type { GuardedPod } from '../protocol/records.ts'
 import { uninstallAfterPods } from '../uninstall.ts'
+import { addWatchdog } from './plain-watchdog.ts'
 
 export const hosts = { b: '192.168.7.3' }
 let count = 0
@@ -22,7 +23,7 @@ export class GuardedHost {
   readonly network = new Namespace(`guard${++count}`)
   readonly partner = new Namespace(`partner${count}`)
   readonly journal = join(this.worker, 'journal')
-  readonly watchdog = join(this.worker, 'watchdog')
+  readonly watchdog = addWatchdog(this.worker)
   readonly pod: GuardedPod
   readonly writer: Subprocess
   readonly server: OwnServer
@@ -30,7 +31,7 @@ export class GuardedHost {
 
   constructor(hierarchy: string) {
     connect([this.network, 'eth0', '192.168.7.2/24'], [this.partner, 'eth0', `${hosts.b}/24`])
-    for (const file of [this.journal, this.watchdog]) writeFileSync(file, '')
+    writeFileSync(this.journal, '')
     this.#cgroup = join(hierarchy, `skein-test-${crypto.randomUUID()}`)
     mkdirSync(join(this.#cgroup, 'container'), { recursive: true })
     const script = 'while printf a >>"$0"; do read -t 0.02; [ $? -gt 128 ] || exit; done'
@@ -38,7 +39,7 @@ export class GuardedHost {
     writeFileSync(join(this.#cgroup, 'container', 'cgroup.procs'), String(this.writer.pid))
     const freezer = join(this.#cgroup, hierarchy.endsWith('freezer') ? 'freezer.state' : 'cgroup.freeze')
     this.pod = { uid: 'first', name: 'shop/db-0', freezer, isOrdinal: true, volumes: [] }
-    const { files, watchdog } = this
+    const { files, worker: deviceRoot } = this
     const onLink = new OnLinkHosts()
     this.network.enter(() => onLink.of(hosts))
     const sources = {
@@ -47,7 +48,7 @@ export class GuardedHost {
       hosts: () => hosts,
       ownAddresses: () => onLink.ownAddresses,
     }
-    this.server = new OwnServer({ name: 'a', files, watchdog, ...sources, log: silentLogger })
+    this.server = new OwnServer({ name: 'a', files, deviceRoot, ...sources, log: silentLogger })
     const ensure = this.server.launcher.ensure.bind(this.server.launcher)
     this.server.launcher.ensure = () => this.network.enter(ensure)
   }
