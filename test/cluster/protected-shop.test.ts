@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
 import { containerProcesses } from '../lab/power.ts'
 import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
-import { Shop } from '../lab/sites/shop.ts'
+import { isServing, Shop } from '../lab/sites/shop.ts'
 import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
 import { Till } from '../lab/sites/till.ts'
 
@@ -45,6 +45,24 @@ test('orders are copied to the returned server while the line is cut', async () 
   await shop.cutLine()
   await till.untilCopied()
 }, 300_000)
+
+test('the cut-off shop restarts its database with kubectl, and the merge does not restart it again', async () => {
+  const server = shop.servers[0]!
+  const database = async (at = server) =>
+    (await shop.pods(at)).find((pod) => pod.metadata!.name === 'db-0' && isServing(pod))!.metadata!
+  await shop.untilState(server, 'branch')
+  for (const command of ['delete pod db-0 --wait=false', 'rollout restart statefulset db']) {
+    const { uid } = await database()
+    await shop.kubectl(server, ...command.split(' '))
+    await shop.until('a new pod sells', async () => (await database()).uid !== uid && till.sell(server))
+  }
+  const { uid, labels } = await database()
+  await shop.restoreLine()
+  await shop.until('head office has that pod and its revision', async () => {
+    const revision = await shop.kubectl(shop.office, 'get', 'statefulset/db', '-o=jsonpath={.status.currentRevision}')
+    return revision === labels!['controller-revision-hash'] && (await database(shop.office)).uid === uid
+  })
+}, 600_000)
 
 test('the check after a power cut sees containers while they run, and none afterwards', async () => {
   const running = () => shop.servers.flatMap(containerProcesses)

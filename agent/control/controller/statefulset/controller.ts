@@ -21,6 +21,7 @@ import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '..
 import { revisionFor, surplusRevisions } from '../../object/revision.ts'
 import { labelPredicate } from '../../object/selector.ts'
 import { ordinalOf, revisionNameOf } from './identity.ts'
+import { isSameButForRestart } from './restart.ts'
 import { planStatefulSet, type Step } from './statefulset.ts'
 
 /** On a branch: reads the last known state of main. */
@@ -90,12 +91,17 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const revisions = await syncRevisions(scope, set, history, writer)
   if (!revisions) return 1
   const { currentRevision, updateRevision } = revisions
+  const revisionOf = (pod: Pod) => [updateRevision, ...history].find((one) => nameOf(one) === revisionNameOf(pod))
+  const isUpToDate = (revision?: ControllerRevision) => isSameButForRestart(revision?.data, updateRevision.data)
+  const isRestart = branch && [currentRevision, ...found.owned.map(revisionOf)].every(isUpToDate)
   const revisionOnMain = (name: string) => {
     const pod = scope.podOnMain?.(namespace, name)
-    return pod && history.find((revision) => nameOf(revision) === revisionNameOf(pod))
+    const revision = pod && revisionOf(pod)
+    return isRestart && isUpToDate(revision) ? undefined : revision
   }
   const plan = planStatefulSet({
     revisionOnMain: branch && revisionOnMain,
+    isRestart,
     set,
     pods: found.owned,
     claimOf: (name) => scope.claims.get(keyFor(namespace, name)),

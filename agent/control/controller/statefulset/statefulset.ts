@@ -39,6 +39,8 @@ export interface StatefulSetInput {
   updateRevision: ControllerRevision
   /** Present on a branch, which only replaces pods, each at the revision that it has on main. */
   revisionOnMain?(podName: string): ControllerRevision | undefined
+  /** On a branch: the update only restarts the pods, so it need not wait for main. */
+  isRestart?: boolean
   nowMs: number
 }
 
@@ -83,7 +85,7 @@ class Sync {
   plan(): StatefulSetPlan {
     const { set, pods, nowMs } = this.#in
     if (!isDeleting(set)) {
-      const isDone = this.#fill() && !this.#in.revisionOnMain && this.#shrink()
+      const isDone = this.#fill() && (this.#in.revisionOnMain ? this.#in.isRestart : this.#shrink())
       if (isDone) this.#update()
     }
     const checkAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds ?? 0, nowMs)

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { Client } from '../../../../../api/client/client.ts'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
-import { autonomyLabel, siteLabel } from '../../../../../api/object/site.ts'
+import { autonomyLabel, bindingLabels, siteLabel } from '../../../../../api/object/site.ts'
 import * as kinds from '../../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import { branchGate } from './gate.ts'
@@ -69,6 +69,31 @@ test.each<[string, () => Promise<unknown>]>([
   ["only a Deployment's pods", () => pods().createSubresource('db', 'eviction', named('db'))],
 ])('a refusal gives the reason: %s', async (reason, write) => {
   expect(await failureOf(write())).toMatchObject({ code: 403, message: expect.stringContaining(reason) })
+})
+
+test.each(['shop', 'office'])('only its own site restarts a StatefulSet that is bound to %s', async (site) => {
+  const { client } = memory
+  await client.resource(kinds.namespaces).create({ metadata: { name: site, labels: bindingLabels(site) } })
+  await client.resource(kinds.statefulsets, site).create({ ...named('web'), spec })
+  await client.resource(kinds.pods, site).create({ ...named('web-0', 'StatefulSet'), spec: { containers } })
+  const codeOf = (write: Promise<unknown>) =>
+    write.then(
+      () => 200,
+      ({ code }) => code,
+    )
+  const change = (spec: object) =>
+    codeOf(person.resource(kinds.statefulsets, site).patch('web', { spec }, { type: 'merge' }))
+  const metadata = { annotations: { 'kubectl.kubernetes.io/restartedAt': 'now' } }
+  const expected = site === 'shop' ? 200 : 403
+  expect(await codeOf(person.resource(kinds.pods, site).delete('web-0'))).toBe(expected)
+  expect(await change({ template: { metadata } })).toBe(expected)
+  expect(await change({ template: { metadata }, replicas: 2 })).toBe(403)
+  expect(await change({ template: { metadata, spec: { containers: [{ name: 'main', image: 'web:2' }] } } })).toBe(403)
+  await client.resource(kinds.controllerrevisions, site).create({ ...named('old'), revision: 1, data: { spec } })
+  await client
+    .resource(kinds.statefulsets, site)
+    .patch('web', { status: { currentRevision: 'old' } }, { type: 'merge' }, 'status')
+  expect(await change({ template: { metadata } })).toBe(403)
 })
 
 test('the authentication configuration cannot be written, even if kube-system is autonomous', async () => {

@@ -1,8 +1,16 @@
 import { ApiError } from '../../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
-import { autonomyLabel, isAutonomous, siteOf } from '../../../../../api/object/site.ts'
+import { autonomyLabel, boundSiteOf, isAutonomous, siteOf } from '../../../../../api/object/site.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { namespaces, nodes, pods, replicasets } from '../../../../../api/schema/generated/resources.ts'
+import {
+  controllerrevisions,
+  namespaces,
+  nodes,
+  pods,
+  replicasets,
+} from '../../../../../api/schema/generated/resources.ts'
+import type { ControllerRevision, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import { isSameButForRestart } from '../../../../control/controller/statefulset/restart.ts'
 import {
   authenticationConfigMap,
   changesBackupDestinations,
@@ -15,7 +23,7 @@ const mergeable = new Set(['apps/deployments', '/configmaps', '/secrets'])
 const reasons = new Map([
   ['/services', 'the addresses and ports of Services are allocated for the whole cluster'],
   ['/persistentvolumeclaims', 'volumes are bound for the whole cluster'],
-  ['apps/statefulsets', "a StatefulSet's pod must never run twice"],
+  ['apps/statefulsets', 'a StatefulSet can only be restarted there, and only in a namespace that is bound to the site'],
   ['batch', 'a Job could run on both sides of the cut'],
   ['coordination.k8s.io', 'a Lease could get a holder on each side of the cut'],
   ['rbac.authorization.k8s.io', 'permissions are decided for the whole cluster'],
@@ -58,6 +66,8 @@ function refusalOf(request: AdmissionRequest, siteName: string): string | undefi
   if (changesBackupDestinations(request)) return 'backup destinations are configured for the whole cluster'
   if (resource === '/pods' && (operation === 'DELETE' || subresource === 'eviction'))
     return podRefusal(request, siteName)
+  if (resource === 'apps/statefulsets' && isBound(request, siteName) && isRestart(request))
+    return restartRefusal(request)
   if (!mergeable.has(resource)) {
     const reason = reasons.get(resource) ?? reasons.get(definition.group)
     return reason ?? 'only Deployments, ConfigMaps and Secrets can be changed there'
@@ -68,12 +78,39 @@ function refusalOf(request: AdmissionRequest, siteName: string): string | undefi
   return current?.metadata.deletionTimestamp ? `this ${definition.kind} is being deleted` : undefined
 }
 
-function podRefusal({ namespace, name, view }: AdmissionRequest, siteName: string): string | undefined {
+/** The site log then keeps a StatefulSet's pod from running twice. */
+const isBound = ({ namespace, view }: AdmissionRequest, siteName: string): boolean =>
+  boundSiteOf(view.get(namespaces, '', namespace)?.object) === siteName
+
+function isRestart({ operation, subresource, current, object }: AdmissionRequest): boolean {
+  return (
+    operation === 'UPDATE' &&
+    subresource === '' &&
+    !current?.metadata.deletionTimestamp &&
+    isSameButForRestart(current, object)
+  )
+}
+
+function restartRefusal({ namespace, current, view }: AdmissionRequest): string | undefined {
+  const { currentRevision = '', updateRevision = '' } = (current as StatefulSet).status ?? {}
+  const [from, to] = [currentRevision, updateRevision].map(
+    (name) => (view.get(controllerrevisions, namespace, name)?.object as ControllerRevision | undefined)?.data,
+  )
+  return isSameButForRestart(from, to)
+    ? undefined
+    : 'the rollout of this StatefulSet is unfinished, so only deleting a pod restarts it'
+}
+
+function podRefusal(request: AdmissionRequest, siteName: string): string | undefined {
+  const { namespace, name, view } = request
   const pod = view.get(pods, namespace, name)?.object
   // The request fails with NotFound.
   if (pod === undefined) return undefined
   const replicaSet = view.get(replicasets, namespace, controllerName(pod, 'ReplicaSet') ?? '')?.object
-  if (controllerName(replicaSet, 'Deployment') === undefined) return "only a Deployment's pods can be replaced there"
+  const isReplaced =
+    controllerName(replicaSet, 'Deployment') || (controllerName(pod, 'StatefulSet') && isBound(request, siteName))
+  if (!isReplaced)
+    return "only a Deployment's pods, and a StatefulSet's pods in a bound namespace, can be replaced there"
   const nodeName = pod.spec?.nodeName as string | undefined
   const isHere = !nodeName || siteOf(view.get(nodes, '', nodeName)?.object) === siteName
   return isHere ? undefined : `this pod runs on node ${nodeName} in another site`

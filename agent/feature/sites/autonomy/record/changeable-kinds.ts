@@ -1,9 +1,9 @@
 import { builtInResources } from '../../../../../api/kind/built-in.ts'
 import { resourcePrefix } from '../../../../../api/resource/cache/key.ts'
 import type { ResourceDefinition } from '../../../../../api/resource/definition.ts'
-import { configmaps, deployments, secrets } from '../../../../../api/schema/generated/resources.ts'
+import { configmaps, deployments, secrets, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 
-const prefixes = [configmaps, deployments, secrets].map(resourcePrefix)
+const prefixes = [configmaps, deployments, secrets, statefulsets].map(resourcePrefix)
 /** Only Services use the ranges. */
 const anyRanges = { clusterCidr: '10.43.0.0/16', nodePorts: { from: 30000, to: 32767 } }
 let definitions: ResourceDefinition[] | undefined

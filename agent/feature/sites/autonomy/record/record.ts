@@ -11,7 +11,7 @@ interface RecordHead {
   namespaceUid: string
 }
 
-/** A client created or changed a Deployment, ConfigMap or Secret. */
+/** A client created or changed a Deployment, ConfigMap or Secret, or restarted a StatefulSet. */
 export interface ChangeRecord extends RecordHead {
   type: 'change'
   before?: ApiObject
@@ -57,13 +57,16 @@ export type BranchRecord = ChangeRecord | PodRecord
 const version = 1
 
 export function encodeRecord(record: BranchRecord): Uint8Array {
-  return Buffer.from(JSON.stringify({ version, ...record }))
+  // Release 0.4.0 cannot merge a StatefulSet, and would never leave the branch. It ignores a record of an unknown type that has a key.
+  const isRestart = record.type === 'change' && record.after.kind === 'StatefulSet'
+  return Buffer.from(JSON.stringify({ version, ...record, ...(isRestart && { type: 'restart', key: record.subject }) }))
 }
 
 /** Throws for a record of a later release, because skipping it would lose an acknowledged write. */
 export function decodeRecord(data: Uint8Array): BranchRecord {
   const record = parseExactJson(new TextDecoder().decode(data)) as BranchRecord & { version: number }
-  if (record.version === version) return record
+  if (record.version === version)
+    return (record.type as string) === 'restart' ? { ...(record as ChangeRecord), type: 'change' } : record
   throw new Error(
     `a journal has a record of version ${record.version}, which this release cannot read: upgrade this node`,
   )

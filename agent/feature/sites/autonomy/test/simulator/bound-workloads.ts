@@ -3,6 +3,7 @@ import { boundSiteLabel, siteLabel } from '../../../../../../api/object/site.ts'
 import { cronjobs, jobs, namespaces, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
 import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
 import { MemorySiteLogs } from '../../../../../framework/test/memory-site-logs.ts'
+import { personClient } from '../../merge/test/person.ts'
 import { cut, judgedCutOff, opened, restartAgent } from './faults.ts'
 import { appOf, deploymentOf, namespace, onMain } from './objects.ts'
 import type { Site, World } from './world.ts'
@@ -20,7 +21,11 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
   const untilDatabase = () =>
     world.eventually('the database runs', 200_000, () => (containers.running('db')[0] ? undefined : 'no pod'))
   await untilDatabase()
-  const allowStops = containers.forbid('no pod stops', ({ type }) => type !== 'started')
+  let restarted: string | undefined
+  const allowStops = containers.forbid(
+    'no pod stops',
+    ({ type, pod }) => type !== 'started' && uidOf(pod) !== restarted,
+  )
   containers.limit('one pod for an ordinal', 'db', 1)
   const ticks: number[] = []
   containers.forbid('a tick runs once', ({ type, pod }) => {
@@ -46,6 +51,16 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
   cut(world, shop)
   await opened(world, shop)
   await judgedCutOff(world, shop)
+  for (const time of ['first', 'second']) {
+    restarted = uidOf(containers.running('db')[0]!)
+    const person = personClient(shop.hosts[0]!.agent!.branchApi!, { name: 'admin', groups: ['system:masters'] })
+    const spec = { template: { metadata: { annotations: { 'kubectl.kubernetes.io/restartedAt': time } } } }
+    if (random.chance(0.5)) await person.resource(pods, namespace).delete('db-0')
+    else await person.resource(statefulsets, namespace).patch('db', { spec }, { type: 'merge' })
+    await world.eventually('the database restarts', 90_000, () =>
+      containers.running('db').some((pod) => uidOf(pod) !== restarted) ? undefined : 'not yet',
+    )
+  }
   const dead = shop.hosts[1] && shop.hosts.find((host) => containers.running('db', [host])[0])
   const fence = (value: object | null) => {
     const key = `fences/${dead!.name}`
