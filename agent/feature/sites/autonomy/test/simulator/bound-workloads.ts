@@ -51,11 +51,11 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
   cut(world, shop)
   await opened(world, shop)
   await judgedCutOff(world, shop)
-  for (const time of ['first', 'second']) {
+  for (const time of ['first', 'second', 'third']) {
     restarted = uidOf(containers.running('db')[0]!)
     const person = personClient(shop.hosts[0]!.agent!.branchApi!, { name: 'admin', groups: ['system:masters'] })
     const spec = { template: { metadata: { annotations: { 'kubectl.kubernetes.io/restartedAt': time } } } }
-    if (random.chance(0.5)) await person.resource(pods, namespace).delete('db-0')
+    if (time !== 'second' && random.chance(0.5)) await person.resource(pods, namespace).delete('db-0')
     else await person.resource(statefulsets, namespace).patch('db', { spec }, { type: 'merge' })
     await world.eventually('the database restarts', 90_000, () =>
       containers.running('db').some((pod) => uidOf(pod) !== restarted) ? undefined : 'not yet',
