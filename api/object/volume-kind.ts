@@ -70,6 +70,19 @@ export interface UserSnapshot {
   orphaned?: boolean
 }
 
+/** The writes that an automatic failover may have lost. */
+export interface LostWrites {
+  /** The epoch that the failover began. */
+  epoch: number
+  /** The former primary. */
+  from: string
+  /** The writes were made between these two times. */
+  since: string
+  until: string
+  /** How many seconds of writes at most. Absent if unknown. */
+  seconds?: number
+}
+
 export interface VolumeState {
   /** Increased with every change of the primary, and when a handover is cancelled. Begins at 1. */
   epoch: number
@@ -95,6 +108,8 @@ export interface VolumeState {
   promotion?: { from: string; forced?: boolean; podsDeleted?: boolean; accepted?: boolean }
   /** The messages of failovers on a site's branch, whose events are not merged. Main records them as events, and removes them. */
   unreportedFailovers?: string[]
+  /** Each entry is a warning, and is removed when that is acknowledged. */
+  lostWrites?: LostWrites[]
   /** The last epoch whose primary was chosen by a person or a failover, whatever data the other holders have. */
   confirmedEpoch?: number
   /** The least epoch of the next promotion. A site's log that was given up may have used the epochs below it. */

@@ -13,7 +13,7 @@ function database(): object[] {
   const pod = deployment.spec!.template.spec!
   pod.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
   pod.containers[0]!.volumeMounts = [{ name: 'data', mountPath: '/data' }]
-  const parameters = { every: '5s', failover: 'auto', maxLoss: '15s' }
+  const parameters = { every: '5s', failover: 'auto', maxLoss: '20s' }
   const spec = {
     storageClassName: 'auto',
     accessModes: ['ReadWriteOnce'],
@@ -92,6 +92,19 @@ test.each(['during', 'at the start of'])(
       expect((await volumeOnMain()).status).toMatchObject({ primary: second.name, epoch: 2, copies: [first.name] })
       expect(containersOf(await podOn(second))).toEqual(containers)
       expect(await run(second, 'cat /data/orders')).toContain('order\nlater')
+
+      const skein = (...args: string[]) => shop.office.skein([...args, '--data-dir', shop.office.dataDirectory])
+      const health = async () => (await skein('health')).stdout
+      await shop.until('the loss is an incident', async () =>
+        /retail\/data may have lost \d+s of writes between/.test(await health()),
+      )
+      console.log(await health())
+      await skein(
+        .../skein (status --acknowledge \S+ --subject \S+@\d+)/
+          .exec((await health()).replace(/\s+/g, ' '))![1]!
+          .split(' '),
+      )
+      await shop.until('the incident is closed', async () => !(await volumeOnMain()).status.lostWrites)
     } catch (error) {
       const events = shop.servers.map((server) => shop.kubectl(server, 'get', 'events').catch(() => ''))
       console.error(await shop.describe(), ...(await Promise.all(events)))

@@ -40,5 +40,10 @@ export const fencedAfterMs = 30_000
 /** The part of that wait for which probes must show the silence. It is known only up to the last round. */
 export const provenSilenceMs = fencedAfterMs - slowRoundMs - roundMs
 
+/** After an ordinary power cut, a copy seems to lack its interval and at most this: a slow transfer, and the link's timeout. */
+export const copySlackMs = 30_000
+/** A copy that lacks more is promoted only when the primary has been off for this long. */
+export const rebootWaitMs = 300_000
+
 /** What `skein site check` allows for the neighbours' report, the verdict and the start of a container. */
 export const reactionMs = 20_000

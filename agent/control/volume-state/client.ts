@@ -9,13 +9,21 @@ import {
   siteOwnerOf,
   type VolumeRecord,
 } from '../../../api/object/volume-kind.ts'
-import { type SiteLogClient, type SiteLogs, StoreError } from '../../framework/state/site-logs.ts'
+import { type RecordChange, type SiteLogClient, type SiteLogs, StoreError } from '../../framework/state/site-logs.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
 import { isEquivalent } from '../object/equal.ts'
 import { type Fence, fencePrefix } from '../object/fencing.ts'
 import { nameOf } from '../object/meta.ts'
 import { withOwnRecord } from './copies.ts'
-import { needsFence, proposalFor, recordKeyOf, type StoredRecord, withOwner, withRecord } from './ownership.ts'
+import {
+  isSameLog,
+  needsFence,
+  proposalFor,
+  recordKeyOf,
+  type StoredRecord,
+  withOwner,
+  withRecord,
+} from './ownership.ts'
 
 type Volumes = ResourceClient<ReplicatedVolume>
 
@@ -81,22 +89,48 @@ async function update(
   const owner = siteOwnerOf(volume)
   if (!owner) return stored.update(volume, options)
   const log = logOf(logs, owner)
-  const record = log && (await readRecord(log, volume).catch(failure(volume)))
-  if (!log || !record) throw conflict(volume)
-  const before = record.value.status
-  const fences = needsFence(volume, before) ? await log.list<Fence>(fencePrefix).catch(failure(volume)) : []
-  const changes = proposalFor(volume, record, fences)
-  if (changes === 'changed') throw conflict(volume)
-  if (changes === 'not-fenced') throw conflict(volume, `${before.primary} is not fenced, and may still be writing`)
+  if (!log) throw conflict(volume)
+  const { record, changes } = await propose(log, volume)
   let object = await stored.get(nameOf(volume), locally)
   // The spec goes first, because a holder that sees the state of a refill needs its source.
   if (!isEquivalent(object.spec, volume.spec)) {
     if (object.metadata?.resourceVersion !== volume.metadata?.resourceVersion) throw conflict(volume)
     object = await stored.update({ ...object, spec: volume.spec }, options)
   }
-  const writes = !options?.dryRun && !Bun.deepEquals(before, volume.status)
+  const writes = !options?.dryRun && !Bun.deepEquals(record.value.status, volume.status)
   const version = writes ? await log.commit(changes).catch(failure(volume)) : record.version
   return withOwner(object, { ...owner, version }, volume.status)
+}
+
+/**
+ * Stores the status of all these Volumes or of none, if one site's log owns them all. The cluster's store has no such commit, so
+ * other Volumes are stored one by one with `updateOne`.
+ */
+export async function updateTogether(
+  logs: SiteLogs | undefined,
+  volumes: readonly ReplicatedVolume[],
+  updateOne: (volume: ReplicatedVolume) => Promise<unknown>,
+): Promise<void> {
+  const owners = volumes.map(siteOwnerOf)
+  const log = logOf(logs, owners[0])
+  if (log && volumes.length > 1 && owners.every((owner) => isSameLog(owner, owners[0]))) {
+    const proposals = await Promise.all(volumes.map((volume) => propose(log, volume)))
+    await log.commit(proposals.flatMap(({ changes }) => changes)).catch(failure(volumes[0]!))
+  } else for (const volume of volumes) await updateOne(volume)
+}
+
+async function propose(
+  log: SiteLogClient,
+  volume: ReplicatedVolume,
+): Promise<{ record: StoredRecord; changes: RecordChange[] }> {
+  const record = await readRecord(log, volume).catch(failure(volume))
+  if (!record) throw conflict(volume)
+  const before = record.value.status
+  const fences = needsFence(volume, before) ? await log.list<Fence>(fencePrefix).catch(failure(volume)) : []
+  const changes = proposalFor(volume, record, fences)
+  if (changes === 'changed') throw conflict(volume)
+  if (changes === 'not-fenced') throw conflict(volume, `${before.primary} is not fenced, and may still be writing`)
+  return { record, changes }
 }
 
 /** Undefined once that log has been given up. */

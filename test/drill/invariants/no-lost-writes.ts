@@ -37,7 +37,7 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }
       return `${loss}, which the manual promises to keep`
     const isReported = reports.some(
       (text) =>
-        /^skein volumes (promote|restore)|volume-diverged|volume-restored|^FailedOver/.test(text) ||
+        /^skein volumes (promote|restore)|volume-diverged|volume-writes-lost|volume-restored|^FailedOver/.test(text) ||
         text.includes(`${pvc} restored from`),
     )
     const isUndetectable = round.isRolledBack && missing[0]!.acknowledgedMs > ledger.backedUpMs

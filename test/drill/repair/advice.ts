@@ -30,6 +30,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/skein volumes purge \S+ --orphan --node [\w-]+/, (advice) => isServing(advice.world) && asWritten(advice)],
   [/skein volumes backup\b/, ({ world }) => backUp(world)],
   [/kubectl annotate pv \S+ \S+-$/, asWritten],
+  [/skein status --acknowledge volume-writes-lost --subject \S+/, asWritten],
   [/skein keys admit [a-z][\w-]+/, asWritten],
   [/skein keys rotate|skein keys retire|skein snapshot take|skein upgrade resume/, asWritten],
   [/skein lock enable/, ({ world, machine }) => world.admin.run(encryptCommand(world, machine), machine)],

@@ -6,7 +6,7 @@ import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.t
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { settingsNamespace as namespace } from '../../../framework/settings.ts'
 import { type Acknowledgement, warningKey } from '../../../framework/warning.ts'
-import { acknowledgementsName as name, parseAcknowledgement } from './acknowledgement.ts'
+import { acknowledgementsIn, acknowledgementsName as name } from './acknowledgement.ts'
 import { digestOf } from './model/digest.ts'
 
 /** For this node's watch to deliver its own write. */
@@ -23,7 +23,7 @@ export class AcknowledgementStore {
     this.#client = client
     this.#informer = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
     const read = (object?: ConfigMap) => {
-      this.#byDataKey = new Map(Object.entries(object?.data ?? {}).flatMap(validEntry))
+      this.#byDataKey = acknowledgementsIn(object?.data)
       for (const check of this.#waiting) check()
       changed()
     }
@@ -79,14 +79,5 @@ export class AcknowledgementStore {
       clearTimeout(timer)
       this.#waiting.delete(check)
     })
-  }
-}
-
-function validEntry([key, value]: [string, string]): [string, Acknowledgement][] {
-  try {
-    return [[key, parseAcknowledgement(value)]]
-  } catch {
-    // Only a node of an older release accepts an invalid entry. It acknowledges nothing.
-    return []
   }
 }

@@ -33,6 +33,19 @@ export function parseAcknowledgement(value: string): Acknowledgement {
   return parsed
 }
 
+/** By the keys of the ConfigMap's data. */
+export const acknowledgementsIn = (data: Record<string, string> = {}): Map<string, Acknowledgement> =>
+  new Map(Object.entries(data).flatMap(validEntry))
+
+function validEntry([key, value]: [string, string]): [string, Acknowledgement][] {
+  try {
+    return [[key, parseAcknowledgement(value)]]
+  } catch {
+    // Only a node of an older release accepts an invalid entry. It acknowledges nothing.
+    return []
+  }
+}
+
 /** Longer than a restarted agent takes to find its warnings again. */
 export const clearedMs = 2 * 60_000
 

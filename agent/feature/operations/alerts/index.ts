@@ -1,2 +1,2 @@
-export type { WarningSelector } from './acknowledgement.ts'
+export { acknowledgementsIn, acknowledgementsName, type WarningSelector } from './acknowledgement.ts'
 export { acknowledgeCall, unacknowledgeCall } from './rpc.ts'

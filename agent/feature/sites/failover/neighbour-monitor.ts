@@ -1,6 +1,6 @@
 import { uptime } from 'node:os'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { roundMs } from '../../../control/object/failover-timing.ts'
+import { bootMs, roundMs } from '../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { NeighbourWatch, Silence } from './neighbour-watch.ts'
@@ -61,6 +61,15 @@ export class NeighbourMonitor {
 
   hasOutlived(name: string, contactMs: number): boolean {
     return this.#watch.hasOutlived(name, contactMs, performance.now())
+  }
+
+  /** For how much longer the neighbours may still be booting after a common power cut. */
+  get bootWaitMs(): number {
+    return this.#waitsAfterBoot ? Math.max(0, Math.round(bootMs - uptime() * 1000)) : 0
+  }
+
+  quietMs(name: string): number | undefined {
+    return this.#watch.quietMs(name, performance.now())
   }
 
   silenceOf(name: string): Silence | undefined {

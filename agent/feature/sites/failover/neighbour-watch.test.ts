@@ -47,3 +47,13 @@ test.each([
 ])('the router as a tie-breaker: %s', (_, script, hasOutlived) => {
   expect(watched(script).hasOutlived('b', -4000, script.length * 1000)).toBe(hasOutlived)
 })
+
+test.each<[string, string, number | undefined]>([
+  ['a hung agent', 'wrr', 0],
+  ['a hung agent, then a power cut', 'rrrww-w', 4000],
+  ["this node's cable is out", 'ww--------', undefined],
+  ['that cable is back', 'ww--------ww', 2000],
+  ['a pause after the report', 'wwwwwwwzzzzzzzzw', 16_000],
+])('for how long a host has been quiet: %s', (_, script, quietMs) => {
+  expect<unknown>(watched(script).quietMs('b', script.length * 1000)).toBe(quietMs)
+})

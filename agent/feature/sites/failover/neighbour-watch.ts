@@ -39,6 +39,8 @@ export class NeighbourWatch {
   #suspicions = new Map<string, Suspicion>()
   /** For each probed neighbour, the latest period in which a witness responded without a gap. */
   readonly #witnessed = new Map<string, { fromMs: number; toMs: number }>()
+  /** For each probed neighbour, the first round since which only witnesses have responded. */
+  readonly #quietSince = new Map<string, number | 'responds'>()
 
   /** @param role of the watched neighbours */
   constructor(readonly role: Role = 'peer') {}
@@ -50,12 +52,19 @@ export class NeighbourWatch {
    */
   round(results: readonly ProbeResult[], nowMs: number, uptimeMs: number): number | undefined {
     this.#roundMs = nowMs
+    const { silent } = this
     const before = this.#suspicions
     this.#suspicions = new Map()
     for (const { name, hasResponded, hasWitness } of results) {
       const period = this.#witnessed.get(name)
       const fromMs = period && nowMs - period.toMs <= maxUnwitnessedMs ? period.fromMs : nowMs
       if (hasWitness) this.#witnessed.set(name, { fromMs, toMs: nowMs })
+      if (hasResponded) this.#quietSince.set(name, 'responds')
+      else if (!silent.includes(name)) {
+        // While this node's own cable was out, the neighbour may have been running.
+        if (fromMs === nowMs) this.#quietSince.delete(name)
+        if (hasWitness && typeof this.#quietSince.get(name) !== 'number') this.#quietSince.set(name, nowMs)
+      }
       if (hasResponded || uptimeMs < bootMs) continue
       const suspicion = before.get(name) ?? { rounds: 0, countedMs: nowMs, roundsWithoutWitness: 0 }
       this.#suspicions.set(name, suspicion)
@@ -75,6 +84,14 @@ export class NeighbourWatch {
   linked(name: string): void {
     this.#suspicions.delete(name)
     this.#witnessed.delete(name)
+    this.#quietSince.delete(name)
+  }
+
+  /** For how long the neighbour's host has been seen not to respond. 0 while it responds, and undefined if this node cannot tell. */
+  quietMs(name: string, nowMs: number): number | undefined {
+    const since = this.#quietSince.get(name)
+    if (since === undefined) return undefined
+    return since === 'responds' ? 0 : Math.round(nowMs - since)
   }
 
   /** Whether the neighbour is silent, and this node's own cable has worked ever since their last contact. */

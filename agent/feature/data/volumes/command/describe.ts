@@ -50,7 +50,7 @@ export function descriptionText(volume: VolumeSummary): string {
       (volume.places ?? []).map(placeRow),
     ),
     version
-      ? `To read a version:   skein volumes clone ${version} --to NEW-PVC\nTo delete a version: skein volumes purge ${version}`
+      ? `To read a version:   skein volumes clone ${version} --to NEW-PVC --node ${diverged[0]!.node}\nTo delete a version: skein volumes purge ${version}`
       : '',
     volume.problems.map((line) => `! ${line}`).join('\n'),
   ])

@@ -1,12 +1,19 @@
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { ControlContext, Runnable } from '../../../../control/controller-runtime/context.ts'
-import { Controller, type ControllerDefinition, reads } from '../../../../control/controller-runtime/controller.ts'
+import {
+  Controller,
+  type ControllerDefinition,
+  reads,
+  type Watch,
+} from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
 import { siteVolumeContext } from '../../../../control/volume-state/client.ts'
+import { acknowledgementWatch, forgetAcknowledgedLosses } from './acknowledged-losses.ts'
 import { expand } from './expansion.ts'
 import { reconcileFailover } from './failover.ts'
+import { groupWatches } from './failover-group.ts'
 import { reconcilePlacement } from './placement.ts'
 import { provisioner } from './provisioner.ts'
 import { reclaim } from './reclaim.ts'
@@ -19,10 +26,10 @@ type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Prom
 export function createControllers(shared: ControlContext, services: VolumeServices): Runnable {
   const context = siteVolumeContext(shared)
   const view = new VolumeView(context, services.holderReports)
-  const perVolume = (name: string, concurrency: number, step: Step): ControllerDefinition => ({
+  const perVolume = (name: string, concurrency: number, step: Step, more: Watch[] = []): ControllerDefinition => ({
     name,
     concurrency,
-    watches: [...view.watches(), reads(namespaces)],
+    watches: [...view.watches(), reads(namespaces), ...more],
     async reconcile(key, writer) {
       const volume = view.volumes.get(key)
       return volume && view.canDecide(volume) ? step(view, volume, writer) : undefined
@@ -31,13 +38,14 @@ export function createControllers(shared: ControlContext, services: VolumeServic
   const controllers = [
     // One at a time, because two mirrors must not get the same slot.
     perVolume('volume-placement', 1, reconcilePlacement),
-    perVolume(volumeFailoverController, 16, reconcileFailover),
+    perVolume(volumeFailoverController, 16, reconcileFailover, groupWatches(view)),
     ...(context.branch
       ? []
       : [
           provisioner(view, services),
           perVolume('volume-expansion', 1, expand),
           perVolume('volume-reclaim', 4, reclaim),
+          perVolume('volume-loss', 1, forgetAcknowledgedLosses, [acknowledgementWatch(view)]),
         ]),
   ].map((definition) => new Controller(context, definition))
   return {

@@ -1,4 +1,4 @@
-import { replicatedVolumes, type UserSnapshot } from '../../../../../api/object/volume-kind.ts'
+import { type LostWrites, replicatedVolumes, type UserSnapshot } from '../../../../../api/object/volume-kind.ts'
 import type {
   CustomResourceDefinition,
   JSONSchemaProps,
@@ -69,6 +69,15 @@ const status = object(
       { forced: typed.flag, podsDeleted: typed.flag, accepted: typed.flag },
     ),
     unreportedFailovers: typed.listOf(typed.text),
+    lostWrites: typed.listOf(
+      typed.fieldsOf<LostWrites>({
+        epoch: typed.integer,
+        from: typed.text,
+        since: typed.text,
+        until: typed.text,
+        seconds: { type: 'number' },
+      }),
+    ),
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
     behindSince: typed.mapOf(typed.text),
@@ -89,7 +98,7 @@ const status = object(
   },
 )
 
-export const revision = 4
+export const revision = 5
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

@@ -19,6 +19,8 @@ test.each([
   await scene.pass(virtualSeconds)
   expect(await scene.podNode()).toBe('node-1')
   expect(await scene.events()).toContain('FailedOver: node-1 took over from node-0')
+  expect(await scene.events()).not.toContain('FailoverBlocked')
+  expect((await scene.volume()).status.lostWrites?.length ?? 0).toBe(Number(mode === 'copied'))
 })
 
 test('a copy beyond maxLoss is promoted only by the out-of-service taint', async () => {

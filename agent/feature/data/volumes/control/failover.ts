@@ -3,25 +3,21 @@
 import { verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { replicatedVolumes, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
-import {
-  nodes as nodesRef,
-  persistentvolumeclaims,
-  persistentvolumes,
-  pods,
-} from '../../../../../api/schema/generated/resources.ts'
+import { nodes as nodesRef, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { creationTimeMs, verdictTimeMs } from '../../../../control/object/failed-over.ts'
-import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
+import { fencedAfterMs, reactionMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
-import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
-import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { awaitsFence, failOver, failoverDueInMs } from '../decision/failover.ts'
+import { updateTogether } from '../../../../control/volume-state/client.ts'
+import { awaitsFence, failOver, failoverDueInMs, type Member } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
+import type { Wait } from '../decision/loss.ts'
 import { describeLoss } from '../decision/promote.ts'
+import { groupOf, isInService, mayRunOn, obstaclesFor, type PodSet } from './failover-group.ts'
 import { askNodes, isPrimaryFenced } from './node-view.ts'
-import { claimKeysOf, type VolumeView, writeState } from './volume-view.ts'
+import { type VolumeView, writeState } from './volume-view.ts'
 
 /** For each volume. Beyond it, main reports only the latest failovers of a cut. */
 const maxUnreportedFailovers = 8
@@ -45,7 +41,7 @@ export async function reconcileFailover(
   writer: Writer,
 ): Promise<number | undefined> {
   const { status } = volume
-  if (!status.populated || status.trashedAt || !view.persistentVolumeOf(volume)) return undefined
+  if (!isInService(view, volume)) return undefined
   const nodes = view.nodes()
   const leftBehind = view.podsOf(volume).filter((pod) => isLeftBehind(pod, status) || isStranded(view, volume, pod))
   if (leftBehind.length > 0 && siteOwnerOf(volume)) {
@@ -68,26 +64,31 @@ export async function reconcileFailover(
     await writeState(writer, volume, reported)
     return undefined
   }
-  return nodes.get(status.primary)?.health === 'ready' ? undefined : failOverSet(view, volume, writer)
+  return nodes.get(status.primary)?.health === 'ready' ? undefined : failOverGroup(view, volume, writer)
 }
 
-async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: Writer): Promise<number | undefined> {
+async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer: Writer): Promise<number | undefined> {
   const from = volume.status.primary
-  const all = view.setOf(volume).filter((one) => one.status.populated && view.persistentVolumeOf(one))
-  const set = all.filter(({ status }) => status.primary === from)
-  const users = set.flatMap((member) => view.podsOf(member))
+  const group = groupOf(view, volume)
+  const set = group.flatMap(({ volumes }) => volumes)
   const nodes = view.nodes()
   const primary = nodes.get(from)
-  // The first volume acts for its set. Without a pod there is no reason yet to give up the primary's last writes.
-  if (nameOf(set[0]!) !== nameOf(volume) || (users.length === 0 && primary?.health !== 'out-of-service'))
+  // The first volume acts for its group. Without a pod there is no reason yet to give up the primary's last writes.
+  if (nameOf(set[0]!) !== nameOf(volume) || (group[0]!.users.length === 0 && primary?.health !== 'out-of-service'))
     return undefined
   const block = (why: string): void => {
     const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see skein volumes promote`
     for (const member of set) view.event(writer, member, 'Warning', 'FailoverBlocked', message)
   }
   const dueInMs = primary && failoverDueInMs(set, primary)
-  if (primary?.health === 'away') block('no neighbour confirms that it is off')
-  else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
+  if (primary?.health === 'away') {
+    // Every failover passes through this state. A branch shows it by a verdict, and leaves the Ready condition as it was.
+    const verdictAgeMs =
+      view.context.clock.nowMs() - (verdictTimeMs(view.context.informers.of(nodesRef).get(from)!) ?? 0)
+    const leftMs = reactionMs - Math.min(primary.forMs, Math.abs(verdictAgeMs))
+    if (leftMs > 0) return leftMs
+    block('no neighbour confirms that it is off (a neighbour that has just booted needs two minutes for that)')
+  } else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
   if (!primary || dueInMs !== 0) return dueInMs
   const guarded = set.find(awaitsFence)
   if (guarded && primary.health === 'dead') {
@@ -97,49 +98,70 @@ async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: W
     else if (!isFenced && overdueMs > fencedAfterMs) block('its site has not fenced it')
     if (!isFenced) return view.context.branch ? 1000 : Math.min(60_000, Math.max(1000, overdueMs / 4))
   }
+  const outcome = await promoteGroup(view, group, writer)
+  if (typeof outcome !== 'string') return outcome
+  block(outcome)
+  // The requests may cross sites, so they become rarer as the outage goes on.
+  return Math.max(2000, (primary.deadForMs ?? primary.forMs) / 4)
+}
 
-  const candidates = namedNodes(volume.status).filter(
-    (name) =>
-      nodes.get(name)?.health === 'ready' &&
-      set.every(({ spec, status }) => spec.mode === 'copied' || isCurrentPeer(status, name)) &&
-      (primary.health === 'out-of-service' || users.every((pod) => mayRunOn(view, pod, name))),
-  )
-  if (candidates.length === 0) return void block('no ready node both has a usable copy and may run the pod')
-  const members = await Promise.all(
-    set.map(async (one) => ({ ...one, reports: await askNodes(view.holders, candidates, one) })),
-  )
-  const begun = all.find(({ status }) => status.promotion?.from === from)?.status.primary
-  // The nodes are read again, because the primary may have returned meanwhile.
-  const result = failOver(members, view.nodes(), view.context.clock.nowMs(), begun)
-  if (!result) return undefined
-  if ('refusal' in result) {
-    block(result.refusal)
-    // The requests may cross sites, so they become rarer as the outage goes on.
-    return Math.max(2000, primary.forMs / 4)
+/** Returns why nothing was promoted, or for how long the primary is still awaited. */
+async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): Promise<string | number | undefined> {
+  const { branch, clock, log, siteLogs } = view.context
+  const from = group[0]!.volumes[0]!.status.primary
+  const asked = await Promise.all(group.map((set) => askCandidates(view, set)))
+  const changes: { next: ReplicatedVolume; message: string }[] = []
+  const waits: Wait[] = []
+  for (const [index, { volumes, users, begun }] of group.entries()) {
+    const about = group.length > 1 ? `the namespace's volumes wait for the PVC ${volumes[0]!.spec.claim.name}: ` : ''
+    const members = asked[index]
+    if (!members) return `${about}no ready node both has a usable copy and may run the pod`
+    // The nodes are read again, because the primary may have returned meanwhile.
+    const result = failOver(members, view.nodes(), clock.nowMs(), { to: begun, obstacleOn: obstaclesFor(view, users) })
+    if (!result) return undefined
+    if ('refusal' in result) return about + result.refusal
+    waits.push(...result.waits)
+    for (const [at, { state, loss }] of result.promoted.entries()) {
+      const message = `${result.to} took over from ${from}: ${describeLoss(loss)}`
+      changes.push({
+        next: { ...volumes[at]!, status: branch ? withUnreported(state, message, clock.nowMs()) : state },
+        message,
+      })
+    }
   }
-  for (const [index, { state, loss }] of result.promoted.entries()) {
-    const { branch, clock, log } = view.context
-    const message = `${result.to} took over from ${from}: ${describeLoss(loss)}`
-    await writeState(writer, set[index]!, branch ? withUnreported(state, message, clock.nowMs()) : state)
-    view.event(writer, set[index]!, 'Warning', 'FailedOver', message)
-    log.warn('a volume has failed over', { volume: nameOf(set[index]!), outcome: message })
+  const [wait] = waits.sort((one, other) => other.ms - one.ms)
+  if (wait) {
+    const message = `The failover waits up to ${rebootWaitMs / 60_000} minutes for ${from} to return, because ${wait.reason}. To accept the loss now, run skein volumes promote`
+    for (const { next } of changes) view.event(writer, next, 'Warning', 'FailoverDelayed', message)
+    // A takeover or a pulled image ends a wait early.
+    return Math.min(wait.ms, 30_000)
+  }
+  await updateTogether(
+    siteLogs,
+    changes.map(({ next }) => next),
+    (next) => writer.update(replicatedVolumes, next),
+  )
+  for (const { next, message } of changes) {
+    view.event(writer, next, 'Warning', 'FailedOver', message)
+    log.warn('a volume has failed over', { volume: nameOf(next), outcome: message })
   }
   return undefined
+}
+
+/** Undefined if no node could take the set. */
+async function askCandidates(view: VolumeView, { volumes, users }: PodSet): Promise<Member[] | undefined> {
+  const [nodes, first] = [view.nodes(), volumes[0]!.status]
+  const candidates = namedNodes(first).filter(
+    (name) =>
+      nodes.get(name)?.health === 'ready' &&
+      volumes.every(({ spec, status }) => spec.mode === 'copied' || isCurrentPeer(status, name)) &&
+      (nodes.get(first.primary)?.health === 'out-of-service' || users.every((pod) => mayRunOn(view, pod, name))),
+  )
+  if (candidates.length === 0) return undefined
+  return Promise.all(volumes.map(async (one) => ({ ...one, reports: await askNodes(view.holders, candidates, one) })))
 }
 
 function withUnreported(state: VolumeState, message: string, nowMs: number): VolumeState {
   const dated = `At ${new Date(nowMs).toISOString().slice(0, 19)}Z, while the site was cut off, ${message}`
   return { ...state, unreportedFailovers: [...(state.unreportedFailovers ?? []), dated].slice(-maxUnreportedFailovers) }
-}
-
-/** A pod that is tied to the dead node, by a selector or a local volume, gains nothing from a failover. */
-function mayRunOn({ context: { informers } }: VolumeView, pod: Pod, name: string): boolean {
-  const node = informers.of(nodesRef).get(name)
-  if (!node || !matchesNodeAffinity(pod, node)) return false
-  return claimKeysOf(pod).every((key) => {
-    const bound = informers
-      .of(persistentvolumes)
-      .get(informers.of(persistentvolumeclaims).get(key)?.spec?.volumeName ?? '')
-    return !bound || isOnNode(bound, node)
-  })
 }

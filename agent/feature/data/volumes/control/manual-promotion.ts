@@ -12,13 +12,16 @@ import { nodes, persistentvolumeclaims, pods } from '../../../../../api/schema/g
 import { nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { updateTogether } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { promoteSet, type SetOptions } from '../decision/failover.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
+import { promoteSet, reportOf, type SetOptions } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
+import { possibleLossSeconds } from '../decision/loss.ts'
+import { setOf } from '../decision/volume-set.ts'
 import type { HolderReports } from '../holder/report.ts'
 import type { Loss } from '../shared/promotion.ts'
 import { askNodes, nodesOf, runsWithoutHolder } from './node-view.ts'
-import { setOf } from './volume-set.ts'
 
 export interface PromotionPlan {
   from: string
@@ -70,22 +73,26 @@ export async function planPromotion(
     from,
     to: result.to,
     isHolderDown,
-    volumes: result.promoted.map((one, index) => ({ ...one, volume: set[index]! })),
+    volumes: result.promoted.map(({ state, loss }, index) => {
+      const member = members[index]!
+      const lagSeconds = possibleLossSeconds(member, reportOf(member, result.to), facts, Date.now())
+      return { volume: set[index]!, state, loss: loss.kind === 'since-copy' ? { ...loss, lagSeconds } : loss }
+    }),
   }
 }
 
 /** The controller then deletes the pods on the former primary. */
-export async function applyPromotion(client: Client, { volumes }: PromotionPlan): Promise<void> {
-  for (const { volume, state } of volumes) {
-    try {
-      await client.resource(replicatedVolumes).update({ ...volume, status: state })
-    } catch (error) {
-      if (!isReason(error, 'Conflict')) throw error
-      throw new AdminRefusal(
-        `${nameOf(volume)} changed meanwhile and was not promoted: run the command again for that volume`,
-      )
-    }
+export async function applyPromotion(client: Client, { volumes }: PromotionPlan, siteLogs?: SiteLogs): Promise<void> {
+  const changed = volumes.map(({ volume, state }) => ({ ...volume, status: state }))
+  const refuse = (volume: ReplicatedVolume) => (error: unknown) => {
+    if (!isReason(error, 'Conflict')) throw error
+    throw new AdminRefusal(
+      `${nameOf(volume)} changed meanwhile and was not promoted: run the command again for that volume`,
+    )
   }
+  const updateOne = (volume: ReplicatedVolume) =>
+    client.resource(replicatedVolumes).update(volume).catch(refuse(volume))
+  await updateTogether(siteLogs, changed, updateOne).catch(refuse(changed[0]!))
 }
 
 /** @param copiedTogether Links the volumes of a pod that has been deleted. */

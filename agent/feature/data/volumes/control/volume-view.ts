@@ -30,9 +30,9 @@ import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import type { Nodes } from '../decision/node-facts.ts'
+import { setOf } from '../decision/volume-set.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { factsOf, nodesOf } from './node-view.ts'
-import { setOf } from './volume-set.ts'
 
 const byClaim = 'claim'
 export const claimKeyOf = ({ spec: { claim } }: ReplicatedVolume): string => keyFor(claim.namespace, claim.name)

@@ -2,6 +2,8 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { withOwner } from '../../../../control/volume-state/ownership.ts'
+import { readLedger } from './ledger.ts'
 import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
 setDefaultTimeout(300_000)
@@ -58,4 +60,20 @@ test('a broken transfer to another site resumes', async () => {
   s2.heal()
   await s2.untilHas('bulk', bulk)
   expect(s1.sentBytes).toBeWithin(2e6, 2.9e6)
+})
+
+test('the copy of an idle bound volume learns of each check, and stores nothing for it', async () => {
+  await scene.create()
+  const latest = { ...scene.volumes.get('v')!, metadata: { name: 'v', resourceVersion: String(++scene.revision) } }
+  scene.volumes.set('v', withOwner(latest, { site: 'shop', generation: 1, version: 1 }))
+  for (const node of scene.nodes) node.catchUp()
+  const untilCheckedAfter = (ms: number) =>
+    scene.until(
+      'a later check is known',
+      async () => performance.now() - ((await s2.report()).currentAgoMs ?? Infinity) > ms,
+    )
+  await untilCheckedAfter(performance.now() + 1000)
+  const before = await readLedger(s2.image())
+  await untilCheckedAfter(performance.now())
+  expect(await readLedger(s2.image())).toEqual(before)
 })

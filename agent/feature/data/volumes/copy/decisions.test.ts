@@ -81,5 +81,7 @@ test('the loss is bounded by the last check, not by the age of the snapshot', ()
   expect(lossBoundSeconds({ ...known, freshness: duringTransfer(written, 600_000) })).toBe(720)
   expect(lossBoundSeconds({ ...known, version: v2, freshness: duringTransfer(written, 600_000) })).toBe(660)
   expect(lossBoundSeconds({ ...known, behindSince: new Date(nowMs - 3600_000).toISOString() })).toBe(3600)
+  // The primary died before it could remove the entry of a copy that had caught up.
+  expect(lossBoundSeconds({ ...known, behindSince: new Date(v1.takenAtMs - 1).toISOString() })).toBe(60)
   expect(lossBoundSeconds({ ...known, epoch: 2 })).toBeUndefined()
 })

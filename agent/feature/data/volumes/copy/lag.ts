@@ -37,11 +37,42 @@ export interface CopyKnowledge {
   nowMs: number
 }
 
-/** An upper bound of the period whose writes a promotion would lose. Undefined if the copy cannot know. */
+/** The copy's entry in `behindSince`, unless it has received a later version since the primary wrote that. */
+export function overdueMs({ version, behindSince = '', nowMs }: CopyKnowledge): number | undefined {
+  const sinceMs = Date.parse(behindSince)
+  return version && sinceMs >= version.takenAtMs ? Math.max(0, nowMs - sinceMs) : undefined
+}
+
+/** See `HolderReport.lagSeconds`. Undefined if the copy cannot know. */
 export function lossBoundSeconds(knowledge: CopyKnowledge): number | undefined {
-  const { version, freshness, epoch, everySeconds, behindSince, nowMs } = knowledge
+  const { version, freshness, epoch, everySeconds } = knowledge
   if (version === undefined || freshness?.epoch !== epoch) return undefined
   // The primary notices a write only at its next check.
-  const known = lagSeconds(freshness, version) + everySeconds
-  return behindSince === undefined ? known : Math.max(known, Math.ceil((nowMs - Date.parse(behindSince)) / 1000))
+  return Math.max(lagSeconds(freshness, version) + everySeconds, Math.ceil((overdueMs(knowledge) ?? 0) / 1000))
+}
+
+/**
+ * When each version was last known to be current, by the copy's monotonic clock. Only differences between the primary's times
+ * are used, so the two clocks need not agree. It is kept in memory, so an idle volume causes no disk writes.
+ */
+export class CurrentTimes {
+  #epoch = 0
+  #versions = new Map<string, { primaryMs: number; ownMs: number }>()
+
+  hear({ epoch, nowMs, currentUntilMs }: Freshness, monotonicMs: number): void {
+    const before = epoch === this.#epoch ? this.#versions : undefined
+    this.#epoch = epoch
+    this.#versions = new Map()
+    for (const [name, primaryMs] of Object.entries(currentUntilMs)) {
+      const known = before?.get(name)
+      // The first report of a check counts, because the primary's clock may have been set since.
+      if (known?.primaryMs === primaryMs) this.#versions.set(name, known)
+      else if (primaryMs <= nowMs) this.#versions.set(name, { primaryMs, ownMs: monotonicMs - (nowMs - primaryMs) })
+    }
+  }
+
+  agoMs(version: string, epoch: number, monotonicMs: number): number | undefined {
+    const known = epoch === this.#epoch ? this.#versions.get(version) : undefined
+    return known && Math.round(monotonicMs - known.ownMs)
+  }
 }

@@ -12,6 +12,8 @@ export interface Offer {
   freshness: Freshness
   /** The bases of the other copies. A copy keeps them, so that it can send incrementally after its promotion. */
   keep: string[]
+  /** The primary also reports the checks that find no change, so silence does not mean that the volume is idle. */
+  reportsIdle?: boolean
 }
 
 /** A stream is identified by its snapshot and the parent against which it is incremental. */
@@ -52,6 +54,8 @@ export const stallMs = 15 * 60_000
 export const stalled = (): Error => new Error(`the transfer made no progress for ${stallMs / 60_000} minutes`)
 
 export const offerCall = new PeerCall<Offer, Inventory>('volume-copy-offer', stallMs)
+/** Reports a check that found no change. Neither node writes to its disk for it. */
+export const idleCall = new PeerCall<Pick<Offer, 'volume' | 'freshness'>, void>('volume-copy-idle', 15_000)
 /** Asks the primary of an epoch for its lineage, and for an offer if the caller is a copy. */
 export const announceCall = new PeerCall<{ volume: string; epoch: number }, Lineage>('volume-copy-announce', 15_000)
 /** A `StreamHeader` as one line of JSON, then the output of `btrfs send`. The copy ends its direction when it is on disk. */

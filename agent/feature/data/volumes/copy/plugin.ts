@@ -9,7 +9,7 @@ import type { HolderReport } from '../holder/report.ts'
 import { demote, divergedVersions } from './divergence.ts'
 import { LedgerStore, readLedger } from './ledger.ts'
 import { CopyNetwork } from './network.ts'
-import { announceCall, offerCall, readStream, streamPurpose } from './peer-rpc.ts'
+import { announceCall, idleCall, offerCall, readStream, streamPurpose } from './peer-rpc.ts'
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
 import { damageMessage, Scrubs } from './scrub.ts'
@@ -41,6 +41,9 @@ function serve(holder: HolderContext, network: CopyNetwork, { primaries, replica
     return replica
   }
   offerCall.serve(tunnels, (offer, peer) => replicaOf(offer.volume).answer(network.nameOf(peer), offer))
+  idleCall.serve(tunnels, async ({ volume, freshness }, peer) =>
+    replicaOf(volume).hearIdle(network.nameOf(peer), freshness),
+  )
   announceCall.serve(tunnels, async ({ volume, epoch }, peer) => {
     const [primary, held] = [primaries.get(volume), holder.held(volume)]
     // It may be waiting for this copy.

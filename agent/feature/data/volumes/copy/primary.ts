@@ -164,7 +164,12 @@ export class Primary implements Sending {
     const isFinal = seal !== undefined && seal !== this.#finalSeal
     if (isDue || isFinal) {
       const set = this.#currentSet()
-      if (await Snapshotter.check(set.map((member) => member.#snapshotter))) for (const member of set) member.wake()
+      const hasChanged = await Snapshotter.check(set.map((member) => member.#snapshotter))
+      for (const member of set) {
+        if (hasChanged) member.wake()
+        // The check counts for the whole set, so the other members' own checks may never become due.
+        else for (const sender of member.#senders.values()) sender.wake()
+      }
     }
     for (const node of copies) {
       if (!this.#senders.has(node)) this.#senders.set(node, new Sender(this.#context, this, node))

@@ -1,9 +1,10 @@
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { descendsFrom, type Lineage, type Version } from '../decision/lineage.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { candidateVersions, promotableVersion, type SetMember } from './decisions.ts'
 import { keepDiverged } from './divergence.ts'
-import { lossBoundSeconds } from './lag.ts'
+import { type CopyKnowledge, CurrentTimes, type Freshness, lossBoundSeconds, overdueMs } from './lag.ts'
 import { type Ledger, snapshotNames } from './ledger.ts'
 import { announceCall, type Inventory, type Offer, unlessAborted } from './peer-rpc.ts'
 import { Receiver } from './receiver.ts'
@@ -18,6 +19,8 @@ export class Replica {
   readonly #stopped = new AbortController()
   /** The situation of which the primary has been informed. */
   #announced: string | undefined
+  /** Undefined unless the primary reports every check. */
+  #times: CurrentTimes | undefined
 
   /** @param all by volume */
   constructor(context: VolumeContext, all: ReadonlyMap<string, Replica>) {
@@ -40,10 +43,17 @@ export class Replica {
     await Promise.all([this.#announcer.stop(), this.receiver.abort()])
   }
 
-  async answer(from: string, { lineage, freshness, keep }: Offer): Promise<Inventory> {
+  hearIdle(from: string, freshness: Freshness): void {
+    this.receiver.assertAccepted(from, freshness.epoch)
+    this.#hear(freshness)
+  }
+
+  async answer(from: string, { lineage, freshness, keep, reportsIdle }: Offer): Promise<Inventory> {
     const { held, store } = this.#context
     const { epoch } = freshness
     this.receiver.assertAccepted(from, epoch)
+    if (reportsIdle) this.#hear(freshness)
+    else this.#times = undefined
     await this.receiver.offered()
     if (held.image.record.epoch < epoch) await held.image.note({ epoch })
     const candidates = await store.edit(async (ledger) => {
@@ -94,16 +104,29 @@ export class Replica {
     const { freshness, lastDiverged, isDamaged } = store.cached
     const version = this.#promotable(store.cached)
     if (!version) return {}
-    const lagSeconds = lossBoundSeconds({
+    const knowledge: CopyKnowledge = {
       version: version.name === lastDiverged || isDamaged ? undefined : version,
       freshness,
       epoch: status.epoch,
       everySeconds: spec.policy.everySeconds,
       behindSince: status.behindSince?.[holder.nodeName],
       nowMs: Date.now(),
-    })
+    }
     const { set, ...newest } = version
-    return { newest: { ...newest, ...(version.name === lastDiverged && { isDiverged: true }) }, lagSeconds, set }
+    const lagSeconds = lossBoundSeconds(knowledge)
+    const measuredMs = siteOwnerOf(held.volume) && this.#times?.agoMs(version.name, status.epoch, performance.now())
+    const agesMs = [measuredMs, overdueMs(knowledge)].filter((ms) => ms !== undefined)
+    return {
+      newest: { ...newest, ...(version.name === lastDiverged && { isDiverged: true }) },
+      lagSeconds,
+      ...(lagSeconds !== undefined && agesMs.length > 0 && { currentAgoMs: Math.max(...agesMs) }),
+      set,
+    }
+  }
+
+  #hear(freshness: Freshness): void {
+    this.#times ??= new CurrentTimes()
+    this.#times.hear(freshness, performance.now())
   }
 
   #setMembers({ versions }: Ledger): Replica[] {

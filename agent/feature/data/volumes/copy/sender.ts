@@ -1,3 +1,4 @@
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
@@ -5,7 +6,7 @@ import { namesOf } from '../decision/lineage.ts'
 import { type SendState, versionToSend } from './decisions.ts'
 import type { Freshness } from './lag.ts'
 import { type Ledger, snapshotNames } from './ledger.ts'
-import { type Inventory, offerCall, type StreamHeader, streamPurpose, unlessAborted } from './peer-rpc.ts'
+import { type Inventory, idleCall, offerCall, type StreamHeader, streamPurpose, unlessAborted } from './peer-rpc.ts'
 import { type Progress, runTransfer } from './transfer.ts'
 import type { VolumeContext } from './volume-context.ts'
 
@@ -26,7 +27,7 @@ export const sendStateOf = ({ versions, primary }: Ledger, node: string): SendSt
   copy: primary?.copies[node],
 })
 
-/** Brings one copy up to date, in one epoch. It is silent while the copy lacks nothing. */
+/** Brings one copy up to date, in one epoch. */
 export class Sender {
   error: string | undefined
   progress: Progress | undefined
@@ -44,6 +45,8 @@ export class Sender {
   #retryAtMs = 0
   #inventory: Inventory | undefined
   #isOfferDue = true
+  /** The last check that `#reportIdle` has sent. */
+  #reportedMs: number | undefined
 
   constructor(context: VolumeContext, primary: Sending, node: string) {
     this.#context = context
@@ -79,7 +82,7 @@ export class Sender {
     const { held, store } = this.#context
     let backoff = this.#contactBackoff
     try {
-      if (!this.#isOfferDue && !(await this.#next(store.cached))) return
+      if (!this.#isOfferDue && !(await this.#next(store.cached))) return this.#reportIdle()
       for (;;) {
         const { seal } = held
         const next = await this.#offer()
@@ -107,13 +110,33 @@ export class Sender {
     }
   }
 
+  /** Only within the site of a bound namespace, where a message for each check crosses no metered line. */
+  get #reportsIdle(): boolean {
+    const { held, network } = this.#context
+    return siteOwnerOf(held.volume) !== undefined && !network.pathTo(this.#node).isRemote
+  }
+
+  #reportIdle(): undefined {
+    const { held, network } = this.#context
+    const freshness = this.#primary.freshness()
+    const checkedMs = freshness.currentUntilMs[freshness.current ?? '']
+    if (!this.#reportsIdle || checkedMs === undefined || checkedMs === this.#reportedMs) return
+    this.#reportedMs = checkedMs
+    idleCall.ask(network.tunnels, network.keyOf(this.#node), { volume: held.name, freshness }).catch(() => {
+      // The copy is away, or its release does not know the call. The next check is reported again.
+    })
+  }
+
   async #offer(): Promise<NextStream | undefined> {
     const { held, store, network } = this.#context
     const { head, primary } = store.cached
     const keep = Object.entries(primary!.copies).flatMap(([node, { bases }]) => (node === this.#node ? [] : bases))
     const offer = { volume: held.name, lineage: head?.lineage ?? {}, freshness: this.#primary.freshness(), keep }
     this.#isOfferDue = false
-    const asked = offerCall.ask(network.tunnels, network.keyOf(this.#node), offer)
+    const asked = offerCall.ask(network.tunnels, network.keyOf(this.#node), {
+      ...offer,
+      reportsIdle: this.#reportsIdle,
+    })
     const inventory = await unlessAborted(asked, this.#stopped.signal)
     this.#contactBackoff.reset()
     if ((inventory.spooled?.sizeBytes ?? 0) > (this.#inventory?.spooled?.sizeBytes ?? 0)) this.#streamBackoff.reset()

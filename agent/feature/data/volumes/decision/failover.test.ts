@@ -61,8 +61,44 @@ test.each<[string, Member[], Changes]>([
   ['to a2', [bound(copies({ primarySilentMs: 90_000 }))], {}],
   ['lack 331 s', [bound(copies({ primarySilentMs: 91_000 }))], {}],
   ['lack 939 s', [bound(auto)], {}],
+  ['to a2', [bound(copies({ lagSeconds: 423, currentAgoMs: 423_000, primaryQuietMs: 173_000 }))], {}],
+  ['lack 301 s', [copies({ lagSeconds: 361, currentAgoMs: 361_000 })], {}],
+  ['lack 420 s', [copies({ primarySilentMs: 190_000, primaryQuietMs: 70_000 })], {}],
 ])('automatic failover %#: %s', (expected, set, changes) => {
   expect(outcome(failOver(set, nodes(changes), 1e6))).toMatch(new RegExp(expected))
+})
+
+const fresh = { currentAgoMs: 160_000, primaryQuietMs: 70_000 }
+const stale = { ...fresh, currentAgoMs: 160_001 }
+const stopping = (flushed: boolean, copy: Partial<HolderReport>): Member => ({
+  ...bound(copies(copy)),
+  status: { ...auto.status, handover: { to: 'a2', flushed } },
+})
+
+test.each<[string, number[], Member, Changes]>([
+  ['a fresh copy', [], bound(copies(fresh)), {}],
+  ['a stale copy', [230_000], bound(copies(stale)), {}],
+  ['an unbound volume', [], copies(stale), {}],
+  ['the out-of-service taint', [], bound(copies(stale)), off],
+  ['a standby that has just booted', [9000], bound(copies({ ...fresh, bootWaitMs: 9000 })), {}],
+  ['an unfinished shutdown', [230_000], stopping(false, fresh), {}],
+  ['a finished shutdown, last night', [], stopping(true, { bootWaitMs: 9000 }), {}],
+])('the wait for the primary with %s', (_, waitsMs, member, changes) => {
+  expect(failOver([member], nodes(changes), 1e6)).toMatchObject({ to: 'a2', waits: waitsMs.map((ms) => ({ ms })) })
+})
+
+test('only a promotion with loss needs a pod that can start', () => {
+  const decide = (member: Member, isCertain: boolean) =>
+    failOver([member], nodes(), 1e6, { obstacleOn: () => ({ reason: 'why', isCertain }) })
+  expect(decide(auto, true)).toEqual({ refusal: 'why' })
+  expect(decide(bound(copies(fresh)), false)).toMatchObject({ waits: [{ reason: 'why' }] })
+  expect(decide(bound(mirror), true)).toMatchObject({ to: 'a2', waits: [] })
+})
+
+test('a failover records the period of its loss', () => {
+  expect(failOver([copies(fresh)], nodes(), 1e6)).toHaveProperty('promoted.0.state.lostWrites', [
+    { epoch: 2, from: 'a1', seconds: 90, since: '1970-01-01T00:14:00Z', until: '1970-01-01T00:15:30Z' },
+  ])
 })
 
 const both = copies({}, { node: 'a3' })

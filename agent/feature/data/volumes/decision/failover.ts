@@ -8,17 +8,15 @@ import type { Loss } from '../shared/promotion.ts'
 import { choose } from './choice.ts'
 import type { HolderReport } from './holder-report.ts'
 import { inventoryOf } from './inventory.ts'
+import { deadForMs, lostPeriod, possibleLossSeconds, type Wait, waitsFor } from './loss.ts'
 import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { promote } from './promote.ts'
 
 /** Counted from the verdict `dead`. Failover of a `copied` volume loses data, so a short outage is waited out. */
 export const copiedFailoverDelayMs = 45_000
 
-/** A copy that became ready less than this before the primary was missed may have had no contact with it. */
-const contactMs = 60_000
-
-/** A verdict follows the loss of a link within this time, even if a branch has to open first. */
-const verdictMs = 30_000
+/** For each volume. Beyond it, the oldest unacknowledged loss is forgotten. */
+const maxLostWrites = 8
 
 export interface Member extends Pick<ReplicatedVolume, 'metadata' | 'spec' | 'status'> {
   /** Of the holders that answered. */
@@ -43,22 +41,35 @@ export function failoverDueInMs(
   return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
 }
 
-const deadForMs = ({ deadForMs, forMs }: NodeFacts): number => Math.min(deadForMs ?? forMs, forMs)
+export interface FailoverOptions {
+  /** Where other volumes of the pod have gone already. */
+  to?: string | undefined
+  /** Why the pods cannot start on this node. Only a promotion with loss asks. An uncertain obstacle only delays it. */
+  obstacleOn?(node: string): { reason: string; isCertain: boolean } | undefined
+}
 
-/**
- * Automatic failover of volumes that have the same primary. Undefined while it is not due.
- *
- * @param to Where other volumes of the pod have gone already.
- */
-export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to?: string): SetPromotion | undefined {
+/** Nothing may be promoted while there are `waits`. */
+export type Failover = (Extract<SetPromotion, { to: string }> & { waits: Wait[] }) | { refusal: string }
+
+/** Automatic failover of volumes that have the same primary. Undefined while it is not due. */
+export function failOver(
+  set: readonly Member[],
+  nodes: Nodes,
+  nowMs: number,
+  { to, obstacleOn }: FailoverOptions = {},
+): Failover | undefined {
   const primary = nodes.get(set[0]?.status.primary ?? '')
   if (!primary || failoverDueInMs(set, primary) !== 0) return undefined
-  const objection: Objection = (member, node) => {
+  const objection: Objection = (member, node, loss) => {
     if (node.health !== 'ready') return `${node.name} is not ready`
     if (primary.health === 'out-of-service') return undefined
+    const obstacle = loss.kind === 'nothing' ? undefined : obstacleOn?.(node.name)
+    if (obstacle?.isCertain) return obstacle.reason
     const inventory = inventoryFor(member)
     const place = inventory.find((one) => one.node === node.name && isHolder(one))
-    if (place && !place.isCurrent) place.lossSeconds = lossSecondsOf(place, member, node, primary, nowMs)
+    if (place && !place.isCurrent)
+      place.lossSeconds =
+        loss.kind === 'nothing' ? 0 : possibleLossSeconds(member, reportOf(member, node.name), nodes, nowMs)
     const { maxLossSeconds } = member.spec.policy
     if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: maxLossSeconds }))
       return undefined
@@ -66,34 +77,23 @@ export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to
     const period = place?.lossSeconds === undefined ? 'an unknown period' : `${Math.ceil(place.lossSeconds)} s`
     return `the copy on ${node.name} may lack ${period} of writes, and maxLoss is ${maxLossSeconds} s`
   }
-  return promoteSet(set, nodes, { to, objection })
+  const result = promoteSet(set, nodes, { to, objection })
+  if ('refusal' in result) return result
+  const waits: Wait[] = []
+  const promoted = result.promoted.map(({ state, loss }, index) => {
+    if (loss.kind !== 'since-copy') return { state, loss }
+    const member = set[index]!
+    const copy = reportOf(member, result.to)
+    const seconds = possibleLossSeconds(member, copy, nodes, nowMs)
+    waits.push(...waitsFor(member, copy, primary, seconds ?? Infinity, obstacleOn?.(result.to)?.reason))
+    const lost = { epoch: state.epoch, from: primary.name, seconds, ...lostPeriod(copy, primary, nowMs) }
+    const lostWrites = [...(state.lostWrites ?? []), lost].slice(-maxLostWrites)
+    return { state: { ...state, lostWrites }, loss: { ...loss, lagSeconds: seconds } }
+  })
+  return { to: result.to, promoted, waits }
 }
 
-/** A copy's own bound holds only if it was in contact with the primary until that died. */
-function lossSecondsOf(
-  { takenAtMs, lossSeconds, version }: Place,
-  { reports, status, metadata }: Member,
-  node: NodeFacts,
-  primary: NodeFacts,
-  nowMs: number,
-): number | undefined {
-  const { isUnchecked, primarySilentMs } = reports.find((report) => report.node === node.name) ?? {}
-  if (!isUnchecked && lossSeconds !== undefined) {
-    // In and after a cut, the times of the Ready conditions say nothing about the contact within the site.
-    if (!siteOwnerOf({ metadata })) {
-      if (node.forMs >= primary.forMs + contactMs) return lossSeconds
-    } else if (primarySilentMs !== undefined) {
-      const unseenMs = primarySilentMs - deadForMs(primary)
-      return lossSeconds + (unseenMs > verdictMs ? unseenMs / 1000 : 0)
-    }
-  }
-  // A former primary's own last version can be recent, and still lack all that its successor wrote.
-  if (version?.epoch !== status.epoch || version.isDiverged) return undefined
-  // A restored cluster does not know whether another node went on writing after the verdict.
-  const ageSeconds = (nowMs - (isUnchecked ? 0 : deadForMs(primary)) - (takenAtMs ?? 0)) / 1000
-  // A version from after the primary's death was dated by a wrong clock.
-  return ageSeconds < 0 ? undefined : Math.max(lossSeconds ?? 0, ageSeconds)
-}
+export const reportOf = ({ reports }: Member, node: string): HolderReport => reports.find((one) => one.node === node)!
 
 const isHolder = ({ kind }: Place): boolean => kind === 'copy' || kind === 'mirror'
 
@@ -108,7 +108,7 @@ function inventoryFor({ status: state, reports }: Member): Place[] {
   })
 }
 
-type Objection = (member: Member, node: NodeFacts) => string | undefined
+type Objection = (member: Member, node: NodeFacts, loss: Loss) => string | undefined
 
 export interface SetOptions {
   /** By default the node with the newest data, and among equals a neighbour of the primary. */
@@ -164,7 +164,7 @@ function promoteAllTo(
     if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }
     const result = promote(member.status, member.spec.mode, report, isForced)
     if ('refusal' in result) return { refusal: about + result.refusal }
-    const refusal = objection?.(member, node)
+    const refusal = objection?.(member, node, result.loss)
     if (refusal) return { refusal: about + refusal }
     if (awaitsFence(member) && (isForced || isStopped))
       result.state.promotion = { from: member.status.primary, forced: true }

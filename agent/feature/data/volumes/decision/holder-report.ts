@@ -14,8 +14,17 @@ export interface HolderReport {
   usedBytes?: number
   /** Of a copy: its newest whole snapshot. Absent until the first has arrived. */
   newest?: PlaceVersion & { takenAtMs: number }
-  /** Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary. Absent if unknown. */
+  /**
+   * Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary, or up to now if the
+   * Volume says that it is behind. Absent if unknown. `loss.ts` estimates the whole loss.
+   */
   lagSeconds?: number
+  /** Of a copy: since it was last known to be equal to the volume. Absent if silence may mean that the volume is idle. */
+  currentAgoMs?: number
+  /** For how long this node has seen the primary's host not answer ARP. 0 while it answers. Absent unless this node probes it. */
+  primaryQuietMs?: number
+  /** This node has just booted, and the other servers may need this much longer. */
+  bootWaitMs?: number
   /** Since this node last had a lasting link to the primary. Absent if it has had none since its agent started. */
   primarySilentMs?: number
   /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */

@@ -38,12 +38,21 @@ export function forecastFailover(
     ...volume,
     reports: volume.reports
       .filter(({ node }) => nodes.has(node))
-      .map((report) => ({ ...report, primarySilentMs: delayMs })),
+      .map((report) => ({
+        ...report,
+        // The death may come at the worst moment of the interval.
+        lagSeconds: report.lagSeconds && Math.max(report.lagSeconds, Math.ceil((report.currentAgoMs ?? 0) / 1000)),
+        currentAgoMs: undefined,
+        bootWaitMs: undefined,
+        primarySilentMs: delayMs,
+        primaryQuietMs: delayMs,
+      })),
   }))
   const result = failOver(members, nodes, nowMs + delayMs) ?? { refusal: 'its primary is on another node' }
   if ('refusal' in result) return result
   const losses = result.promoted.map(({ loss }, index) =>
     loss.kind === 'since-copy' ? (loss.lagSeconds ?? set[index]!.spec.policy.maxLossSeconds) : 0,
   )
-  return { to: result.to, delayMs, lossSeconds: Math.max(...losses) }
+  const waitMs = Math.max(0, ...result.waits.map(({ ms }) => ms))
+  return { to: result.to, delayMs: delayMs + waitMs, lossSeconds: Math.max(...losses) }
 }

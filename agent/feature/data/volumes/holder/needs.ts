@@ -10,6 +10,7 @@ import type { NetworkAccess } from '../../../../network/network-access.ts'
 import type { Payload } from '../../../../payload/payload.ts'
 import type { ReplicatedUsers } from '../../../../worker/replicated-users.ts'
 import type { VolumeUsers } from '../../../../worker/volume-users.ts'
+import type { NeighbourMonitor } from '../../../sites/failover/index.ts'
 import type { HolderRoutes } from './routes.ts'
 
 /** What the holder and its plug-ins use of earlier features. */
@@ -21,6 +22,7 @@ export interface HolderNeeds {
   attribution: TrafficAttribution
   localApi: LocalApi
   siteLogs: SiteLogs
+  neighbours: Pick<NeighbourMonitor, 'quietMs' | 'bootWaitMs'>
   networkAccess: NetworkAccess
   volumeUsers: VolumeUsers
   replicatedUsers: ReplicatedUsers

@@ -1,6 +1,8 @@
 import { expect, test } from 'bun:test'
 import { verdictAnnotation } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { verdictTimeAnnotation } from '../../../../control/object/failed-over.ts'
+import { withOwner } from '../../../../control/volume-state/ownership.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { copyText } from '../shared/text.ts'
 import { nodeWarnings } from './health.ts'
@@ -69,4 +71,28 @@ test('the primary exports the lag of complete copies', () => {
   expect(samples.filter(({ name }) => name === 'skein_volume_copy_lag_seconds')).toMatchObject([
     { value: 7, labels: { namespace: 'shop', persistentvolumeclaim: 'data', holder: 'b' } },
   ])
+})
+
+test("the lag grows while the primary's agent hangs, and stops when its host is off", () => {
+  const volume = withOwner(volumeWith({}), { site: 'shop', generation: 1, version: 1 })
+  volume.spec.policy = { ...volume.spec.policy, failover: 'auto' }
+  const newest = { epoch: 1, sequence: 1, takenAtMs: 0 }
+  const textAfter = (offMs: number) => {
+    const dead = { [verdictAnnotation]: 'dead', [verdictTimeAnnotation]: new Date(1e6).toISOString() }
+    const nodeOf = (name: string) => ({ metadata: { name, annotations: offMs > 0 && name !== 'b' ? dead : {} } })
+    const copy: HolderReport = {
+      ...primary,
+      node: 'b',
+      role: 'copy',
+      newest,
+      lagSeconds: 60,
+      currentAgoMs: 100_000 + offMs,
+      primaryQuietMs: offMs,
+    }
+    const { copies, problems } = summarizeReplicated(volume, undefined, [copy], nodeOf, 1e6 + offMs)
+    return `${copyText(copies[0]!)} ${problems}`
+  }
+  expect(textAfter(0)).toMatch(/100s behind.*answers ARP.*skein volumes promote/)
+  expect(textAfter(20_000)).toMatch(/100s behind.*wait a minute/)
+  expect(textAfter(200_000)).toMatch(/100s behind.*accept a loss with skein volumes promote/)
 })

@@ -1,13 +1,17 @@
 /** The problems of replicated volumes. Each follows from stored objects or from one node's report, so no node polls another. Pure. */
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
+
 import { verdictOf } from '../../../../../api/object/site.ts'
 import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
+import { isStale } from '../decision/loss.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { periodText } from '../shared/text.ts'
 import * as warn from './warnings.ts'
 
-export type NodeLookup = (name: string) => KubernetesObject | undefined
+export type NodeLookup = (name: string) => Node | undefined
 
 export const pvcOf = ({ spec: { claim } }: ReplicatedVolume): string => `${claim.namespace}/${claim.name}`
 export const staleAfterSeconds = ({ spec }: ReplicatedVolume): number => Math.max(300, 3 * spec.policy.everySeconds)
@@ -16,10 +20,11 @@ export function volumeWarnings(
   volume: ReplicatedVolume,
   reports: readonly HolderReport[],
   nodeOf: NodeLookup,
+  nowMs: number = Date.now(),
 ): Warning[] {
   if (volume.status.trashedAt) return []
   const ofHolders = reports.filter(({ role }) => role !== 'orphan').flatMap((report) => holderWarnings(volume, report))
-  return [...objectWarnings(volume, nodeOf), ...ofHolders]
+  return [...objectWarnings(volume, nodeOf, nowMs), ...ofHolders]
 }
 
 export function nodeWarnings(
@@ -37,14 +42,17 @@ export function nodeWarnings(
   return [...Map.groupBy(all, ({ code }) => code).values()].flat()
 }
 
-function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup): Generator<Warning> {
+function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: number): Generator<Warning> {
   const { spec, status } = volume
   if (!status.populated) return
   const pvc = pvcOf(volume)
   const isDead = (name: string) => !nodeOf(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
   const siteFailsOver = siteOwnerOf(volume) !== undefined && spec.policy.failover === 'auto'
-  if (isDead(status.primary))
-    yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver)
+  if (isDead(status.primary)) {
+    const stage = nowMs - (verdictTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
+    yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
+  }
+  for (const lost of status.lostWrites ?? []) yield warn.volumeWritesLost(pvc, lost)
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))
   if (length < spec.policy.copies)
@@ -69,6 +77,8 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning
   if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
   if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))
   if (report.diverged?.length) found.push(warn.volumeDiverged(pvc, node))
+  if (report.primaryQuietMs === 0 && isStale(volume, (report.currentAgoMs ?? 0) / 1000))
+    found.push(warn.volumePrimaryUnresponsive(pvc, volume.status.primary))
   if (!isPrimary) return found
   if (capacityBytes > 0 && usedBytes > 0.9 * capacityBytes) found.push(warn.volumeNearlyFull(pvc))
   for (const copy of report.copies ?? []) {

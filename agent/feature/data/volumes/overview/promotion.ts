@@ -50,7 +50,7 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   if (!isPrimaryRunning || request.digest) for (const one of plan.volumes) await checkFenced(sources, one)
   const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
   const digest = digestOf(to, isPrimaryRunning, terms)
-  if (isConfirmed(request, digest)) await applyPromotion(client, plan)
+  if (isConfirmed(request, digest)) await applyPromotion(client, plan, sources.siteLogs)
   const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
   return { from, to, isPrimaryRunning, isHolderDown, volumes, digest }
 }

@@ -2,11 +2,14 @@
 import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
+import { nodesOf } from '../control/node-view.ts'
 import { trashLeftMs } from '../control/trash.ts'
+import { possibleLossSeconds } from '../decision/loss.ts'
 import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
 import { type NodeLookup, volumeWarnings } from './health.ts'
+import { volumeWritesLost } from './warnings.ts'
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
@@ -48,27 +51,31 @@ export function summarizeReplicated(
   stored: VolumeSummary | undefined,
   reports: readonly HolderReport[],
   nodeOf: NodeLookup,
+  nowMs: number = Date.now(),
 ): VolumeSummary {
   const { spec, status } = volume
   const primary = reports.find(({ node }) => node === status.primary)
-  const warnings = volumeWarnings(volume, reports, nodeOf)
+  const warnings = volumeWarnings(volume, reports, nodeOf, nowMs)
   const stateOf = (): VolumeSummary['state'] => {
     if (warnings.some(({ severity }) => severity === 'critical')) return 'unavailable'
     if (!status.populated || status.provisioning) return 'creating'
     if (!stored) return 'retained'
     if (!primary) return 'unknown'
     if (status.handover) return 'moving'
-    return warnings.length > 0 ? 'degraded' : 'ready'
+    return warnings.some(({ code }) => code !== volumeWritesLost.kind.code) ? 'degraded' : 'ready'
   }
-  const copyOn = (node: string, role: CopySummary['role']): CopySummary => ({
-    node,
-    role,
-    ...copyState(
-      node,
-      primary,
-      reports.find((report) => report.node === node),
-    ),
-  })
+  const nodes = nodesOf(
+    holdersOf(status).flatMap((name) => nodeOf(name) ?? []),
+    nowMs,
+  )
+  const copyOn = (node: string, role: CopySummary['role']): CopySummary => {
+    const own = reports.find((report) => report.node === node)
+    // Without the primary's word, the lag is what a failover would take for the loss.
+    const isMissed = own?.currentAgoMs !== undefined || (nodes.get(status.primary)?.health ?? 'ready') !== 'ready'
+    const judged =
+      own && !primary && isMissed ? { ...own, lagSeconds: possibleLossSeconds(volume, own, nodes, nowMs) } : own
+    return { node, role, ...copyState(node, primary, judged) }
+  }
   return {
     name: volume.metadata!.name!,
     namespace: stored?.namespace || spec.claim.namespace,

@@ -1,4 +1,7 @@
+import type { LostWrites } from '../../../../../api/object/volume-kind.ts'
 import { defineWarning } from '../../../../framework/warning.ts'
+import { lossWarningId } from '../decision/loss.ts'
+import { periodText } from '../shared/text.ts'
 
 export const volumeWithoutCopy = defineWarning(
   {
@@ -81,14 +84,54 @@ export const volumePrimaryDead = defineWarning(
     summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
-  (pvc: string, node: string, hasCopy: boolean, siteFailsOver?: boolean) => ({
+  (pvc: string, node: string, hasCopy: boolean, siteFailover?: 'due' | 'overdue') => ({
     object: pvc,
     text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
     remedy:
-      hasCopy && siteFailsOver
-        ? `wait a minute for the failover, or start ${node}. If the site has no quorum, run skein site takeover; otherwise see the PVC's events`
+      hasCopy && siteFailover
+        ? `${siteFailover === 'due' ? `wait a minute for the failover, or start ${node}` : `start ${node}, or accept a loss with skein volumes promote ${pvc}`}. If the site has no quorum, run skein site takeover; otherwise see the PVC's events`
         : `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
+)
+
+export const volumePrimaryUnresponsive = defineWarning(
+  {
+    code: 'volume-primary-unresponsive',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      "The primary's address answers ARP, but its agent does not respond. The volume is not copied, and does not fail over.",
+    remedy:
+      'Restart Skein on the primary. If the server is off and its firmware answers ARP, run skein volumes promote --force.',
+  },
+  (pvc: string, node: string) => ({
+    object: pvc,
+    peer: node,
+    text: `the PVC ${pvc} is neither copied nor failed over, because ${node} answers ARP but its agent does not respond`,
+    remedy: `restart Skein on ${node}, where pods may still be writing. If ${node} is off, run skein volumes promote ${pvc} --force`,
+  }),
+)
+
+export const volumeWritesLost = defineWarning(
+  {
+    code: 'volume-writes-lost',
+    severity: 'warning',
+    scope: 'cluster',
+    summary:
+      'A copied volume failed over automatically, and lacks any writes of the stated period. The warning stays until you acknowledge it.',
+    remedy:
+      'Recover the writes from the diverged version if the former primary returns. Then run skein status --acknowledge volume-writes-lost.',
+  },
+  (pvc: string, lost: LostWrites) => {
+    const { code, subject } = lossWarningId(pvc, lost)
+    const amount = lost.seconds === undefined ? '' : `${periodText(lost.seconds)} of `
+    return {
+      object: pvc,
+      subject,
+      text: `the PVC ${pvc} may have lost ${amount}writes between ${lost.since} and ${lost.until}, when it failed over from ${lost.from}`,
+      remedy: `if ${lost.from} returns, it keeps them as a diverged version. Check the data, then run skein status --acknowledge ${code} --subject ${subject}`,
+    }
+  },
 )
 
 export const volumeImageMissing = defineWarning(

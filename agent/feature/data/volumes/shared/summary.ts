@@ -11,7 +11,7 @@ export interface CopySummary {
   role: 'mirror' | 'copy' | 'retiring'
   /** `incomplete`: the first transfer has not finished. `outdated`: a mirror that lacks acknowledged writes. */
   state: 'current' | 'behind' | 'incomplete' | 'outdated' | 'unknown'
-  /** The period whose writes it lacks. If the primary does not respond, the period ends at their last contact. */
+  /** The period whose writes it lacks. If the primary does not respond, it is the loss that a failover would assume. */
   lagSeconds?: number
   /** When its newest snapshot was taken. RFC 3339. */
   takenAt?: string

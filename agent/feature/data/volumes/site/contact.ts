@@ -24,8 +24,8 @@ export class Contacts {
   }
 }
 
-/** Adds `primarySilentMs` to the reports. */
-export const startContacts: StartPlugin = ({ node: { mesh } }) => {
+/** Adds to the reports what this node has seen of the primary's agent and host. */
+export const startContacts: StartPlugin = ({ node: { mesh, neighbours } }) => {
   const contacts = new Contacts()
   const observe = (): void => {
     const linked = mesh.links.status().filter(({ state, isIdle }) => state === 'connected' && !isIdle)
@@ -35,7 +35,11 @@ export const startContacts: StartPlugin = ({ node: { mesh } }) => {
   const unsubscribe = mesh.links.onChange(observe)
   return {
     hold: (held) => ({
-      report: () => ({ primarySilentMs: contacts.silentMs(held.volume.status.primary, performance.now()) }),
+      report: () => ({
+        primarySilentMs: contacts.silentMs(held.volume.status.primary, performance.now()),
+        primaryQuietMs: neighbours.quietMs(held.volume.status.primary),
+        bootWaitMs: neighbours.bootWaitMs || undefined,
+      }),
     }),
     stop: async () => unsubscribe(),
   }

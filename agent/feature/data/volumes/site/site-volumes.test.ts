@@ -5,6 +5,7 @@ import { siteLabel } from '../../../../../api/object/site.ts'
 import { sites } from '../../../../../api/object/site-kind.ts'
 import { replicatedVolumes, siteOwnerOf, type VolumeRecord } from '../../../../../api/object/volume-kind.ts'
 import {
+  configmaps,
   customresourcedefinitions,
   events,
   namespaces,
@@ -27,6 +28,7 @@ import { createControllers } from '../control/controllers.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
 import { VolumeScene } from '../control/test/scene.ts'
 import { purgeVolume } from '../control/trash.ts'
+import { volumeWarnings } from '../overview/health.ts'
 import { promote } from '../overview/promotion.ts'
 import type { Sources } from '../overview/sources.ts'
 import { type Keeper, startKeeper } from './keeper.ts'
@@ -164,6 +166,63 @@ test('a copy that lost its primary long before the verdict is beyond maxLoss', a
   expect(await scene.events()).toContain('and maxLoss is 300 s')
   await promoteByCommand()
   expect(recorded()!.status.primary).toBe('node-1')
+})
+
+/** The namespace gets a second application on the same server, which then dies and is fenced. */
+async function killWithUploads(copy: object, more: object = {}): Promise<void> {
+  await start()
+  await scene.patch(nodes, 'node-1', { spec: { taints: [{ key: 'busy', effect: 'NoSchedule' }] } })
+  await scene.run('auto', ['uploads'], { nodeSelector: { [siteLabel]: 'a' }, ...more }, 'files')
+  await scene.patch(nodes, 'node-1', { spec: { taints: null } })
+  scene.copyReports.uploads = copy
+  await scene.killPrimary()
+  await fence()
+}
+const records = () => logs.records.list<VolumeRecord>('volumes/')
+const primaries = () =>
+  records()
+    .map(({ value }) => value.status.primary)
+    .join()
+
+test('a stale copy delays its whole namespace, which then fails over in one commit and reports the loss', async () => {
+  await killWithUploads({ currentAgoMs: 183_000, primaryQuietMs: 40_000 })
+  await scene.pass(40)
+  expect(await scene.events()).toMatch(/FailoverDelayed: .*uploads may lack 143 s/)
+  expect(primaries()).toBe('node-0,node-0')
+  const seen = new Set<string>()
+  logs.onChange(() => seen.add(primaries()))
+  scene.copyReports.uploads = { currentAgoMs: 443_000, primaryQuietMs: 300_000 }
+  await scene.pass(31)
+  expect([...seen]).toEqual(['node-1,node-1'])
+
+  const lossOf = async (pvc: string) => volumeWarnings(await scene.volume(pvc), [], () => ({}))[0]
+  const { code, subject, text } = (await lossOf('uploads'))!
+  expect(text).toContain('shop/uploads may have lost 3m of writes between')
+  await scene.client.resource(configmaps, 'kube-system').create({
+    metadata: { name: 'skein-acknowledged-warnings' },
+    data: { one: JSON.stringify({ code, subject, time: '', reporters: [] }) },
+  })
+  await scene.pass(2)
+  expect([await lossOf('uploads'), (await lossOf('data'))?.code]).toEqual([undefined, code])
+})
+
+test('a namespace waits for a copy beyond maxLoss, and for a node that can run its pods', async () => {
+  await killWithUploads({ lagSeconds: 400 })
+  await scene.pass(36)
+  expect(await scene.events()).toContain('wait for the PVC uploads')
+  scene.copyReports = {}
+  await scene.patch(nodes, 'node-1', { spec: { unschedulable: true } })
+  await scene.pass(2)
+  expect(primaries()).toBe('node-0,node-0')
+  await scene.patch(nodes, 'node-1', { spec: { unschedulable: false } })
+  await scene.pass(2)
+  expect(primaries()).toBe('node-1,node-1')
+})
+
+test('a pod that is tied to the dead server does not hold its namespace back', async () => {
+  await killWithUploads({}, { nodeSelector: { 'kubernetes.io/hostname': 'node-0' } })
+  await scene.pass(36)
+  expect(primaries()).toBe('node-1,node-0')
 })
 
 test('a branch hands a mirrored volume over', async () => {

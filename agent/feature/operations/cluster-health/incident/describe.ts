@@ -57,7 +57,9 @@ export function describe(cause: Cause, consequences: readonly Symptom[]): Descri
 
 /** The remedies of consequences are left out, except those that end an outage while the cause lasts. */
 function remedyOf({ remedy }: Cause, consequences: readonly Symptom[]): string {
-  const outage = consequences.find(({ id }) => ['volume-primary-dead', 'volume-mirror-frozen'].includes(id.code))
+  const outage = consequences.find(({ id }) =>
+    ['volume-primary-dead', 'volume-primary-unresponsive', 'volume-mirror-frozen'].includes(id.code),
+  )
   return outage ? `${remedy}; ${outage.warning.remedy}` : remedy
 }
 

@@ -37,6 +37,8 @@ export class VolumeScene {
   upgrade: string | undefined
   lagSeconds = 60
   primarySilentMs: number | undefined = 0
+  /** By PVC: changes to the report of its copy. */
+  copyReports: Record<string, Partial<HolderReport>> = {}
   /** The primaries do nothing, as during a long transfer. */
   isStalled = false
   #stopHolders = (): void => {}
@@ -44,13 +46,23 @@ export class VolumeScene {
   readonly holders: HolderReports = {
     ask: async (node, volume = ''): Promise<HolderReport[]> => {
       if (this.cluster.workers.dead.has(node)) throw new Error('no answer')
-      const { epoch, purged, mirror, primary } = (await this.of(replicatedVolumes).get(volume)).status
+      const { spec, status } = await this.of(replicatedVolumes).get(volume)
+      const { epoch, purged, mirror, primary } = status
       const base = { node, volume, epoch, capacityBytes: gibibyte }
       if (purged) return []
       if (primary === node) return [{ ...base, role: 'primary', primaryEpoch: epoch }]
       if (mirror?.peer === node) return [{ ...base, role: 'mirror', mirror: { state: 'disconnected' } }]
       const newest = { epoch, sequence: 1, takenAtMs: this.time.nowMs() - this.lagSeconds * 1000 }
-      return [{ ...base, role: 'copy', newest, lagSeconds: this.lagSeconds, primarySilentMs: this.primarySilentMs }]
+      return [
+        {
+          ...base,
+          role: 'copy',
+          newest,
+          lagSeconds: this.lagSeconds,
+          primarySilentMs: this.primarySilentMs,
+          ...this.copyReports[spec.claim.name],
+        },
+      ]
     },
   }
 
@@ -138,14 +150,14 @@ export class VolumeScene {
     return this.of(persistentvolumeclaims).create({ metadata: { name }, spec })
   }
 
-  /** Starts the StatefulSet `db` with new PVCs. */
-  async run(storageClass: string, claims = ['data'], more: object = {}): Promise<void> {
+  /** Starts a StatefulSet with new PVCs. */
+  async run(storageClass: string, claims = ['data'], more: object = {}, app = 'db'): Promise<void> {
     for (const name of claims) await this.addClaim(name, storageClass)
-    const labels = { app: 'db' }
+    const labels = { app }
     const volumes = claims.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
     const template = { metadata: { labels }, spec: { containers: [{ name: 'db', image: 'db' }], volumes, ...more } }
     await this.of(statefulsets).create({
-      metadata: { name: 'db' },
+      metadata: { name: app },
       spec: { selector: { matchLabels: labels }, template },
     })
     await this.pass(10)

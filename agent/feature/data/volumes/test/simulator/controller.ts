@@ -64,6 +64,8 @@ export class Controller {
       const lostSeconds = (nowMs - deadForMs - (behind.get(result.to) ?? nowMs)) / 1000
       if (lostSeconds > spec.policy.maxLossSeconds)
         throw new Violation('maxLoss', `${result.to} lacks the last ${lostSeconds} s before the verdict`)
+      if (loss.kind === 'since-copy' && lostSeconds > (loss.lagSeconds ?? 0))
+        throw new Violation('estimate', `${result.to} lacks ${lostSeconds} s, and not ${loss.lagSeconds} s`)
       world.note('controller', 'automatic failover')
     }
     if (loss.kind !== 'nothing') world.lossyStates.add(state)

@@ -3,6 +3,7 @@ import type { Member } from '../../decision/failover.ts'
 import type { NodeFacts } from '../../decision/node-facts.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import { type Decisions, decisions as real } from './decisions.ts'
+import { flawOf, simulateLoss } from './loss-estimate.ts'
 import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
@@ -33,6 +34,16 @@ test('a copied volume loses nothing through restores, rollbacks and damage, and 
 
 test('a copy that goes back in time just after it has confirmed a handover does not start on its old data', () => {
   expect(simulate('disasters', 8629).violation).toBeUndefined()
+})
+
+test('the estimate of a loss is close to the truth, and needs both measurements of the copy', () => {
+  const flawsOf = (seeds: number, distort?: Partial<HolderReport>) =>
+    Array.from({ length: seeds }, (_, seed) => flawOf(simulateLoss(seed, distort))?.concat(` with seed ${seed}`) ?? [])
+      .flat()
+      .join()
+  expect(flawsOf(500)).toBe('')
+  expect(flawsOf(30, { currentAgoMs: undefined })).toContain('too low')
+  expect(flawsOf(30, { primaryQuietMs: undefined })).toContain('too high')
 })
 
 const withoutVersions = (report: HolderReport): HolderReport => ({
@@ -247,14 +258,14 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
     'a failover without maxLoss',
     'disasters',
     21,
-    /maxLoss/,
+    /maxLoss|estimate/,
     misinformed(({ spec }) => ({ spec: { ...spec, policy: { ...spec.policy, maxLossSeconds: 1e9 } } })),
   ],
   [
     'a loss that is counted only until the cut',
     'disasters',
     6953,
-    /maxLoss/,
+    /maxLoss|estimate/,
     misinformed(
       () => ({}),
       () => ({ deadForMs: undefined }),
@@ -264,7 +275,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
     'a failover that trusts the lag of a copy that was away',
     'disasters',
     160,
-    /maxLoss/,
+    /maxLoss|estimate/,
     misinformed(
       () => ({}),
       ({ health }) => (health === 'ready' ? { forMs: 1e9 } : {}),
@@ -274,7 +285,7 @@ test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
     "a failover that trusts the date of a former primary's version",
     'mild',
     17,
-    /maxLoss/,
+    /maxLoss|estimate/,
     misinformed(({ reports, status: { epoch } }) => ({
       reports: reports.map((one) => ({ ...one, newest: one.newest && { ...one.newest, epoch, isDiverged: false } })),
     })),

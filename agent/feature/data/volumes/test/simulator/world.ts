@@ -20,6 +20,7 @@ export class Violation extends Error {
       | 'old stream'
       | 'overturned'
       | 'maxLoss'
+      | 'estimate'
       | 'no convergence',
     detail: string,
   ) {
