@@ -87,7 +87,8 @@ export class Supervision {
 async function isRestartedAfterKill(): Promise<boolean> {
   // The supervisor continues as the installed release.
   if (isOnTrial) return true
-  const unit = /[^/\n]+\.service/.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[0]
+  const cgroups = readFileSync('/proc/self/cgroup', 'utf8').replaceAll('\n', '/').split('/')
+  const unit = cgroups.find((name) => name.endsWith('.service'))
   if (unit === undefined || process.ppid !== 1) return false
   const shown = await runProgram(['systemctl', 'show', '--property=MainPID,Restart', unit])
   return shown.includes(`MainPID=${process.pid}\n`) && /^Restart=(always|on-failure|on-abnormal|on-abort)$/m.test(shown)
