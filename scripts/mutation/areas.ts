@@ -62,8 +62,8 @@ export const areas: Record<string, Group[]> = {
   ],
   volumes: [
     {
-      files: sources(`${volumes}/decision`, 'choice failover inventory lineage needs possible-holders promote'),
-      tests: tests(`${volumes}/decision`, 'decision'),
+      files: sources(`${volumes}/decision`, 'choice failover inventory lineage loss needs possible-holders promote'),
+      tests: tests(`${volumes}/decision`, 'decision failover'),
       slowTests: slowOfVolumes,
     },
     {

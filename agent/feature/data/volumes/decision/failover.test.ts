@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { siteOwnerAnnotation } from '../../../../../api/object/volume-kind.ts'
 import { failOver, failoverDueInMs, type Member, promoteSet, type SetOptions, type SetPromotion } from './failover.ts'
 import type { HolderReport } from './holder-report.ts'
+import { lostPeriod, possibleLossSeconds } from './loss.ts'
 import type { NodeFacts } from './node-facts.ts'
 import { alone, inSync, mirrored, newest, nodesOf, report, specOf } from './test/samples.ts'
 
@@ -50,6 +51,7 @@ test.each<[string, Member[], Changes]>([
   ['^PVC data: the copy on a2 may lack 301 s', [auto, copies({ lagSeconds: 301 })], {}],
   ['to a2', [copies({ lagSeconds: 301 })], off],
   ['to a3', [copies({ lagSeconds: 301 }, { node: 'a3' })], {}],
+  ['to a3', [copies({ isDamaged: true }, { node: 'a3' })], {}],
   ['to a3', [copies({ isUnchecked: true }, { node: 'a3' })], {}],
   ['^the copy on a2 is damaged$', [copies({ node: 'a1', primaryEpoch: 1 }, { isDamaged: true })], {}],
   ['to a2', [taken(940_000)], {}],
@@ -79,7 +81,7 @@ test.each<[string, number[], Member, Changes]>([
   ['a fresh copy', [], bound(copies(fresh)), {}],
   ['a stale copy', [230_000], bound(copies(stale)), {}],
   ['an unbound volume', [], copies(stale), {}],
-  ['the out-of-service taint', [], bound(copies(stale)), off],
+  ['the out-of-service taint', [], bound(copies({ ...stale, bootWaitMs: 9000 })), off],
   ['a standby that has just booted', [9000], bound(copies({ ...fresh, bootWaitMs: 9000 })), {}],
   ['an unfinished shutdown', [230_000], stopping(false, fresh), {}],
   ['a finished shutdown, last night', [], stopping(true, { bootWaitMs: 9000 }), {}],
@@ -95,7 +97,22 @@ test('only a promotion with loss needs a pod that can start', () => {
   expect(decide(bound(mirror), true)).toMatchObject({ to: 'a2', waits: [] })
 })
 
+test.each<[number | undefined, NodeFacts['health'], Partial<HolderReport>]>([
+  [100, 'away', { currentAgoMs: 100_000 }],
+  [40, 'out-of-service', { currentAgoMs: 100_000 }],
+  [0, 'dead', { currentAgoMs: 60_000 }],
+  [300, 'dead', { currentAgoMs: 59_000 }],
+  [300, 'dead', { primarySilentMs: 900_000 }],
+  [undefined, 'dead', { node: 'removed' }],
+])('the possible loss is %p s if the primary has been %s for a minute: %j', (seconds, health, copy) => {
+  expect<unknown>(
+    possibleLossSeconds(auto, copies(copy).reports[0]!, nodes({ a1: { health, forMs: 60_000 } }), 1e6),
+  ).toBe(seconds)
+})
+
 test('a failover records the period of its loss', () => {
+  const unchecked = copies({ ...fresh, isUnchecked: true }).reports[0]!
+  expect(lostPeriod(unchecked, nodes().get('a1')!, 1e6).since).toBe('1970-01-01T00:00:01Z')
   expect(failOver([copies(fresh)], nodes(), 1e6)).toHaveProperty('promoted.0.state.lostWrites', [
     { epoch: 2, from: 'a1', seconds: 90, since: '1970-01-01T00:14:00Z', until: '1970-01-01T00:15:30Z' },
   ])

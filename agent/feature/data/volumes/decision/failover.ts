@@ -67,9 +67,7 @@ export function failOver(
     if (obstacle?.isCertain) return obstacle.reason
     const inventory = inventoryFor(member)
     const place = inventory.find((one) => one.node === node.name && isHolder(one))
-    if (place && !place.isCurrent)
-      place.lossSeconds =
-        loss.kind === 'nothing' ? 0 : possibleLossSeconds(member, reportOf(member, node.name), nodes, nowMs)
+    if (place) place.lossSeconds = possibleLossSeconds(member, reportOf(member, node.name), nodes, nowMs)
     const { maxLossSeconds } = member.spec.policy
     if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: maxLossSeconds }))
       return undefined

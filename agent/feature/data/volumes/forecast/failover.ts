@@ -41,7 +41,10 @@ export function forecastFailover(
       .map((report) => ({
         ...report,
         // The death may come at the worst moment of the interval.
-        lagSeconds: report.lagSeconds && Math.max(report.lagSeconds, Math.ceil((report.currentAgoMs ?? 0) / 1000)),
+        lagSeconds:
+          report.currentAgoMs === undefined
+            ? report.lagSeconds
+            : Math.max(volume.spec.policy.everySeconds, Math.ceil(report.currentAgoMs / 1000)),
         currentAgoMs: undefined,
         bootWaitMs: undefined,
         primarySilentMs: delayMs,

@@ -3,6 +3,7 @@
 import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { isAutonomous, verdictAnnotation } from '../../../../../api/object/site.ts'
+import { holdersOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
 import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
@@ -11,7 +12,7 @@ import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/me
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { forecastFailover } from '../../../data/volumes/index.ts'
+import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
 import { nodeNamed, storageOf, workloadOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
@@ -77,16 +78,47 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
     const names = set.map(({ spec }) => spec.claim.name).join(', ')
     return stops(forecast.isManual ? 'pvc' : 'no-replica', `the PVC ${names} does not fail over: ${forecast.refusal}`)
   }
+  let volumesDelayMs = forecast.delayMs
+  for (const other of set.some(awaitsFence) ? setsBeside(pod, dead, scenario) : []) {
+    const held = forecastFailover(other.set, dead, other.allowed, facts.nowMs)
+    if (!('refusal' in held)) volumesDelayMs = Math.max(volumesDelayMs, held.delayMs)
+    else if (!held.isManual)
+      return stops('no-replica', `it fails over only with the PVC ${other.set[0]!.spec.claim.name}: ${held.refusal}`)
+  }
   const isFast = facts.failover.isEnabled || facts.namespaces.values().some(isAutonomous)
   const { to, lossSeconds } = forecast
   // An ordinal waits for the fence even if its mirrors do not.
   const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
-  const delayMs = Math.max(forecast.delayMs, isOrdinal ? fencedAfterMs : 0)
+  const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
   return {
     ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],
   }
+}
+
+/** The volumes of the namespace's other pods that fail over in the same commit, and the nodes that they could go to. */
+function setsBeside(
+  pod: Pod,
+  dead: Node,
+  { facts, survivors }: Scenario,
+): { set: ReportedVolume[]; allowed: Node[] }[] {
+  return facts.pods
+    .filter(
+      (other) => other !== pod && namespaceOf(other) === namespaceOf(pod) && other.spec?.nodeName === nameOf(dead),
+    )
+    .flatMap((other) => {
+      const storage = storageOf(other, facts)
+      const set = storage.flatMap(({ volume }) => volume ?? [])
+      const allowed = survivors.filter(
+        (node) =>
+          matchesNodeAffinity(other, node) &&
+          storage.every(({ volume, bound }) =>
+            volume ? holdersOf(volume.status).includes(nameOf(node)) : bound && isOnNode(bound, node),
+          ),
+      )
+      return set.some(awaitsFence) && allowed.length > 0 ? { set, allowed } : []
+    })
 }
 
 function evicted(pod: Pod, dead: Node, candidates: Node[], scenario: Scenario): Replacement {

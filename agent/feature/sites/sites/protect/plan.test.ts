@@ -109,6 +109,23 @@ test('the check judges the present replicas, voters and binding', () => {
   )
 })
 
+test('a stale copy delays or stops the other applications of its namespace', () => {
+  const files: Pod = JSON.parse(JSON.stringify(database).replace('"data"', '"uploads"'))
+  files.metadata = { ...files.metadata, name: 'files-0', uid: '2' }
+  files.metadata.ownerReferences![0]!.name = 'files'
+  const [first, second] = [plan().after, plan({ pods: [files], storage: new Map([folder('uploads')]) }).after]
+  const after = {
+    ...first,
+    pods: [...first.pods, ...second.pods],
+    storage: new Map([...first.storage, ...second.storage]),
+  }
+  const copy = after.storage.get('app/uploads')!.volume!.reports[0]!
+  copy.currentAgoMs = 100_000
+  expect(outcomes(after).split(' ')).toContain('320/10')
+  copy.currentAgoMs = 900_000
+  expect(reportText(check(after))).toContain('only with the PVC uploads')
+})
+
 test('the text has the costs and the risk of the router', () => {
   expect(reportText(check(plan().after))).toMatch(/app\/db +continues +down 50 s, loses 10 s of data +stops if b dies/)
   expect(reportText(check(plan(withSpec({ tieBreaker: 'router' })).after))).toContain('Two writers:  possible if')
