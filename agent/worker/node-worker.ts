@@ -28,7 +28,7 @@ import { RuntimeEvents } from './runtime/event-stream.ts'
 import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
 import { OrphanedShims } from './runtime/orphaned-shims.ts'
 import { withRunningRuntime } from './runtime/wait-for-runtime.ts'
-import type { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
+import { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
 import { StaticPods } from './static/static-pods.ts'
 import { StatsEndpoints } from './stats/endpoints.ts'
 import { killOrphanedExecs } from './stream/exec.ts'
@@ -75,7 +75,7 @@ export class NodeWorker implements Worker {
   readonly #localPath: LocalVolumes
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
-  #shutdown: GracefulShutdown | undefined
+  readonly #shutdown: GracefulShutdown
   readonly #stopping = new AbortController()
 
   constructor(given: NodeWorkerDependencies) {
@@ -84,7 +84,15 @@ export class NodeWorker implements Worker {
     this.imageParts = parts
     this.#podWorkers = new PodWorkers(parts, podInformer)
     this.volumeUsers = volumeUsers(parts, () => this.pods)
-    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options))
+    this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, () =>
+      given.registration.refresh(),
+    )
+    this.replicatedUsers = replicatedUsers(
+      parts,
+      () => this.pods,
+      thresholdsOf(options),
+      () => this.#shutdown.includeVolumes(),
+    )
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
@@ -94,6 +102,7 @@ export class NodeWorker implements Worker {
     this.trash = this.#localPath.trash
     this.#companions = [
       pages,
+      this.#shutdown,
       this.#localPath,
       ...(options.isEdge ? [] : [this.prefetcher]),
       ...companions(given, this.#podWorkers, this.#images, this.trash),
@@ -109,20 +118,13 @@ export class NodeWorker implements Worker {
 
   /** Resolves once the node is registered. Rejects when `stop` is called meanwhile. */
   async start(): Promise<void> {
-    const { options, parts, runtime, registration, serviceInformer } = this.#given
+    const { parts, runtime, registration, serviceInformer } = this.#given
     const { signal } = this.#stopping
     await parts.images.transfers.pacing?.prepare()
     // Loaded in the background. If a pod starts first, the runtime pulls the image from this agent.
     const pauseLoaded = loadPauseImage(runtime)
     // It may reject before it is awaited below, where the error fails the start.
     pauseLoaded.catch(() => {})
-    if (options.shutdownGrace) {
-      const { GracefulShutdown } = await import('./shutdown/graceful-shutdown.ts')
-      this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, () =>
-        registration.refresh(),
-      )
-      this.#companions.push(this.#shutdown)
-    }
     await this.#imports.loadFolder(signal)
     signal.throwIfAborted()
     keepWeighed(parts, this.#podWorkers)

@@ -1,14 +1,15 @@
 import { existsSync } from 'node:fs'
-import { unmountBelow } from './host/mount.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
+import { killAndUnmount, PodSuspension } from './shutdown/pod-suspension.ts'
 import type { VolumeProvider } from './volume/replicated/replicated-mounts.ts'
 import { retryMounts, userOf, type VolumeUser } from './volume-users.ts'
 
 /** The pods of this node that use `copied` or `mirrored` volumes, by the volume's name. */
 export interface ReplicatedUsers {
   readonly evictionThresholds: readonly Threshold[]
+  readonly shutdown: PodSuspension
   provide(provider: VolumeProvider): void
   /** Also counts pods that have no processes yet. */
   isUsed(volume: string): boolean
@@ -23,12 +24,14 @@ export function replicatedUsers(
   parts: WorkerContext,
   all: () => PodWorker[],
   evictionThresholds: readonly Threshold[],
+  delayShutdown: () => void,
 ): ReplicatedUsers {
-  const { volumes, cgroups, clock } = parts
+  const { volumes, clock } = parts
   const mounts = volumes.drivers.replicated
   const workersOf = (uids: string[]) => all().filter(({ uid }) => uids.includes(uid))
   return {
     evictionThresholds,
+    shutdown: new PodSuspension(parts, all, delayShutdown),
     provide(provider) {
       mounts.provider = provider
     },
@@ -44,13 +47,7 @@ export function replicatedUsers(
         worker.event('Warning', 'VolumeMoved', message)
         worker.wake()
       }
-      await Promise.all(uids.map((uid) => cgroups.kill(uid)))
-      for (const uid of uids) {
-        if (cgroups.hasProcesses(uid))
-          throw new Error(`the processes of pod ${uid} were killed, but have not exited yet`)
-        unmountBelow([volumes.directoryOf(uid)])
-        mounts.release(uid)
-      }
+      await Promise.all(uids.map((uid) => killAndUnmount(parts, uid)))
     },
     retryMounts() {
       for (const worker of all()) if (worker.memory.volumes.state === 'failed') retryMounts(worker)

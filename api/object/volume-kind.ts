@@ -45,6 +45,8 @@ export interface Handover {
   to: string
   /** Set by the primary once it has stopped all writes for this epoch and `to` has everything on disk. */
   flushed?: boolean
+  /** The primary's boot ID, if it is shutting down. It then completes the handover itself, or cancels it when it returns. */
+  shutdownOf?: string
 }
 
 export interface Mirror {

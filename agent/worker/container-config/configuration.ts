@@ -111,6 +111,9 @@ export interface ContainerSettings extends NodeResources {
   devices: Device[]
 }
 
+/** How long systemd waits for a container when the machine shuts down. Its own default is 90 s. */
+const shutdownSeconds = ({ spec }: Pod): number => Math.min(90, Math.max(2, spec!.terminationGracePeriodSeconds ?? 30))
+
 export function containerConfig(pod: Pod, container: Container, settings: ContainerSettings): ContainerConfig {
   const { environment, attempt } = settings
   const subject = `the expanded command and args of container ${container.name}`
@@ -134,6 +137,7 @@ export function containerConfig(pod: Pod, container: Container, settings: Contai
       [imageAnnotation]: container.image ?? '',
       [sizeAnnotation]: JSON.stringify(containerSizeOf(pod, container)),
       'io.kubernetes.pod.terminationGracePeriod': String(pod.spec!.terminationGracePeriodSeconds ?? 30),
+      'org.systemd.property.TimeoutStopUSec': `uint64 ${shutdownSeconds(pod) * 1e6}`,
     },
     logPath: `${container.name}/${attempt}.log`,
     stdin: container.stdin ?? false,

@@ -107,6 +107,8 @@ export interface PodWorkerState {
   sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
   /** Why the pod is terminated permanently or was rejected, for its status. */
   podFailure?: PodFailure
+  /** The containers must stop by this time for a shutdown, but the pod does not fail. */
+  suspension?: { deadlineMs: number }
   /** Why a gate keeps the pod from starting. */
   hold?: Hold
   /** The node has admitted the pod's resource requests. */

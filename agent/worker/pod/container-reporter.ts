@@ -32,7 +32,8 @@ export class ContainerReporter {
   #hasCrashed({ id, exitCode, reason }: ContainerState): boolean {
     const { pod, memory } = this.#context
     if (reason === 'OOMKilled') return true
-    const wasStopped = memory.resize.restarting.has(id) || memory.podFailure || pod.metadata!.deletionTimestamp
+    const wasStopped =
+      memory.resize.restarting.has(id) || memory.podFailure || memory.suspension || pod.metadata!.deletionTimestamp
     return exitCode !== 0 && reason !== 'Unknown' && !wasStopped
   }
 

@@ -122,6 +122,11 @@ export class PodWorker {
     return this.#runtime === unread ? undefined : sandboxes.some(({ ready }) => ready) || containers.some(isAlive)
   }
 
+  /** No container runs, and none is being started. */
+  get isIdle(): boolean {
+    return !this.#run && this.#runtime !== unread && !this.#runtime.containers.some(isAlive)
+  }
+
   observe(pod: Pod): void {
     const before = this.pod.metadata!
     const { labels, annotations } = pod.metadata!

@@ -30,12 +30,3 @@ export function killWithoutWaiting(cgroup: string): void {
     }
   }
 }
-
-/** Sends SIGTERM to every process, and waits until they have exited or the grace period is over. */
-export async function terminate(cgroup: string, graceMs: number): Promise<void> {
-  const deadlineMs = performance.now() + graceMs
-  const signalled = new Set(processesBelow(cgroup))
-  for (const pid of signalled) unlessGone(() => process.kill(pid, 'SIGTERM'))
-  while (performance.now() < deadlineMs && processesBelow(cgroup).some((pid) => signalled.has(pid)))
-    await Bun.sleep(100)
-}

@@ -125,6 +125,7 @@ function handlerSection(
   if (shimType) return `[${table}]\n  runtime_type = ${quote(shimType)}\n  runtime_path = ${quote(program)}\n`
   return `[${table}]
   runtime_type = "io.containerd.runc.v2"
+  container_annotations = ["org.systemd.property.TimeoutStopUSec"]
 [${table}.options]
   BinaryName = ${quote(program)}
   Root = ${quote(name === 'runc' ? runcRoot : `${runcRoot}-${name}`)}

@@ -6,7 +6,8 @@ import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
-import { ensureInhibitDelay, inhibitShutdown, isShuttingDown } from './inhibitor-lock.ts'
+import { ensureInhibitDelay, inhibitShutdown, isService, isShuttingDown } from './inhibitor-lock.ts'
+import { shutdownFailure } from './pod-suspension.ts'
 import { gracefulShutdownUnavailable } from './warnings.ts'
 
 /**
@@ -25,11 +26,10 @@ const checkMs = 100
  */
 const settleMs = 5000
 
-const podFailure = {
-  reason: 'Terminated',
-  message: 'Pod was terminated in response to imminent node shutdown.',
-  isDisruption: true,
-}
+/** For the pods of replicated volumes, unless a grace period is set. */
+const defaultPodsMs = 30_000
+/** For copying and handing over those volumes. */
+const volumesMs = 30_000
 
 /** Terminates ordinary pods first, then the critical pods that they may depend on. */
 export async function terminatePods(
@@ -45,7 +45,7 @@ export async function terminatePods(
     const ms = areCritical ? criticalMs : totalMs - criticalMs
     for (const podWorker of group) {
       const ownMs = (podWorker.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000
-      podWorker.memory.podFailure ??= { ...podFailure, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
+      podWorker.memory.podFailure ??= { ...shutdownFailure, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
       podWorker.wake()
     }
     await until(() => !group.some(({ runtime }) => runtime.containers.some(isAlive)), ms)
@@ -53,22 +53,34 @@ export async function terminatePods(
   }
 }
 
-/** Terminates pods gracefully before the server powers off or reboots, so that they are re-created elsewhere. */
+/** Delays a poweroff or reboot, to hand over replicated volumes and, with a grace period, to terminate all pods. */
 export class GracefulShutdown {
   /** Problems that prevent graceful shutdown. */
   warnings: Warning[] = []
   readonly #stopping = new AbortController()
+  #watching: Promise<void> | undefined
+  #isPrepared = false
 
   /** @param tell triggers a node status update */
   constructor(
     readonly parts: WorkerContext,
     readonly podWorkers: PodWorkers,
-    readonly grace: ShutdownGrace,
+    readonly grace: ShutdownGrace | undefined,
     readonly tell: () => void,
   ) {}
 
   start(): void {
-    void this.#watch()
+    if (this.grace) this.#watching ??= this.#watch()
+  }
+
+  /** An agent that was started by hand leaves the host's logind alone. */
+  includeVolumes(): void {
+    this.#watching ??= isService() ? this.#watch() : Promise.resolve()
+  }
+
+  get #time(): { totalMs: number; podsMs: number } {
+    const podsMs = this.grace ? this.grace.totalMs + 2 * settleMs : defaultPodsMs
+    return { totalMs: podsMs + volumesMs, podsMs }
   }
 
   async stop(): Promise<void> {
@@ -81,14 +93,18 @@ export class GracefulShutdown {
     while (!signal.aborted) {
       try {
         // A shutdown can be cancelled.
-        parts.isShuttingDown = await isShuttingDown()
-        if (!parts.isShuttingDown) {
-          await ensureInhibitDelay(grace.totalMs + 2 * settleMs)
+        const isUnderWay = await isShuttingDown()
+        parts.isShuttingDown = isUnderWay && grace !== undefined
+        if (!isUnderWay) {
+          if (this.#isPrepared) parts.volumes.drivers.replicated.provider?.resume()
+          this.#isPrepared = false
+          await ensureInhibitDelay(this.#time.totalMs)
           this.warnings = []
           await inhibitShutdown(() => this.#prepare(), signal)
         }
       } catch (error) {
-        if (!parts.isShuttingDown) this.warnings = [gracefulShutdownUnavailable(runtimeMessage(error))]
+        if (!parts.isShuttingDown && !this.#isPrepared)
+          this.warnings = [gracefulShutdownUnavailable(runtimeMessage(error))]
       }
       // The sleep rejects only when the signal is aborted, which ends the loop.
       await sleep(retryMs, undefined, { signal }).catch(() => {})
@@ -96,11 +112,12 @@ export class GracefulShutdown {
   }
 
   async #prepare(): Promise<void> {
-    const { parts } = this
-    parts.log.info('the server is shutting down: terminating its pods')
-    parts.isShuttingDown = true
-    this.tell()
-    await terminatePods(this.podWorkers.all(), this.grace, parts.clock)
-    await parts.volumes.drivers.replicated.provider?.shutDown()
+    const { parts, grace } = this
+    parts.log.info(`the server is shutting down: ${grace ? 'terminating its pods' : 'releasing its volumes'}`)
+    this.#isPrepared = true
+    parts.isShuttingDown = grace !== undefined
+    if (grace) this.tell()
+    const terminated = grace && terminatePods(this.podWorkers.all(), grace, parts.clock)
+    await Promise.all([terminated, parts.volumes.drivers.replicated.provider?.shutDown(this.#time, terminated)])
   }
 }

@@ -1,4 +1,5 @@
 /** Uses systemd-logind's inhibitor locks, which delay a shutdown and notify their holders when it begins. */
+import { readFileSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { runProgram, streamProgram } from '../../../mesh/program/program.ts'
@@ -16,6 +17,14 @@ async function property(name: string): Promise<string | undefined> {
 }
 
 export const isShuttingDown = async (): Promise<boolean> => (await property('PreparingForShutdown')) === 'true'
+
+export const isService = (): boolean => readFileSync('/proc/self/cgroup', 'utf8').includes('/skein.service')
+
+/** Whether systemd is already stopping its units. False without systemd. */
+export async function isMachineStopping(): Promise<boolean> {
+  const state = await runProgram(['systemctl', 'show', '--property=SystemState'], { timeoutMs: 5000 }).catch(() => '')
+  return state.includes('=stopping')
+}
 
 /** Ensures that logind allows a delay of `delayMs`; its default is five seconds. */
 export async function ensureInhibitDelay(delayMs: number): Promise<void> {

@@ -5,8 +5,8 @@ export const gracefulShutdownUnavailable = defineWarning(
     code: 'graceful-shutdown-unavailable',
     severity: 'warning',
     scope: 'node',
-    summary: 'The node cannot stop its pods before the machine shuts down.',
-    remedy: 'Start systemd-logind, or turn graceful node shutdown off.',
+    summary: 'The node cannot stop its pods or hand over its volumes before the machine shuts down.',
+    remedy: 'Install D-Bus and start systemd-logind. Until then, drain the node before a reboot.',
   },
   (reason: string) => ({
     text: `this node cannot stop its pods before a shutdown, for which it needs systemd-logind: ${reason}`,

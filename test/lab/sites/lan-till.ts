@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { VolumeState } from '../../../api/object/volume-kind.ts'
+import type { ReplicatedVolume, VolumeState } from '../../../api/object/volume-kind.ts'
 import { LineProcess } from '../line-process.ts'
 import type { RealServer } from '../real-server.ts'
 import { claim } from '../script-pod.ts'
@@ -16,6 +16,9 @@ export class LanTill extends Till {
   readonly #client = new LineProcess(
     this.shop.cluster.sites[1]!.uplink.command([process.execPath, join(import.meta.dir, 'sql-program.ts')]),
   )
+
+  /** The database's NodePort. */
+  port = nodePort
 
   static async open(name: string, realHosts: SiteClusterOptions['realHosts'] = [{}, {}]): Promise<LanTill> {
     const shop = await Shop.open(name, { ...smallShop, flags: [], images: tillImages, realHosts })
@@ -53,7 +56,8 @@ export class LanTill extends Till {
     let state!: VolumeState
     const isCurrent = async (): Promise<boolean> => {
       await Bun.sleep(1000)
-      state = JSON.parse(await this.shop.office.kubectl(['get', 'volumes', '-o', 'json'])).items[0].status
+      const { items } = JSON.parse(await this.shop.office.kubectl(['get', 'volumes', '-o', 'json']))
+      state = (items as ReplicatedVolume[]).find(({ spec }) => spec.mode === 'mirrored')!.status
       if (state.mirror?.state !== 'current') return false
       for (const { name, machine } of this.servers)
         await machine.output(
@@ -67,12 +71,16 @@ export class LanTill extends Till {
   }
 
   override async query(server: Server, sql: string): Promise<string[]> {
-    const url = `postgres://nobody@${this.shop.addressOf(server)}:${nodePort}/postgres`
+    const url = `postgres://nobody@${this.shop.addressOf(server)}:${this.port}/postgres`
     return (await this.#client.call(sql, { url })).values
   }
 
+  disconnect(): Promise<unknown> {
+    return this.#client.stop()
+  }
+
   async close(): Promise<void> {
-    await this.#client.stop()
+    await this.disconnect()
     await this.shop.close()
   }
 }

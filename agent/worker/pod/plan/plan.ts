@@ -13,7 +13,7 @@ import type { Action, Plan, PlanInput } from './action.ts'
 import { runningOldImages } from './image-change.ts'
 import { computeResizeActions } from './resize.ts'
 import { backOffOf, isOutdated, restartAtMs, restartsAllContainers, shouldRestart } from './restart.ts'
-import { planTermination } from './termination.ts'
+import { planSuspension, planTermination } from './termination.ts'
 
 /** Computes the next actions for a pod. Pure: the same input gives the same plan. */
 export function planPod(input: PlanInput): Plan {
@@ -24,7 +24,7 @@ export function planPod(input: PlanInput): Plan {
   if (input.memory.podFailure !== undefined || deadlineAtMs(pod) <= input.nowMs || hasCompleted(pod, runtime)) {
     return { ...planTermination(input, { remove: false }), wakeAtMs: undefined }
   }
-  return new LivePlan(input).make()
+  return input.memory.suspension ? planSuspension(input) : new LivePlan(input).make()
 }
 
 /** When activeDeadlineSeconds is over. */

@@ -34,11 +34,17 @@ export function planTermination(input: PlanInput, { remove }: { remove: boolean 
   return { stage: 'terminated', actions }
 }
 
+/** Stops only the containers. The pod keeps its phase and its emptyDir volumes. */
+export function planSuspension(input: PlanInput): Plan {
+  const isRunning = input.runtime.containers.some(isAlive)
+  return isRunning ? planTermination(input, { remove: false }) : { stage: 'terminating', actions: [] }
+}
+
 function grace({ pod, gone, memory, nowMs }: PlanInput): { graceMs: number; deadlineMs: number } {
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata!
   if (gone) return { graceMs: goneGraceSeconds * 1000, deadlineMs: nowMs + goneGraceSeconds * 1000 }
   const seconds = deletionGracePeriodSeconds ?? pod.spec!.terminationGracePeriodSeconds ?? 30
-  const endMs = memory.podFailure?.deadlineMs
+  const endMs = (memory.podFailure ?? memory.suspension)?.deadlineMs
   if (endMs !== undefined && !(Date.parse(deletionTimestamp ?? '') < endMs)) {
     return { graceMs: Math.max(0, endMs - nowMs), deadlineMs: endMs }
   }

@@ -29,6 +29,7 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
     maintain: async () => false,
     usersChanged() {},
     async shutDown() {},
+    resume() {},
   }
   expect(String(await failureOf(mounts.mount('a', volume(['nobarrier']), false)))).toContain(
     '"nobarrier" is not supported',

@@ -15,8 +15,13 @@ export interface VolumeProvider {
   usersChanged(volume: string): void
   /** Called before each check for disk pressure. Resolves to whether it has freed space. */
   maintain(thresholds: readonly Threshold[]): Promise<boolean>
-  /** The machine is shutting down, and its pods have stopped. */
-  shutDown(): Promise<void>
+  /**
+   * The machine is about to shut down. Stops the volumes' pods, and hands the volumes over if possible.
+   * @param terminated given if the worker is terminating all pods itself
+   */
+  shutDown(time: { totalMs: number; podsMs: number }, terminated?: Promise<void>): Promise<void>
+  /** The shutdown was cancelled. */
+  resume(): void
 }
 
 const noAccessTimes = 1024

@@ -62,7 +62,11 @@ const status = object(
       fencings: integer(0, 'How often the peer was marked as outdated.'),
       slot: integer(0, 'Selects the DRBD device and port.'),
     }),
-    handover: object('A planned change of the primary.', { to: name }, { flushed: flag('The target has all data.') }),
+    handover: object(
+      'A planned change of the primary.',
+      { to: name },
+      { flushed: flag('The target has all data.'), shutdownOf: typed.text },
+    ),
     promotion: object(
       'The primary took over without a handover.',
       { from: name },

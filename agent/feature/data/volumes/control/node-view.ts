@@ -20,6 +20,7 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
   return {
     name: nameOf(node),
     site: siteOf(node),
+    bootId: node.status?.nodeInfo?.bootID,
     network: networkOf(node),
     // A branch leaves the conditions of the nodes that it does not reach as they were.
     health: ready?.status === 'True' && verdictOf(node) !== 'cut-off' ? 'ready' : absenceOf(node),

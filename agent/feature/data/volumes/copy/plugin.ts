@@ -98,6 +98,7 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
       for (const part of [primaries.get(held.name), replica, scrubber]) part?.wake()
       diverged = await divergedVersions(held.image)
     },
+    copyNow: async (nodes, signal) => primaries.get(held.name)?.copyNow(nodes, signal),
     isFlushed: (to) => primaries.get(held.name)?.isFlushed(to) ?? false,
     mayRetire: () => held.image.record.isLayered === true || replica.isCompared,
     async version() {

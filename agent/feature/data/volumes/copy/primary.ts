@@ -66,6 +66,20 @@ export class Primary implements Sending {
     this.#senders.get(node)?.offerNow()
   }
 
+  async copyNow(nodes: string[], signal: AbortSignal): Promise<void> {
+    // A check that is under way may have missed the last writes.
+    await this.#reconciler.runNow()
+    this.#snapshotter.checkedAtMs = Number.NEGATIVE_INFINITY
+    await this.#reconciler.runNow()
+    if (this.#error) throw new Error(this.#error)
+    const { store } = this.#context
+    const sequence = store.cached.head?.sequence ?? 0
+    const isBehind = (node: string): boolean => (store.cached.primary?.copies[node]?.newest?.sequence ?? 0) < sequence
+    for (const node of nodes.filter(isBehind)) this.offerNow(node)
+    while (!signal.aborted && nodes.some((node) => isBehind(node) && this.#senders.get(node)?.isAbsent === false))
+      await Bun.sleep(50)
+  }
+
   freshness(): Freshness {
     return this.#snapshotter.freshness()
   }

@@ -1,5 +1,5 @@
 /** The steps of a planned change of the primary. Each returns the next state, or undefined if the step does not apply. */
-import type { VolumeMode, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, type VolumeMode, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { withPrimary, withRetiring } from './primary-change.ts'
 
 /** A `copied` volume gets a copy on `to` if it has none. A `mirrored` volume goes only to its current peer. */
@@ -9,10 +9,22 @@ export function beginHandover(state: VolumeState, mode: VolumeMode, to: string):
   return withRetiring({ ...state, copies: [...new Set([...state.copies, to])], handover: { to } }, state.retiring ?? [])
 }
 
+/** The primary begins a handover for its shutdown, or adopts that of a drain. There is no time for a new copy. */
+export function announceShutdown(
+  state: VolumeState,
+  mode: VolumeMode,
+  to: string,
+  bootId: string,
+): VolumeState | undefined {
+  if (!holdersOf(state).includes(to)) return undefined
+  const begun = state.handover?.to === to ? state : beginHandover(state, mode, to)
+  return begun && { ...begun, handover: { ...begun.handover, to, shutdownOf: bootId } }
+}
+
 /** The primary's step. `flush` describes the handover for which it stopped writing. */
 export function markFlushed(state: VolumeState, flush: { epoch: number; to: string }): VolumeState | undefined {
   if (state.epoch !== flush.epoch || state.handover?.to !== flush.to || state.handover.flushed) return undefined
-  return { ...state, handover: { to: flush.to, flushed: true } }
+  return { ...state, handover: { ...state.handover, flushed: true } }
 }
 
 export function completeHandover(state: VolumeState): VolumeState | undefined {

@@ -8,6 +8,7 @@ import { alone, copied, mirror, mirrored, nodesOf, outdated, specOf } from './te
 
 const begun = { ...copied, handover: { to: 'a2' } }
 const flushed = (state = copied): VolumeState => ({ ...state, handover: { to: 'a2', flushed: true } })
+const stopping: VolumeState = { ...copied, handover: { to: 'a2', flushed: true, shutdownOf: 'evening' } }
 const [away, cordoned, wanted] = [{ health: 'away' } as const, { isCordoned: true }, { wanted: 'a2' }]
 
 test.each<[string, VolumeState, Partial<Demand>, Record<string, Partial<NodeFacts>>]>([
@@ -37,6 +38,9 @@ test.each<[string, VolumeState, Partial<Demand>, Record<string, Partial<NodeFact
   ['ends on a1', { ...flushed(), trashedAt: 'now' }, {}, {}],
   ['ends on a2', flushed(), { isUsed: true }, { a1: away }],
   ['waits', flushed(), {}, { a1: away, a2: away }],
+  ['waits', stopping, { isUsed: true }, { a1: { bootId: 'evening' } }],
+  ['waits', stopping, {}, { a1: away }],
+  ['ends on a1', stopping, {}, { a1: { bootId: 'morning' } }],
 ])('handover %# %s', (expected, state, demand, nodes) => {
   const spec = specOf(1, state.mirror ? 'mirrored' : 'copied')
   const next = nextMove(state, spec, nodesOf('a1 a2 a3 b1', nodes), { isUsed: false, isIdle: false, ...demand })

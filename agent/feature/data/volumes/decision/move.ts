@@ -19,6 +19,11 @@ const canTakePart = (node: NodeFacts | undefined): node is NodeFacts => node?.he
 export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, demand: Demand): VolumeState | undefined {
   const isReady = (name: string): boolean => canTakePart(nodes.get(name))
   const { handover } = state
+  if (handover?.shutdownOf) {
+    // The primary or a failover ends it. But a primary that has booted into an earlier release does not know that.
+    const primary = nodes.get(state.primary)
+    return canTakePart(primary) && primary.bootId !== handover.shutdownOf ? cancelHandover(state) : undefined
+  }
   if (handover) {
     const { to } = handover
     const isPossible = isReady(to) && (spec.mode === 'copied' || isCurrentPeer(state, to))

@@ -8,6 +8,7 @@ export interface NodeFacts {
   network?: string | undefined
   /** `away` includes a cut-off node, which may well be running. `out-of-service` is an administrator's word that it is off. */
   health: 'ready' | 'away' | 'dead' | 'out-of-service'
+  bootId?: string | undefined
   /** For how long the node has been ready, or not ready. */
   forMs: number
   /** Since the verdict `dead`, if its time is known. A node that was cut off may have run until then. */

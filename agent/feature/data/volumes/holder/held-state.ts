@@ -15,7 +15,7 @@ import type { HolderReport } from './report.ts'
 
 export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' | 'reports' | 'log'> {
   stored: Pick<ResourceClient<ReplicatedVolume>, 'get' | 'update'>
-  users: Omit<ReplicatedUsers, 'provide'>
+  users: Omit<ReplicatedUsers, 'provide' | 'shutdown'>
   events: EventSink
   plugins: HolderPlugin[]
   /** Changes whenever the cluster's state may have gone back in time. */
@@ -24,6 +24,7 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   logId?: string
   /** False once a person has given the node up. */
   isKnown(node: string): boolean
+  isShuttingDown?(): boolean
   possibleHolders?(): string[]
 }
 

@@ -94,6 +94,8 @@ export interface VolumeHooks {
   release?(): Promise<void>
   /** See `Holders.force`. Called outside the reconciler. */
   force?(): Promise<{ epoch: number }>
+  /** Resolves when these copies have the present data, or cannot be reached. Called outside the reconciler. */
+  copyNow?(nodes: string[], signal: AbortSignal): Promise<void>
   /** The machine is shutting down, and its pods have stopped. Called outside the reconciler. */
   shutDown?(): Promise<void>
   /** Ends background work, before the image is deleted or the agent stops. Mounts and devices stay. */
@@ -121,8 +123,6 @@ export interface HolderPlugin {
   hold(held: HeldVolume): VolumeHooks
   /** Called before an unmounted image that has no Volume is deleted. */
   releaseOrphan?(image: Image): Promise<void>
-  /** Called when the agent stops, while the holders still run. */
-  beforeStop?(): Promise<void>
   stop?(): Promise<void>
 }
 

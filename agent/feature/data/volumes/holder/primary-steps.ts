@@ -1,7 +1,7 @@
 /** The steps of the node that a Volume names as its primary. Each can be repeated after a crash at any point. */
 
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
-import { markFlushed } from '../decision/handover.ts'
+import { cancelHandover, markFlushed } from '../decision/handover.ts'
 import type { HeldState } from './held-state.ts'
 import { missingData } from './image-steps.ts'
 import { checkStart } from './start-check.ts'
@@ -75,6 +75,10 @@ export async function seal(held: HeldState): Promise<void> {
 
 export async function finishHandover(held: HeldState): Promise<void> {
   const { epoch, handover } = held.volume.status
+  if (handover?.shutdownOf && held.role === 'primary' && !held.parts.isShuttingDown?.()) {
+    await held.update((state) => (state.epoch === epoch ? cancelHandover(state) : undefined))
+    return
+  }
   if (!held.seal || handover?.flushed) return
   if (!handover) return endForgottenHandover(held, epoch)
   for (const hooks of held.hooks ?? []) {

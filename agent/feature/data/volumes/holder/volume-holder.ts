@@ -78,6 +78,7 @@ export class VolumeHolder extends HeldState {
   }
 
   #refusal(): string | undefined {
+    if (this.parts.isShuttingDown?.()) return 'the server is shutting down'
     return (
       mountRefusal(this.volume.status, this.parts.nodeName, this.record) ??
       (this.isPrimary ? undefined : 'its image is being mounted')

@@ -70,8 +70,3 @@ export async function loadModule(): Promise<void> {
 export async function releaseModule(): Promise<void> {
   if (isModuleOurs() && !readProcDrbd().includes(' cs:')) await writeFile(helperParameter, defaultHelper)
 }
-
-/** False without systemd. */
-export async function isMachineStopping(): Promise<boolean> {
-  return (await runProgram(['systemctl', 'show', '--property=SystemState']).catch(() => '')).includes('=stopping')
-}

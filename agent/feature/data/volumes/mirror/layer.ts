@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { killWithoutWaiting, terminate } from '../../../../worker/runtime/cgroup-signals.ts'
+import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
 import { isConnected } from './decisions.ts'
@@ -8,8 +8,6 @@ import type { Side } from './side.ts'
 
 /** If the machine still runs after this time, its shutdown was cancelled. */
 const shutdownMs = 300_000
-/** For pods that still run when the machine shuts down. */
-const graceMs = 10_000
 
 /** The device's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
@@ -94,7 +92,7 @@ export class MirrorLayer implements BlockLayer {
     const { side } = this
     if (!this.isUp) return
     this.#pausedUntilMs = performance.now() + shutdownMs
-    if (side.device.isPrimary) await this.#stopWriting()
+    if (side.device.isPrimary) await this.#unmount()
     await side.locked(async () => {
       if (side.device.isPrimary) await side.drbd.demote()
       this.#upBytes = undefined
@@ -103,12 +101,10 @@ export class MirrorLayer implements BlockLayer {
     side.held.wake()
   }
 
-  /** systemd stops the remaining processes only after the network, when their writes would be frozen for ever. */
-  async #stopWriting(): Promise<void> {
+  /** The pods have stopped, unless frozen writes block them. */
+  async #unmount(): Promise<void> {
     const { side } = this
     const { held } = side
-    if (!side.device.isFrozen)
-      await Promise.all(held.users().map(({ freezer }) => terminate(dirname(freezer), graceMs)))
     if (side.device.isFrozen) await this.abort()
     await held.exclusively(async () => {
       await held.killUsers()

@@ -8,7 +8,7 @@ import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { Drbd } from './drbd.ts'
 import { chooseEndpoints, type Endpoints } from './endpoints.ts'
 import { followEvents } from './events.ts'
-import { isMachineStopping, loadModule } from './host.ts'
+import { loadModule } from './host.ts'
 import { MirroredVolume } from './mirrored-volume.ts'
 import { forceMirrorCall, mirrorCall } from './peer-rpc.ts'
 import { PortGuard } from './port-guard.ts'
@@ -75,13 +75,6 @@ export function startMirrors(context: HolderContext): HolderPlugin {
       return volume
     },
     releaseOrphan: (image) => removeDevices(context.node.directory.worker, image.directory),
-    async beforeStop() {
-      // Without --shutdown-grace-period, this is the only notice of a shutdown.
-      const active = [...volumes.values()].filter(({ layer }) => layer.isUp)
-      if (active.length === 0 || !(await isMachineStopping())) return
-      for (const result of await Promise.allSettled(active.map((one) => one.shutDown())))
-        if (result.status === 'rejected') log.warn('a mirror was not shut down', { error: String(result.reason) })
-    },
     async stop() {
       await Promise.all([stopEvents?.(), guard?.stop()])
     },

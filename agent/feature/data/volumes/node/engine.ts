@@ -19,6 +19,8 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { delaysShutdown } from '../shutdown/plan.ts'
+import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
 import { type Keeper, startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
@@ -32,10 +34,8 @@ export interface Engine {
   stop(): Promise<void>
 }
 
-/** A frozen mirror must not keep the agent from stopping. */
-const stopPatienceMs = 5000
-/** Together they stay below the 30 s that the systemd unit allows. */
-const beforeStopPatienceMs = 20_000
+/** Neither a frozen mirror nor an event that waits for quorum may keep the agent from stopping. */
+const stopPatienceMs = 4000
 
 export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<Engine> {
   const { mesh, localApi, siteLogs, replicatedUsers: users, holderReports: reports } = node
@@ -70,6 +70,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       timeline,
       logId,
       isKnown,
+      isShuttingDown: (): boolean => shutdown.isShuttingDown,
       possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     },
     volume,
@@ -83,10 +84,13 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     held: (name) => images.get(name) && own.holders.get(name),
     allHeld: () => [...own.holders.values()].filter(({ record }) => record),
   }
+  const shutdown = new VolumeShutdown(context, own.holders)
   for (const start of starters) plugins.push(await start(context))
   const support = supportPublisher(node, client, () => nodeOf(nodeName))
   const changed = ({ metadata }: ReplicatedVolume) => {
     own.changed(metadata!.name!)
+    const held = own.holders.get(metadata!.name!)
+    if (held && delaysShutdown(held.volume)) users.shutdown.delay()
     support.wake()
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
@@ -103,27 +107,28 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     keeper,
     volumes,
     async stop() {
-      const waitFor = (work: Promise<unknown>, patienceMs: number) =>
-        within(patienceMs, work, () => new Error('a volume does not respond')).catch(({ message }: Error) =>
-          log.warn('not all work on volumes has stopped', { error: message }),
-        )
-      await waitFor(Promise.all(plugins.map((one) => one.beforeStop?.())), beforeStopPatienceMs)
+      const warn = ({ message }: Error): void => log.warn('not all work on volumes has stopped', { error: message })
+      await shutdown.beforeAgentStops().catch(warn)
       unsubscribe()
       keeper.stop()
       informer.stop()
       const stopped = Promise.all([
         support.stop(),
+        events.stop(),
         own.stop().then(() => Promise.all(plugins.map((one) => one.stop?.()))),
       ])
-      await waitFor(stopped, stopPatienceMs)
-      await events.stop()
+      await within(stopPatienceMs, stopped, () => new Error('a volume does not respond')).catch(warn)
     },
   }
-  users.provide(providerOf(engine, () => support.wake()))
+  users.provide(providerOf(engine, shutdown, () => support.wake()))
   return engine
 }
 
-function providerOf({ own, volumes, context: { node, log } }: Engine, checkRoom: () => void): VolumeProvider {
+function providerOf(
+  { own, volumes, context: { node, log } }: Engine,
+  shutdown: VolumeShutdown,
+  checkRoom: () => void,
+): VolumeProvider {
   let isDropping = false
   return {
     pathOf: (name) => own.mountPath(name),
@@ -146,11 +151,8 @@ function providerOf({ own, volumes, context: { node, log } }: Engine, checkRoom:
         isDropping = false
       }
     },
-    async shutDown() {
-      await Promise.allSettled(
-        [...own.holders.values()].flatMap(({ hooks = [] }) => hooks.map((one) => one.shutDown?.())),
-      )
-    },
+    shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
+    resume: () => shutdown.resume(),
   }
 }
 

@@ -115,12 +115,9 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     await expectServed(scene, primary, 'outdating')
   },
 
-  async 'a primary that shuts down lets its pod save its data'(scene, primary, peer) {
-    const pod = shell(`cd ${primary.dataPath}; trap 'printf saved >file; exit 0' TERM
-echo $$ >${primary.cgroup}/cgroup.procs; while :; do sleep 1 || :; done`)
-    await scene.until('the pod runs', () => primary.hasProcesses)
+  async 'a primary that shuts down leaves its peer current'(scene, primary, peer) {
+    await Bun.write(`${primary.dataPath}/file`, 'saved')
     await primary.volume!.shutDown()
-    await pod
     await primary.powerOff()
     await scene.failOver()
     await expectServed(scene, peer, 'saved')

@@ -1,0 +1,10 @@
+import { PeerCall } from '../../../../framework/peer-rpc.ts'
+
+export interface StopState {
+  /** While `flushing`, the node needs its neighbours for its last writes. Only a `running` node takes volumes over. */
+  phase: 'running' | 'flushing' | 'leaving'
+  /** The number of the site's volumes of which it is the primary. */
+  primaries: number
+}
+
+export const stopStateCall = new PeerCall<null, StopState>('volume-stop-state', 3000)

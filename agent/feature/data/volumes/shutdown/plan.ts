@@ -1,0 +1,73 @@
+/** Which volumes leave a server together when it shuts down, and where they can go. Pure. */
+import { siteOf } from '../../../../../api/object/site.ts'
+import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import type { Node, PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
+import { isOnNode } from '../../../../control/object/volume-match.ts'
+import { setOf } from '../control/volume-set.ts'
+import { announceShutdown } from '../decision/handover.ts'
+import { type Surroundings, startObstacle } from '../forecast/pod-start.ts'
+
+/** Volumes that have pods in common. */
+export interface Group {
+  volumes: ReplicatedVolume[]
+  pods: Pod[]
+  /** The nodes that can take all of them over. */
+  successors: string[]
+  /** Why the other holders cannot. */
+  obstacles: string[]
+}
+
+export interface ShutdownFacts extends Surroundings {
+  /** The volumes of which this node is the primary. */
+  volumes: readonly ReplicatedVolume[]
+  ownPods: readonly Pod[]
+  persistentVolumeOf(namespace: string, claim: string): PersistentVolume | undefined
+}
+
+/** A mirror that is still mounted when the network stops would freeze, with no agent to resume it. */
+export const delaysShutdown = (volume: ReplicatedVolume): boolean =>
+  volume.spec.mode === 'mirrored' || siteOwnerOf(volume) !== undefined
+
+export const usesAny = (pod: Pod, volumes: readonly ReplicatedVolume[]): boolean =>
+  volumes.some(({ spec: { claim } }) => namespaceOf(pod) === claim.namespace && claimNamesOf(pod).includes(claim.name))
+
+export function planShutdown(facts: ShutdownFacts): Group[] {
+  const podsOf = (volumes: ReplicatedVolume[]): Pod[] => facts.ownPods.filter((pod) => usesAny(pod, volumes))
+  const groups: Group[] = []
+  for (const first of facts.volumes.filter(delaysShutdown)) {
+    if (groups.some(({ volumes }) => volumes.includes(first))) continue
+    const volumes = setOf(first, (member) =>
+      podsOf([member]).flatMap((pod) => facts.volumes.filter((other) => usesAny(pod, [other]))),
+    )
+    const group: Group = { volumes, pods: podsOf(volumes), successors: [], obstacles: [] }
+    for (const node of facts.nodes.filter((node) => holdersOf(first.status).indexOf(nameOf(node)) > 0)) {
+      const obstacle = obstacleOf(group, node, facts)
+      if (obstacle) group.obstacles.push(obstacle)
+      else group.successors.push(nameOf(node))
+    }
+    groups.push(group)
+  }
+  return groups
+}
+
+function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts): string | undefined {
+  const name = nameOf(node)
+  for (const volume of volumes) {
+    const { claim, mode } = volume.spec
+    const site = siteOwnerOf(volume)?.site
+    if (site === undefined || site !== siteOf(node)) return `the namespace is not bound to the site of ${name}`
+    if (volumeHandleOf(facts.persistentVolumeOf(claim.namespace, claim.name)) !== nameOf(volume))
+      return `the PVC ${claim.name} is not bound to its replicated volume`
+    if (!announceShutdown(volume.status, mode, name, '')) return `${name} has no usable replica of ${claim.name}`
+  }
+  if (node.spec?.unschedulable) return `${name} is cordoned`
+  for (const pod of pods) {
+    if (!controllerOf(pod)) return `no controller would replace the pod ${nameOf(pod)}`
+    const bound = claimNamesOf(pod).flatMap((claim) => facts.persistentVolumeOf(namespaceOf(pod), claim) ?? [])
+    if (!bound.every((one) => isOnNode(one, node))) return `the pod ${nameOf(pod)} also has a local volume`
+  }
+  return startObstacle(pods, node, facts)?.reason
+}

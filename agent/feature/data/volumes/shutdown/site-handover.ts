@@ -1,0 +1,73 @@
+/** The steps of a shutdown that use the site's log. They need neither the line nor a controller. */
+import { readFileSync } from 'node:fs'
+import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
+import { proposalFor, recordKeyOf } from '../../../../control/volume-state/ownership.ts'
+import { StoreError } from '../../../../framework/state/site-logs.ts'
+import { announceShutdown, completeHandover } from '../decision/handover.ts'
+import type { HolderContext } from '../holder/plugin.ts'
+import { type Group, usesAny } from './plan.ts'
+import { type ShutdownSteps, until } from './sequence.ts'
+
+type Steps = Pick<ShutdownSteps, 'announce' | 'untilFlushed' | 'complete' | 'deletePods'>
+type Change = (volume: ReplicatedVolume) => VolumeState | undefined
+
+export function siteHandover(context: HolderContext): Steps {
+  const { siteLogs, replicatedUsers: users } = context.node
+  const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+  const current = ({ volumes }: Group): ReplicatedVolume[] =>
+    volumes.map((planned) => {
+      const volume = context.volume(nameOf(planned))
+      if (volume?.status.epoch !== planned.status.epoch) throw new Error(`${nameOf(planned)} has a new epoch`)
+      return volume
+    })
+  /** Changes all volumes or none. Returns false if it has to be repeated. */
+  const commit = async (group: Group, change: Change): Promise<boolean> => {
+    const { own } = siteLogs
+    if (!own) throw new Error('the site has no log')
+    try {
+      await own.barrier()
+      const changes = current(group).flatMap((volume) => {
+        const status = change(volume)
+        const proposal = status && proposalFor({ ...volume, status }, own.records.get(recordKeyOf(volume)), [])
+        if (!Array.isArray(proposal)) throw new Error(`${nameOf(volume)} can no longer be handed over`)
+        return proposal
+      })
+      await siteLogs.of(own.status.site)!.commit(changes)
+      return true
+    } catch (error) {
+      if (error instanceof StoreError) return false
+      throw error
+    }
+  }
+  return {
+    announce: (group, to, signal) =>
+      until(() => commit(group, ({ spec, status }) => announceShutdown(status, spec.mode, to, bootId)), signal),
+    untilFlushed: (group, signal) =>
+      until(() => {
+        const states = current(group).map(({ status }) => status)
+        if (states.some(({ mirror }) => mirror?.state === 'outdated')) throw new Error('the mirror is outdated')
+        return states.every(({ handover }) => handover?.flushed)
+      }, signal),
+    async complete(group, signal) {
+      const to = current(group)[0]!.status.handover?.to
+      // The scheduler may have requested this node, which would bring the volume back.
+      await until(() => commit(group, ({ status: { requested: _, ...state } }) => completeHandover(state)), signal)
+      for (const volume of group.volumes.map(nameOf)) {
+        context.log.info('a volume was handed over', { volume, to })
+        const message = `Moved the volume from ${context.nodeName} to ${to} with all its data, before a shutdown`
+        context.held(volume)?.event('Normal', 'HandedOver', message)
+      }
+    },
+    async deletePods({ volumes, pods }, signal) {
+      const left = users.shutdown.pods().filter((pod) => usesAny(pod, volumes))
+      await until(() => users.shutdown.remove(left), signal)
+      // A StatefulSet's next pod waits until this node has removed the record, or is fenced.
+      for (const pod of pods)
+        await until(() => {
+          const record = siteLogs.own?.records.get<{ uid: string; job?: object }>(`pods/${keyOf(pod)}`)?.value
+          return record?.uid !== uidOf(pod) || record.job !== undefined
+        }, signal)
+    },
+  }
+}

@@ -1,0 +1,157 @@
+import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import {
+  namespaces,
+  nodes,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
+import type {
+  Namespace,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../../../api/schema/generated/types/core-v1.ts'
+import { within } from '../../../../../mesh/clock/deadline.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { isMachineStopping } from '../../../../worker/shutdown/inhibitor-lock.ts'
+import type { HolderContext } from '../holder/plugin.ts'
+import type { VolumeHolder } from '../holder/volume-holder.ts'
+import { type StopState, stopStateCall } from './peer-rpc.ts'
+import { delaysShutdown, type Group, planShutdown, usesAny } from './plan.ts'
+import { runShutdown, type ShutdownSteps, type ShutdownTime } from './sequence.ts'
+import { siteHandover } from './site-handover.ts'
+
+/** If logind has not announced the shutdown. The unit gives the whole agent 30 s, and an upgrade does not rewrite it. */
+const unannounced: ShutdownTime = { totalMs: 14_000, podsMs: 7000 }
+const lastCopyMs = 3000
+
+/** What this node does for its volumes before the machine or the agent stops. */
+export class VolumeShutdown {
+  #phase: StopState['phase'] = 'running'
+  #sequence: Promise<void> | undefined
+
+  constructor(
+    private readonly context: HolderContext,
+    private readonly holders: ReadonlyMap<string, VolumeHolder>,
+  ) {
+    stopStateCall.serve(context.peers.tunnels, async () => this.#state())
+  }
+
+  get isShuttingDown(): boolean {
+    return this.#sequence !== undefined
+  }
+
+  /** See `VolumeProvider.shutDown`. */
+  shutDown(time: ShutdownTime, terminated?: Promise<void>): Promise<void> {
+    if (!this.#sequence) this.#phase = 'flushing'
+    this.#sequence ??= runShutdown(this.#plan(), this.#steps(terminated), time)
+    return this.#sequence
+  }
+
+  resume(): void {
+    this.#phase = 'running'
+    this.#sequence = undefined
+    for (const held of this.holders.values()) held.wake()
+    this.context.node.replicatedUsers.shutdown.resume()
+  }
+
+  /** Rejects if it runs out of time. Unless the machine is stopping, pods keep running and no volume moves. */
+  async beforeAgentStops(): Promise<void> {
+    const late = (): Error => new Error('the last writes were not copied in time')
+    const isStopping = this.#volumes().some(delaysShutdown) && (this.isShuttingDown || (await isMachineStopping()))
+    if (!isStopping) this.#phase = 'leaving'
+    const others = this.#primaries().filter((volume) => !isStopping || !delaysShutdown(volume))
+    const copied = within(lastCopyMs, this.#copy(others, AbortSignal.timeout(lastCopyMs)), late)
+    const work = [copied, isStopping && within(unannounced.totalMs, this.shutDown(unannounced), late)]
+    for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+  }
+
+  #volumes(): ReplicatedVolume[] {
+    return this.context.allHeld().map(({ volume }) => volume)
+  }
+
+  #primaries(): ReplicatedVolume[] {
+    return this.#volumes().filter(({ status }) => status.primary === this.context.nodeName && !status.trashedAt)
+  }
+
+  #state(): StopState {
+    return { phase: this.#phase, primaries: this.#primaries().filter(siteOwnerOf).length }
+  }
+
+  /** The other holders in this site. Copies in other sites are not worth a delay. */
+  #neighbours({ status }: ReplicatedVolume): string[] {
+    const { nodeName, siteOf } = this.context
+    return holdersOf(status).filter((node) => node !== nodeName && siteOf(node) === siteOf(nodeName))
+  }
+
+  async #copy(volumes: ReplicatedVolume[], signal: AbortSignal): Promise<void> {
+    const copy = async (held: VolumeHolder): Promise<void> => {
+      const to = this.#neighbours(held.volume).filter((node) => held.volume.status.copies.includes(node))
+      if (to.length === 0) return
+      // A cancelled handover has begun a new epoch.
+      if (this.isShuttingDown && !held.isPrimary) await held.runNow()
+      for (const hooks of held.hooks ?? []) await hooks.copyNow?.(to, signal)
+    }
+    await Promise.all(volumes.flatMap((volume) => this.holders.get(nameOf(volume)) ?? []).map(copy))
+  }
+
+  #plan(): Group[] {
+    const { localApi, replicatedUsers } = this.context.node
+    const view = localApi.registry.view()
+    return planShutdown({
+      volumes: this.#primaries(),
+      ownPods: replicatedUsers.shutdown.pods(),
+      nodes: view.list(nodes) as Node[],
+      pods: view.list(pods) as Pod[],
+      namespaces: { get: (name) => view.get(namespaces, '', name)?.object as Namespace | undefined },
+      persistentVolumeOf(namespace, name) {
+        const claim = view.get(persistentvolumeclaims, namespace, name)?.object as PersistentVolumeClaim | undefined
+        return view.get(persistentvolumes, '', claim?.spec?.volumeName ?? '')?.object as PersistentVolume | undefined
+      },
+    })
+  }
+
+  #steps(terminated: Promise<void> | undefined): ShutdownSteps {
+    const { log, peers, held, nodeName, node } = this.context
+    const { shutdown: worker } = node.replicatedUsers
+    return {
+      ...siteHandover(this.context),
+      log,
+      neighbours: [...new Set(this.#volumes().flatMap((one) => (siteOwnerOf(one) ? this.#neighbours(one) : [])))],
+      async ask(name) {
+        const member = peers.members().find((one) => one.name === name)
+        if (!member) throw new Error(`node ${name} has left the cluster`)
+        return stopStateCall.ask(peers.tunnels, member.key, null)
+      },
+      copy: ({ volumes }, signal) => this.#copy(volumes, signal),
+      async stopPods({ volumes }, graceMs) {
+        await terminated
+        await worker.suspend(
+          worker.pods().filter((pod) => usesAny(pod, volumes)),
+          graceMs,
+        )
+      },
+      stays({ volumes }, reason) {
+        for (const volume of volumes.filter(siteOwnerOf).map(nameOf)) {
+          log.info('a volume was not handed over', { volume, reason })
+          held(volume)?.event(
+            'Normal',
+            'HandoverSkipped',
+            `The volume stays on ${nodeName}, which shuts down: ${reason}`,
+          )
+        }
+      },
+      disconnectMirrors: async (role) => {
+        const hooks = [...this.holders.values()].flatMap((one) => (one.role === role && one.hooks) || [])
+        for (const result of await Promise.allSettled(hooks.map((one) => one.shutDown?.())))
+          if (result.status === 'rejected') throw result.reason
+      },
+      leave: () => {
+        this.#phase = 'leaving'
+        return this.#state()
+      },
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import { pods as podsRef } from '../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { unmountBelow } from '../host/mount.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+
+export const shutdownFailure = {
+  reason: 'Terminated',
+  message: 'Pod was terminated in response to imminent node shutdown.',
+  isDisruption: true,
+}
+
+/** The runtime gives a container at least 2 s after its preStop hook. */
+const killMarginMs = 2500
+
+/** Kills the pod's processes, and unmounts its volumes. It needs no container runtime. */
+export async function killAndUnmount({ cgroups, volumes }: WorkerContext, uid: string): Promise<void> {
+  await cgroups.kill(uid)
+  if (cgroups.hasProcesses(uid)) throw new Error(`the processes of pod ${uid} were killed, but have not exited yet`)
+  unmountBelow([volumes.directoryOf(uid)])
+  volumes.drivers.replicated.release(uid)
+}
+
+/** Stops pods for a shutdown without failing them, so that they start again after the boot, even without a controller. */
+export class PodSuspension {
+  /** @param delay makes the machine's shutdowns wait for `VolumeProvider.shutDown` from now on */
+  constructor(
+    private readonly parts: WorkerContext,
+    private readonly all: () => PodWorker[],
+    readonly delay: () => void,
+  ) {}
+
+  /** This node's pods that have not finished. */
+  pods(): Pod[] {
+    return this.all().flatMap(({ claim, pod }) => (claim ? pod : []))
+  }
+
+  /** Stops the containers gracefully, with their preStop hooks, and unmounts the volumes. */
+  async suspend(pods: readonly Pod[], graceMs: number): Promise<void> {
+    const { clock } = this.parts
+    const suspend = async (worker: PodWorker): Promise<void> => {
+      const { terminationGracePeriodSeconds = 30, restartPolicy = 'Always' } = worker.pod.spec!
+      const ownMs = Math.min(graceMs, terminationGracePeriodSeconds * 1000)
+      const deadlineMs = clock.nowMs() + ownMs
+      worker.memory.suspension = { deadlineMs }
+      // A Job that exits with 0 after SIGTERM has not succeeded.
+      if (restartPolicy !== 'Always') worker.memory.podFailure ??= { ...shutdownFailure, deadlineMs }
+      worker.wake()
+      const endMs = clock.monotonicMs() + ownMs + killMarginMs
+      while (!worker.isIdle && clock.monotonicMs() < endMs) await Bun.sleep(50)
+      worker.memory.volumes = { state: 'none' }
+      await killAndUnmount(this.parts, worker.uid)
+    }
+    await Promise.all(this.#workersOf(pods).map(suspend))
+  }
+
+  /** Deletes the pods, so that their controllers replace them. Repeat it until it returns true. */
+  async remove(pods: readonly Pod[]): Promise<boolean> {
+    const left = this.#workersOf(pods).filter(({ isGone }) => !isGone)
+    await Promise.allSettled(
+      left.map(async ({ uid, pod: { metadata } }) => {
+        if (metadata!.deletionTimestamp) return
+        await this.parts.client
+          .resource(podsRef, metadata!.namespace)
+          .delete(metadata!.name!, { preconditions: { uid } })
+      }),
+    )
+    return left.length === 0
+  }
+
+  resume(): void {
+    for (const worker of this.all()) {
+      worker.memory.suspension = undefined
+      worker.wake()
+    }
+  }
+
+  #workersOf(pods: readonly Pod[]): PodWorker[] {
+    return this.all().filter(({ uid }) => pods.some(({ metadata }) => metadata!.uid === uid))
+  }
+}
