@@ -182,7 +182,7 @@ export async function fillDisk({ shop }: LanTill): Promise<string> {
   }
 }
 
-/** Without --shutdown-grace-period, systemd stops the agent while pods run, and then the network. */
+/** The namespace is not bound to a site, so the volume is only unmounted. */
 export async function shutDownPrimary({ shop }: LanTill): Promise<string> {
   const { primary } = await untilCurrent(shop)
   const { machine } = primary

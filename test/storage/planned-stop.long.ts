@@ -64,9 +64,9 @@ async function expectHandedTo({ name }: RealServer): Promise<void> {
   expect(items.map(({ status }) => status.promotion ?? status.primary)).toEqual([name, name])
 }
 
-async function reboot(server: RealServer): Promise<void> {
+async function reboot(server: RealServer, command = 'systemctl reboot'): Promise<void> {
   const { reboots } = server
-  await server.machine.run('systemctl reboot')
+  await server.machine.run(command)
   await till.shop.until('it has rebooted', async () => server.reboots > reboots)
   await server.boot()
   await expectOrderlyShutdown(server)
@@ -74,28 +74,19 @@ async function reboot(server: RealServer): Promise<void> {
 
 async function expectOrderlyShutdown({ machine }: RealServer): Promise<void> {
   const journal = await machine.output(
-    "journalctl --boot=-1 --output=cat --unit=skein | sed -n '/is shutting down/,$p'",
+    "journalctl --boot=-1 --output=cat --unit=skein | sed -En '/is shutting down|Stopping skein/,$p'",
   )
   console.log(journal)
   expect(journal).toContain('Stopped skein')
   expect(journal).not.toMatch(/did not stop|Failed with result/)
 }
 
-test('a reboot hands both volumes over, also while one of them grows', () =>
+test('a reboot hands both volumes over', () =>
   whileBothSell(async () => {
-    const { shop } = till
     const { primary, standby } = await untilProtected()
     expect(await primary.machine.output("systemctl show --property=TimeoutStopUSec '*.scope'")).toContain('=3s')
-    await shop.kubectl(
-      shop.office,
-      'patch',
-      'pvc/data-db-0',
-      '-p',
-      '{"spec":{"resources":{"requests":{"storage":"280Mi"}}}}',
-    )
     await reboot(primary)
     await expectHandedTo(standby)
-    await shop.until('the PVC has grown', async () => (await shop.kubectl(shop.office, 'get', 'pvc')).includes('280Mi'))
   }))
 
 test('a reboot during a cut hands them back to the server that has returned', () =>
@@ -112,6 +103,25 @@ test('a reboot during a cut hands them back to the server that has returned', ()
     await expectHandedTo(standby)
   }))
 
+test('the standby sells while the primary is off, although a volume was growing', () =>
+  whileBothSell(async () => {
+    const { shop } = till
+    const { primary, standby } = await untilProtected()
+    await primary.machine.run('systemctl poweroff')
+    await shop.kubectl(
+      shop.office,
+      'patch',
+      'pvc/data-db-0',
+      '-p',
+      '{"spec":{"resources":{"requests":{"storage":"280Mi"}}}}',
+    )
+    await shop.until('it is off', async () => !primary.isOn)
+    for (const one of [till, stock]) await untilSellsWithoutLoss(one)
+    await expectHandedTo(standby)
+    await primary.start()
+    await shop.until('the PVC has grown', async () => (await shop.kubectl(shop.office, 'get', 'pvc')).includes('280Mi'))
+  }))
+
 test('both servers are switched off together, and the primary opens the shop alone', () =>
   whileBothSell(async () => {
     const { primary } = await untilProtected()
@@ -121,3 +131,9 @@ test('both servers are switched off together, and the primary opens the shop alo
     await expectOrderlyShutdown(primary)
     await expectHandedTo(primary)
   }))
+
+test('a reboot that logind does not announce loses nothing either', async () => {
+  for (const server of till.servers) await server.start()
+  const { primary } = await untilProtected()
+  await whileBothSell(() => reboot(primary, 'systemctl start --no-block --job-mode=replace-irreversibly reboot.target'))
+})

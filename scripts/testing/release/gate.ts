@@ -60,6 +60,7 @@ export const longGate: readonly GatePart[] = [
     width: 1,
     steps: [
       test('test/storage/mirrored-shop', 10),
+      test('test/storage/planned-stop', 12),
       test('test/cluster/cgroup-v2', 5),
       test('test/install/reboot', 5),
       longStep('test/storage/mirror-engine', {

@@ -12,6 +12,8 @@ startSceneForEachTest()
 test('a handover takes the last write and the snapshots along, and the way back is incremental', async () => {
   await scene.create('v', { policy: { everySeconds: 3600 } })
   writeFileSync(s1.path('bulk'), randomBytes(1e6))
+  await s1.copyNow('s2')
+  expect(s2.snapshots('').some((path) => existsSync(`${path}/bulk`))).toBe(true)
   await s1.image().snapshot('user-1')
   writeFileSync(s1.path('word'), 'last')
   const snapshots = [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString(), sizeBytes: 1e6 }]

@@ -84,6 +84,14 @@ test('a deposed primary kills its pods, and retires only when nothing would be l
   expect([await scene.run(), scene.state.retiring]).toEqual([undefined, undefined])
 })
 
+test('a primary cancels the handover that its last shutdown left unfinished', async () => {
+  await runWith({ populated: false })
+  await runWith({ handover: { to: 'b', flushed: true, shutdownOf: 'evening' } })
+  await scene.run()
+  expect(scene.state).toMatchObject({ epoch: 2, primary: 'a' })
+  expect(scene.node.mountPath('v')).toEndWith('data')
+})
+
 test('copies grow first, and the image outlives its Volume until it is purged', async () => {
   await runWith({ populated: false })
   scene.others.b = {}

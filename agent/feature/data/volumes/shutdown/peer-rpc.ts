@@ -3,7 +3,7 @@ import { PeerCall } from '../../../../framework/peer-rpc.ts'
 export interface StopState {
   /** While `flushing`, the node needs its neighbours for its last writes. Only a `running` node takes volumes over. */
   phase: 'running' | 'flushing' | 'leaving'
-  /** The number of the site's volumes of which it is the primary. */
+  /** The number of the site's volumes of which it is the primary. It is 0 once it has handed any over, so that the successor stops last. */
   primaries: number
 }
 

@@ -30,6 +30,7 @@ const lastCopyMs = 3000
 /** What this node does for its volumes before the machine or the agent stops. */
 export class VolumeShutdown {
   #phase: StopState['phase'] = 'running'
+  #primariesBefore = 0
   #sequence: Promise<void> | undefined
 
   constructor(
@@ -45,8 +46,10 @@ export class VolumeShutdown {
 
   /** See `VolumeProvider.shutDown`. */
   shutDown(time: ShutdownTime, terminated?: Promise<void>): Promise<void> {
-    if (!this.#sequence) this.#phase = 'flushing'
-    this.#sequence ??= runShutdown(this.#plan(), this.#steps(terminated), time)
+    if (this.#sequence) return this.#sequence
+    this.#phase = 'flushing'
+    this.#primariesBefore = this.#primaries().filter(siteOwnerOf).length
+    this.#sequence = runShutdown(this.#plan(), this.#steps(terminated), time)
     return this.#sequence
   }
 
@@ -77,7 +80,8 @@ export class VolumeShutdown {
   }
 
   #state(): StopState {
-    return { phase: this.#phase, primaries: this.#primaries().filter(siteOwnerOf).length }
+    const { length } = this.#primaries().filter(siteOwnerOf)
+    return { phase: this.#phase, primaries: length < this.#primariesBefore ? 0 : length }
   }
 
   /** The other holders in this site. Copies in other sites are not worth a delay. */

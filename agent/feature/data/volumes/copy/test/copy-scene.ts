@@ -198,6 +198,10 @@ export class SceneNode {
     await this.start()
   }
 
+  copyNow(to: string): Promise<void> {
+    return this.#holders!.holders.get('v')!.hooks![0]!.copyNow!([to], new AbortController().signal)
+  }
+
   async report(volume = 'v'): Promise<Partial<HolderReport>> {
     return (await this.#holders!.reports(volume))[0] ?? {}
   }
