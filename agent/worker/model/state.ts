@@ -200,3 +200,8 @@ export function formatPod(pod: Pod): string {
 export function probeResult(probe: unknown, result: ProbeResults['startup']): 'unknown' | 'success' | 'failure' {
   return probe === undefined ? 'success' : (result ?? 'unknown')
 }
+
+/** Whether the pod has volumes that the worker refreshes while it runs. */
+export function hasUpdatedVolumes({ spec }: Pod): boolean {
+  return (spec!.volumes ?? []).some((v) => !(v.emptyDir ?? v.hostPath ?? v.image ?? v.nfs))
+}

@@ -4,7 +4,14 @@ import { Backoff } from '../../../mesh/clock/backoff.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { readUsers } from '../container-config/process-user.ts'
 import { timedStep } from '../metrics/kubelet-metrics.ts'
-import { allContainers, imageVolumePrefix, isAlive, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
+import {
+  allContainers,
+  hasUpdatedVolumes,
+  imageVolumePrefix,
+  isAlive,
+  newPodWorkerState,
+  type PodRuntimeState,
+} from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
@@ -298,7 +305,7 @@ export class PodWorker {
     }
     const nowMs = clock.nowMs()
     let wakeAtMs = plan.wakeAtMs ?? Number.POSITIVE_INFINITY
-    if (this.memory.volumes.state === 'ready' && plan.stage === 'running' && this.#hasUpdatedVolumes()) {
+    if (this.memory.volumes.state === 'ready' && plan.stage === 'running' && hasUpdatedVolumes(this.pod)) {
       if (this.#refreshAtMs === 0) this.#refreshAtMs = nowMs + msUntilNextTick(volumeRefreshMs)
       else if (nowMs >= this.#refreshAtMs) {
         this.#refreshAtMs = nowMs + msUntilNextTick(volumeRefreshMs)
@@ -320,10 +327,6 @@ export class PodWorker {
       memory: this.memory,
       nowMs: clock.nowMs(),
     })
-  }
-
-  #hasUpdatedVolumes(): boolean {
-    return (this.pod.spec!.volumes ?? []).some((v) => !(v.emptyDir ?? v.hostPath ?? v.image ?? v.nfs))
   }
 
   #writeStatus(stage: 'running' | 'terminating' | 'terminated'): void {

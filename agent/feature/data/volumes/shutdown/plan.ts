@@ -6,9 +6,9 @@ import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/me
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { setOf } from '../control/volume-set.ts'
 import { announceShutdown } from '../decision/handover.ts'
-import { type Surroundings, startObstacle } from '../forecast/pod-start.ts'
+import { type Surroundings, startObstacle } from '../decision/pod-start.ts'
+import { setOf } from '../decision/volume-set.ts'
 
 /** Volumes that have pods in common. */
 export interface Group {
