@@ -98,7 +98,6 @@ test.each(['during', 'at the start of'])(
       await shop.until('the loss is an incident', async () =>
         /retail\/data may have lost \d+s of writes between/.test(await health()),
       )
-      console.log(await health())
       await skein(
         .../skein (status --acknowledge \S+ --subject \S+@\d+)/
           .exec((await health()).replace(/\s+/g, ' '))![1]!
