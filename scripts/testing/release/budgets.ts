@@ -77,10 +77,6 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/install/tests-on-real-host': byGroup(45, 'bookworm', 'trixie'),
   'test/install/upgrade': 15,
   'test/monitoring/scaling': 45,
-  // All autoscaler tests together take hours.
-  'test/monitoring/upstream': scaled(45, {
-    SKEIN_PATTERN: 'sig-instrumentation|Feature:HPA.*(ReplicaSet light|CRD targetRef|external metric)',
-  }),
   'test/operators/cert-manager': 20,
   'test/operators/cloudnative-pg': 45,
   'test/operators/flux': 20,
