@@ -146,6 +146,12 @@ need_lab_packages() {
   need_kubectl
 }
 
+# need_real_host_packages: installs what builds the kernel and the disks of the lab's real hosts.
+need_real_host_packages() {
+  need_packages mmdebstrap debian-archive-keyring gcc libc6-dev make flex bison bc xz-utils
+  [ ! -e /dev/kvm ] || need_packages qemu-system-x86
+}
+
 # need_debian_mirror: Ubuntu's apt sources name no Debian mirror, but this package does. Only minimal images lack it.
 need_debian_mirror() {
   if [ -z "${SKEIN_DEBIAN_MIRROR:-}" ] && grep -qs '^ID.*ubuntu' /etc/os-release; then
