@@ -76,10 +76,12 @@ export class VoteController {
     const target = siteVoters(status.configuration, this.#members(status, isLeaving), arbiter())
     if (target === undefined) return
     if (!isSameSet(target.voters, voters)) {
+      // At every check, also during a roll call, because the preparation is undone again within seconds.
+      const isPrepared = voters.length > 1 || this.#options.prepareToShareVote?.() !== false
       const needed = target.voters.filter((id) => id !== this.#id && (target.voters.length < 3 || !voters.includes(id)))
       if (!needed.every((id) => this.present(nameOf(id), rollCallMs)))
         return void this.#replica.input((raft) => raft.pulse(false))
-      if (voters.length === 1 && this.#options.prepareToShareVote?.() === false) return
+      if (!isPrepared) return
       log.info('changing the voters of the site log', { voters: target.voters.map(nameOf).join(' ') })
     }
     this.#replica.input((raft) => raft.proposeConfiguration(target))
