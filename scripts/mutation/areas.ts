@@ -32,7 +32,7 @@ export const areas: Record<string, Group[]> = {
         'agent/control/object/fencing.ts',
       ],
       tests: tests(`${fencing}/protocol`, 'records confirmation'),
-      slowTests: tests(fencing, 'start test/simulation'),
+      slowTests: tests('agent/feature/sites', 'fencing/start autonomy/test/chain/chain'),
     },
     { files: sources(fencing, 'cleanup gate guarded-pods own-server'), slowTests: tests(fencing, 'start') },
     { files: sources(fencing, 'guard/guard guard/tick'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },

@@ -1,6 +1,7 @@
 import { nodeState } from '../../test/kubectl/settings-checks.ts'
 import { adminApiPage } from './admin-api.ts'
 import { cliPage } from './cli.ts'
+import { failuresPage } from './failures.ts'
 import { featuresPage } from './features.ts'
 import { flagsPage } from './flags.ts'
 import { ingressNginxPage } from './ingress-nginx.ts'
@@ -22,6 +23,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     flags: flagsPage(state),
     state: statePage(state),
     features: featuresPage(),
+    failures: failuresPage(),
     ports: portsPage(),
     'labels-and-annotations': labelsPage(state),
     'ingress-nginx': ingressNginxPage(),

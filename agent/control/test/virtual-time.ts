@@ -48,34 +48,34 @@ export class VirtualTime implements Clock {
   readonly #restores: (() => void)[] = []
 
   constructor(seed: number) {
-    this.#replace(globalThis, 'setTimeout', ((run: Run, ms?: number, ...args: unknown[]) =>
+    this.replace(globalThis, 'setTimeout', ((run: Run, ms?: number, ...args: unknown[]) =>
       this.#add(run, args, ms)) as unknown as typeof setTimeout)
-    this.#replace(globalThis, 'setInterval', ((run: Run, ms?: number, ...args: unknown[]) =>
+    this.replace(globalThis, 'setInterval', ((run: Run, ms?: number, ...args: unknown[]) =>
       this.#add(run, args, ms, Math.max(1, ms ?? 1))) as unknown as typeof setInterval)
     for (const name of ['clearTimeout', 'clearInterval'] as const) {
       const clear: (timer?: NodeJS.Timeout) => void = globalThis[name]
-      this.#replace(globalThis, name, ((timer?: NodeJS.Timeout | VirtualTimer) => {
+      this.replace(globalThis, name, ((timer?: NodeJS.Timeout | VirtualTimer) => {
         if (timer instanceof VirtualTimer) timer.isOver = true
         else clear(timer)
       }) as typeof clearTimeout)
     }
-    this.#replace(globalThis, 'setImmediate', ((run: Run, ...args: unknown[]) => {
+    this.replace(globalThis, 'setImmediate', ((run: Run, ...args: unknown[]) => {
       this.#rested = 0
       return realImmediate(run, ...args)
     }) as typeof setImmediate)
-    this.#replace(performance, 'now', () => this.#nowMs)
+    this.replace(performance, 'now', () => this.#nowMs)
     const random = seededRandom(seed)
-    this.#replace(Math, 'random', random)
+    this.replace(Math, 'random', random)
     const fill = (bytes: Uint8Array) =>
       bytes.forEach((_, i) => {
         bytes[i] = Math.floor(random() * 256)
       })
-    this.#replace(crypto, 'getRandomValues', (<T>(array: T): T => {
+    this.replace(crypto, 'getRandomValues', (<T>(array: T): T => {
       const { buffer, byteOffset, byteLength } = array as ArrayBufferView
       fill(new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength))
       return array
     }) as typeof crypto.getRandomValues)
-    this.#replace(crypto, 'randomUUID', () => {
+    this.replace(crypto, 'randomUUID', () => {
       const hex = Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16)).join('')
       return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5') as ReturnType<typeof crypto.randomUUID>
     })
@@ -85,7 +85,7 @@ export class VirtualTime implements Clock {
         this.#working++
         return work(...args).finally(() => this.#working--)
       }
-      this.#replace(crypto.subtle, name, awaited as never)
+      this.replace(crypto.subtle, name, awaited as never)
     }
     realImmediate(() => this.#turn())
   }
@@ -100,12 +100,13 @@ export class VirtualTime implements Clock {
 
   restore(): void {
     this.#isOver = true
-    for (const restore of this.#restores) restore()
+    for (const restore of this.#restores.toReversed()) restore()
   }
 
-  #replace<T extends object, K extends keyof T>(target: T, key: K, value: T[K]): void {
+  /** Replaces a property until `restore`. */
+  replace<T extends object, K extends keyof T>(target: T, key: K, value: T[K]): void {
     const own = Object.getOwnPropertyDescriptor(target, key)
-    Object.defineProperty(target, key, { value, writable: true, configurable: true })
+    Object.defineProperty(target, key, { value, writable: true, configurable: own?.configurable ?? true })
     this.#restores.push(() => {
       if (own) Object.defineProperty(target, key, own)
       else delete target[key]

@@ -18,10 +18,11 @@ const byGroup = (minutes: number, ...groups: string[]): Budget[] =>
 /** By the file's path without `.long.ts`. A number is the minutes of a single run with the file's defaults. */
 export const budgets: Record<string, number | Budget[]> = {
   'agent/control/test/chaos': scaled(20, { SKEIN_SEEDS: '100' }),
+  'agent/feature/sites/autonomy/test/chain/chain': scaled(20, { SEEDS: '1000' }),
+  'agent/feature/sites/autonomy/test/chain/mutations': 10,
   'agent/feature/sites/autonomy/test/simulator/mutations': 20,
   'agent/feature/sites/autonomy/test/simulator/simulator': scaled(20, { SEEDS: '1000' }),
   'agent/feature/sites/fencing/test/pulled-cable': 15,
-  'agent/feature/sites/fencing/test/simulation': 20,
   'agent/feature/data/disk-health/failing-disks': 20,
   'agent/feature/operations/upgrade/catch-up': 20,
   'agent/feature/operations/upgrade/rollout/node-power-cuts': scaled(20, { SKEIN_CUT_MINUTES: '15' }),

@@ -95,7 +95,7 @@ export const longGate: readonly GatePart[] = [
       simulator('agent/control/test/chaos', 1, { SKEIN_SEEDS: '30' }),
       simulator('agent/feature/data/volumes/test/simulator/simulator', 1, { SEEDS: '1000' }),
       simulator('agent/feature/sites/autonomy/test/simulator/simulator', 1, { SEEDS: '200' }),
-      simulator('agent/feature/sites/fencing/test/simulation', 1, { SEEDS: '300' }),
+      simulator('agent/feature/sites/autonomy/test/chain/chain', 2, { SEEDS: '100' }),
     ],
   },
 ]

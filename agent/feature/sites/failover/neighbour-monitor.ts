@@ -4,7 +4,7 @@ import { bootMs, roundMs } from '../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { NeighbourWatch, Silence } from './neighbour-watch.ts'
-import type { Prober } from './prober.ts'
+import type { Probes } from './prober.ts'
 import type { NeighbourStatus } from './rpc.ts'
 import { noWitness, probeFailed } from './warnings.ts'
 
@@ -14,7 +14,23 @@ export interface Neighbour {
   isLinked: boolean
 }
 
+interface ProbingHost {
+  uptimeMs(): number
+  /** Resolves with the function that opens the sockets. */
+  loadProber(): Promise<() => Probes>
+}
+
+const thisHost: ProbingHost = {
+  uptimeMs: () => uptime() * 1000,
+  async loadProber() {
+    const { Prober } = await import('./prober.ts')
+    return () => new Prober()
+  },
+}
+
 interface MonitorOptions {
+  /** The failover simulator replaces it. */
+  host?: ProbingHost
   watch: NeighbourWatch
   /** The witnesses that the Site names. */
   witnesses(): Promise<string[]>
@@ -27,6 +43,7 @@ const neighboursAsWitnesses = 3
 /** Probes the neighbours whose links are down. While all links are up, it has no timer and no socket. */
 export class NeighbourMonitor {
   readonly #options: MonitorOptions
+  readonly #host: ProbingHost
   readonly #watch: NeighbourWatch
   readonly #rounds = new Reconciler({
     reconcile: () => this.#round(),
@@ -36,12 +53,13 @@ export class NeighbourMonitor {
     retry: 10_000,
   })
   #neighbours: readonly Neighbour[] = []
-  #prober: Prober | undefined
+  #prober: Probes | undefined
   #error: string | undefined
   #waitsAfterBoot = true
 
   constructor(options: MonitorOptions) {
     this.#options = options
+    this.#host = options.host ?? thisHost
     this.#watch = options.watch
   }
 
@@ -65,7 +83,7 @@ export class NeighbourMonitor {
 
   /** For how much longer the neighbours may still be booting after a common power cut. */
   get bootWaitMs(): number {
-    return this.#waitsAfterBoot ? Math.max(0, Math.round(bootMs - uptime() * 1000)) : 0
+    return this.#waitsAfterBoot ? Math.max(0, Math.round(bootMs - this.#host.uptimeMs())) : 0
   }
 
   quietMs(name: string): number | undefined {
@@ -102,11 +120,15 @@ export class NeighbourMonitor {
 
   async #round(): Promise<number | undefined> {
     const { witnesses, report, log } = this.#options
-    const [{ Prober }, named] = await Promise.all([import('./prober.ts'), witnesses()])
+    const [openProber, named] = await Promise.all([this.#host.loadProber(), witnesses()])
     const unlinked = this.#unlinked
     const results = this.#prober?.collect().filter(({ name }) => unlinked.has(name)) ?? []
     const before = this.#watch.silent
-    const nextMs = this.#watch.round(results, performance.now(), this.#waitsAfterBoot ? uptime() * 1000 : Infinity)
+    const nextMs = this.#watch.round(
+      results,
+      performance.now(),
+      this.#waitsAfterBoot ? this.#host.uptimeMs() : Infinity,
+    )
     const { silent } = this.#watch
     for (const node of silent)
       if (!before.includes(node)) log.info('a neighbour does not respond on the local network', { node })
@@ -118,7 +140,7 @@ export class NeighbourMonitor {
       return undefined
     }
     const linked = this.#neighbours.filter(({ isLinked }) => isLinked).slice(0, neighboursAsWitnesses)
-    this.#prober ??= new Prober()
+    this.#prober ??= openProber()
     this.#prober.ask(unlinked, [...linked.map(({ address }) => address), ...named])
     return results.length < unlinked.size ? roundMs : nextMs
   }

@@ -13,6 +13,8 @@ const multicastBit = 1
 
 const keyOf = (device: number, address: Address): string => `${device} ${formatAddress(address)}`
 
+export type Probes = Pick<Prober, keyof Prober>
+
 /** Asks for neighbours by ARP or neighbour discovery. The kernel's cache is no use here, because it keeps stale entries. */
 export class Prober {
   readonly #netlink = new RouteNetlink()

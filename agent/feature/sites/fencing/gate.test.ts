@@ -2,14 +2,14 @@ import { expect, mock, test } from 'bun:test'
 import { FencingGate } from './gate.ts'
 
 type Facts = ReturnType<FencingGate['factsOf']>
-const waiting = { isRunnable: false, freezer: import.meta.path, lacksQuorum: false, isReplaced: false }
+const waiting = { isRunnable: false, hasFreezer: true, lacksQuorum: false, isReplaced: false }
 const runnable = { ...waiting, isRunnable: true }
 
 test.each<[Facts, boolean, string]>([
   [undefined, true, 'starts'],
   [runnable, true, 'starts'],
-  [{ ...runnable, freezer: '' }, false, 'starts'],
-  [{ ...runnable, freezer: '' }, true, 'no cgroup freezer'],
+  [{ ...runnable, hasFreezer: false }, false, 'starts'],
+  [{ ...runnable, hasFreezer: false }, true, 'no cgroup freezer'],
   ['banned', false, 'may have been replaced'],
   [waiting, true, 'its guard runs'],
   [{ ...waiting, lacksQuorum: true }, true, 'no quorum'],

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { uidOf } from '../../../control/object/meta.ts'
 import type { Hold, PodGate } from '../../../framework/state/pod-gates.ts'
@@ -9,7 +8,7 @@ type Verdict = GateFacts | 'banned' | undefined
 interface GateFacts {
   /** See `OwnServer.isRunnable`. */
   isRunnable: boolean
-  freezer: string
+  hasFreezer: boolean
   lacksQuorum: boolean
   isReplaced: boolean
 }
@@ -47,7 +46,7 @@ function holdOf(facts: Verdict, isRunning: boolean): Hold | undefined {
   const hold = (message: string): Hold => ({ reason: 'WaitingForSite', message })
   if (facts === 'banned')
     return hold('this pod may have been replaced while its node was fenced: waiting until the cluster confirms it')
-  if (isRunning && !existsSync(facts.freezer))
+  if (isRunning && !facts.hasFreezer)
     return { reason: 'CannotFence', message: 'the kernel has no cgroup freezer: enable it, or upgrade the kernel' }
   if (facts.isRunnable) return undefined
   if (facts.lacksQuorum) return hold(`the site has no quorum, and another server may run this pod: ${quorumRemedy}`)

@@ -1,10 +1,13 @@
 /** Plain files stand for cgroups, and `cat` for the guard and the pod. guard/guard.test.ts has real ones, and needs root. */
+
 import { afterEach, expect, spyOn, test } from 'bun:test'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { GuardFiles, type GuardReport, uptimeMs } from './guard/files.ts'
+import * as freezer from './guard/freezer.ts'
+import { GuardLauncher } from './guard/launcher.ts'
 import { OwnServer } from './own-server.ts'
 import { expiredLease as lease } from './protocol/lease.ts'
 import type { GuardedPod } from './protocol/records.ts'
@@ -51,7 +54,8 @@ async function scene() {
     name: 'a',
     files,
     log,
-    deviceRoot: undefined,
+    freezer,
+    launcher: new GuardLauncher(files, undefined),
     found: (): GuardedPod[] => [],
     isBound: () => true,
     hosts: () => ({}),

@@ -1,17 +1,12 @@
-import { existsSync } from 'node:fs'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { type GuardFiles, uptimeMs } from './guard/files.ts'
-import { killPod, thawPod } from './guard/freezer.ts'
-import { GuardLauncher } from './guard/launcher.ts'
+import type { GuardLauncher } from './guard/launcher.ts'
+import type { Machine } from './machine.ts'
 import type { GuardedServer, Order } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
 import type { GuardedPod } from './protocol/records.ts'
 
-interface OwnServerOptions {
+interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer'> {
   name: string
-  files: GuardFiles
-  /** Where the guard looks for watchdogs. Undefined if it must not reset this machine. */
-  deviceRoot: string | undefined
   /** The worker's pods that need a guard. None until the worker has started. */
   found(): GuardedPod[]
   isBound(pod: GuardedPod): boolean
@@ -23,7 +18,7 @@ interface OwnServerOptions {
 /** The agent's side of the guard. */
 export class OwnServer implements GuardedServer {
   readonly name: string
-  readonly uptimeMs = uptimeMs
+  readonly uptimeMs = (): number => this.#options.files.nowMs()
   readonly launcher: GuardLauncher
   order: Order | undefined
   readonly #options: OwnServerOptions
@@ -32,12 +27,14 @@ export class OwnServer implements GuardedServer {
     this.#options = options
     this.name = options.name
     this.order = options.files.order
-    this.launcher = new GuardLauncher(options.files, options.deviceRoot)
+    this.launcher = options.launcher
   }
 
   /** A pod stays guarded while it has a cgroup, even if its object or its PVC is gone. */
   pods(): GuardedPod[] {
-    const kept = this.guarded.filter((pod) => existsSync(pod.freezer) && this.#options.isBound(pod))
+    const kept = this.guarded.filter(
+      (pod) => this.#options.freezer.hasFreezer(pod.freezer) && this.#options.isBound(pod),
+    )
     return [...new Map([...kept, ...this.#options.found()].map((pod) => [pod.uid, pod])).values()]
   }
 
@@ -62,8 +59,9 @@ export class OwnServer implements GuardedServer {
   }
 
   kill({ name, freezer }: GuardedPod): void {
-    if (existsSync(freezer)) this.#options.log.warn('killing what is left of a pod that was replaced', { pod: name })
-    killPod(freezer)
+    if (this.#options.freezer.hasFreezer(freezer))
+      this.#options.log.warn('killing what is left of a pod that was replaced', { pod: name })
+    this.#options.freezer.killPod(freezer)
   }
 
   get banned(): GuardedPod[] {
@@ -76,7 +74,7 @@ export class OwnServer implements GuardedServer {
 
   ban(pod: GuardedPod): void {
     // A pod that has not started may still be waiting for its first record.
-    if (existsSync(pod.freezer) && !this.isBanned(pod.uid))
+    if (this.#options.freezer.hasFreezer(pod.freezer) && !this.isBanned(pod.uid))
       this.#write({ ...this.order!, banned: [...this.banned, pod] })
   }
 
@@ -93,8 +91,8 @@ export class OwnServer implements GuardedServer {
     // Nothing will confirm these, as after `skein site lost`. The worker starts them again if they are still wanted.
     for (const { uid, freezer } of this.frozen) {
       if (order.pods.some((pod) => pod.uid === uid)) continue
-      killPod(freezer)
-      thawPod(freezer)
+      this.#options.freezer.killPod(freezer)
+      this.#options.freezer.thawPod(freezer)
     }
     const ownAddresses = this.#options.ownAddresses() ?? this.order?.ownAddresses
     this.#write({ ...order, ownAddresses, banned: this.banned })

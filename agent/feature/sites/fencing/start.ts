@@ -3,11 +3,9 @@ import { isEdgeNode } from '../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { confirmEveryMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
-import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
@@ -17,37 +15,36 @@ import { lacksQuorum, SiteStepFailure } from '../../../framework/state/site-step
 import type { NeighbourMonitor } from '../failover/index.ts'
 import { forgetRemovedServers, reviewBans } from './cleanup.ts'
 import { FencingGate } from './gate.ts'
-import { GuardFiles } from './guard/files.ts'
 import { guardedPod, isBound } from './guarded-pods.ts'
-import { OnLinkHosts } from './hosts.ts'
+import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, warningsOf } from './status.ts'
-import { type HungAgent, Supervision } from './supervision.ts'
+import type { HungAgent } from './supervision.ts'
 
-interface Needs {
-  options: { worker: { cgroupRoot: string } }
+interface Needs extends MachineNeeds {
   assignment: { nodeName: string }
-  directory: Pick<DataDirectory, 'worker'>
   localApi: Pick<LocalApi, 'registry'>
   mesh: Pick<Mesh, 'membership'>
   neighbours: NeighbourMonitor
   siteLogs: SiteLogs
   podGates: PodGates
-  log: Logger
 }
 
 const guardStartMs = 20_000
 
-export async function start(node: Needs): Promise<Started<{ hungAgent?: HungAgent }>> {
+export async function start(
+  node: Needs,
+  machine: Machine = thisMachine(node),
+): Promise<Started<{ hungAgent?: HungAgent }>> {
   const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
   const { registry } = node.localApi
   const view = registry.view()
-  const files = GuardFiles.of(node.directory)
+  const { files, freezer, onLink, supervision } = machine
   const site = (): string => siteLogs.own?.status.site ?? siteOf(view.get(nodes, '', nodeName)?.object) ?? ''
   const fencingLog = (): FencingLog | undefined => {
     const [{ own }, client] = [siteLogs, siteLogs.of(site())]
@@ -63,14 +60,11 @@ export async function start(node: Needs): Promise<Started<{ hungAgent?: HungAgen
       ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
       : undefined
   }
-  const supervision = new Supervision(files, node.options.worker.cgroupRoot, log)
-  const onLink = new OnLinkHosts()
   let failure: Error | undefined
   let workedMs = performance.now()
   const server: OwnServer = new OwnServer({
+    ...machine,
     name: nodeName,
-    files,
-    deviceRoot: supervision.deviceRoot,
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
     isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
     ownAddresses: () => onLink.ownAddresses,
@@ -156,7 +150,7 @@ export async function start(node: Needs): Promise<Started<{ hungAgent?: HungAgen
     const pod = siteLogs.of(site()) && asGuarded(object)
     return (
       pod && {
-        freezer: pod.freezer,
+        hasFreezer: freezer.hasFreezer(pod.freezer),
         isRunnable: server.isRunnable(pod),
         lacksQuorum: failure instanceof StoreError,
         isReplaced: siteLogs.own !== undefined && isReplaced(pod, nodeName, siteLogs.own.records),

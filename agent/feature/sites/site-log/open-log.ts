@@ -3,6 +3,7 @@ import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
 import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transport.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { Channel } from '../../../../mesh/site-log/channel.ts'
+import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { GuardFiles, isSoleVoter } from '../fencing/index.ts'
 import { arbitersOf } from './arbiters.ts'
@@ -10,10 +11,14 @@ import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
 import { serversOf } from './site-facts.ts'
 
+export interface LogDevices extends Pick<SiteLogOptions, 'disk' | 'transport'> {
+  guard: GuardFiles
+}
+
 /** Call it once. Neighbours keep their connections when this node opens another log. */
-export function openChannel(node: Needs): Channel {
+export function openDevices(node: Needs): LogDevices {
   const streams = tunnelTransport(node.mesh.tunnels, 'site-log/1')
-  return new Channel({
+  const transport = new Channel({
     listen: streams.listen,
     async connect(name, timeoutMs) {
       const key = node.cluster.membership.nodeNamed(name)?.key
@@ -21,17 +26,17 @@ export function openChannel(node: Needs): Channel {
       return streams.connect(key, timeoutMs)
     },
   })
+  return { transport, disk: fileDisk(node.directory.siteLog), guard: GuardFiles.of(node.directory) }
 }
 
 /** Connects a site log to this node's disk and neighbours. */
 export async function openLog(
   node: Needs,
   site: string,
-  transport: Channel,
+  { transport, disk, guard }: LogDevices,
   registrations: Registrations,
   changed: () => void,
 ): Promise<SiteLog> {
-  const guard = GuardFiles.of(node.directory)
   const log: SiteLog = await SiteLog.open({
     site,
     self: node.assignment.nodeName,
@@ -41,7 +46,7 @@ export async function openLog(
       log.records.list<VolumeRecord>(volumeRecordPrefix).filter(({ value }) => value.status.primary === name).length,
     prepareToShareVote: () => guard.prepareToShareVote(),
     changed,
-    disk: fileDisk(node.directory.siteLog),
+    disk,
     transport: {
       listen: (receive) => transport.listen(receive),
       send(to, envelope) {

@@ -4,7 +4,6 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -16,6 +15,7 @@ import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import { followKeys } from '../../../framework/state/store-keys.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { Needs } from './needs.ts'
+import type { LogDevices } from './open-log.ts'
 import { connectSiteLogs } from './peer-rpc.ts'
 import { registrationBy, registrationOfLost } from './registration.ts'
 import { Registrations } from './registrations.ts'
@@ -29,7 +29,8 @@ const recheckMs = 2000
 /** Longer than a takeover takes. */
 const warnAfterMs = 30_000
 
-export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }>> {
+/** @param simulated only the failover simulator passes its own devices */
+export async function start(node: Needs, simulated?: LogDevices): Promise<Started<{ siteLogs: SiteLogs }>> {
   const { mesh, cluster } = node
   const log = node.log.child('site-log')
   const listeners = new Set<() => void>()
@@ -39,7 +40,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
   const registrations = new Registrations(cluster.store, mesh.links.self)
   const { known } = registrations
   let own: SiteLog | undefined
-  let channel: Channel | undefined
+  let devices = simulated
   let openError: string | undefined
   let obstacle: string | undefined
   let workedMs = performance.now()
@@ -63,9 +64,9 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
         site !== undefined && (known.has(site) || (bound.has(site) && cluster.levels.has(siteLogUse.level)))
       if (isWanted && !own) {
         workedMs = performance.now()
-        const { openChannel, openLog } = await import('./open-log.ts')
-        channel ??= openChannel(node)
-        own = await openLog(node, site, channel, registrations, changed)
+        const { openDevices, openLog } = await import('./open-log.ts')
+        devices ??= openDevices(node)
+        own = await openLog(node, site, devices, registrations, changed)
         changed()
       }
       openError = undefined
@@ -115,7 +116,7 @@ export async function start(node: Needs): Promise<Started<{ siteLogs: SiteLogs }
     wake()
     return { stop: async () => {} }
   }
-  if (existsSync(node.directory.siteLog)) await opener.runNow()
+  if (simulated || existsSync(node.directory.siteLog)) await opener.runNow()
 
   const clientOf = connectSiteLogs(node, () => own)
   const ownGeneration = (site: string): number => (own?.status.site === site ? own.status.generation : 0)

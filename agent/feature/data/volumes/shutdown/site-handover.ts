@@ -1,5 +1,4 @@
 /** The steps of a shutdown that use the site's log. They need neither the line nor a controller. */
-import { readFileSync } from 'node:fs'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { proposalFor, recordKeyOf } from '../../../../control/volume-state/ownership.ts'
@@ -12,9 +11,8 @@ import { type ShutdownSteps, until } from './sequence.ts'
 type Steps = Pick<ShutdownSteps, 'announce' | 'untilFlushed' | 'complete' | 'deletePods'>
 type Change = (volume: ReplicatedVolume) => VolumeState | undefined
 
-export function siteHandover(context: HolderContext): Steps {
+export function siteHandover(context: HolderContext, bootId: string): Steps {
   const { siteLogs, replicatedUsers: users } = context.node
-  const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
   const current = ({ volumes }: Group): ReplicatedVolume[] =>
     volumes.map((planned) => {
       const volume = context.volume(nameOf(planned))

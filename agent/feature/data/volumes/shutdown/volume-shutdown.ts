@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import {
   namespaces,
@@ -27,6 +28,12 @@ import { siteHandover } from './site-handover.ts'
 const unannounced: ShutdownTime = { totalMs: 14_000, podsMs: 7000 }
 const lastCopyMs = 3000
 
+/** The failover simulator replaces it. */
+const thisMachine = {
+  bootId: (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
+  isStopping: isMachineStopping,
+}
+
 /** What this node does for its volumes before the machine or the agent stops. */
 export class VolumeShutdown {
   #phase: StopState['phase'] = 'running'
@@ -36,6 +43,7 @@ export class VolumeShutdown {
   constructor(
     private readonly context: HolderContext,
     private readonly holders: ReadonlyMap<string, VolumeHolder>,
+    private readonly machine = thisMachine,
   ) {
     stopStateCall.serve(context.peers.tunnels, async () => this.#state())
   }
@@ -63,7 +71,8 @@ export class VolumeShutdown {
   /** Rejects if it runs out of time. Unless the machine is stopping, pods keep running and no volume moves. */
   async beforeAgentStops(): Promise<void> {
     const late = (): Error => new Error('the last writes were not copied in time')
-    const isStopping = this.#volumes().some(delaysShutdown) && (this.isShuttingDown || (await isMachineStopping()))
+    const isStopping =
+      this.#volumes().some(delaysShutdown) && (this.isShuttingDown || (await this.machine.isStopping()))
     if (!isStopping) this.#phase = 'leaving'
     const others = this.#primaries().filter((volume) => !isStopping || !delaysShutdown(volume))
     const copied = within(lastCopyMs, this.#copy(others, AbortSignal.timeout(lastCopyMs)), late)
@@ -121,7 +130,7 @@ export class VolumeShutdown {
     const { log, peers, held, nodeName, node } = this.context
     const { shutdown: worker } = node.replicatedUsers
     return {
-      ...siteHandover(this.context),
+      ...siteHandover(this.context, this.machine.bootId()),
       log,
       neighbours: [...new Set(this.#volumes().flatMap((one) => (siteOwnerOf(one) ? this.#neighbours(one) : [])))],
       async ask(name) {

@@ -31,7 +31,11 @@ export const uptimeMs = (): number => Math.round(Number.parseFloat(readFileSync(
 
 /** The agent and its guard share only these files. They are in memory, so a boot forgets them and a dead disk does not block them. */
 export class GuardFiles {
-  constructor(readonly directory: string) {}
+  /** @param nowMs the clock of the times in these files */
+  constructor(
+    readonly directory: string,
+    readonly nowMs: () => number = uptimeMs,
+  ) {}
 
   static of({ worker }: Pick<DataDirectory, 'worker'>): GuardFiles {
     return new GuardFiles(`${stateDirectoryOf(resolve(worker))}-guard`)
@@ -67,7 +71,7 @@ export class GuardFiles {
   /** Withdraws the exemption, and tells whether the guard has armed its watchdog again. */
   prepareToShareVote(): boolean {
     this.setExempt(false)
-    return mayShareVote(this.order, this.report, uptimeMs())
+    return mayShareVote(this.order, this.report, this.nowMs())
   }
 
   get heartbeatPath(): string {

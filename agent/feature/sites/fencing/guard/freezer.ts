@@ -1,8 +1,18 @@
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { listDirectory } from '../../../../worker/host/list-directory.ts'
 import { statesOf, thawAll } from '../../../../worker/pod-freeze.ts'
 import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
+
+/** Each function takes the file that freezes a pod's cgroup. */
+export interface Freezer {
+  hasFreezer(freezer: string): boolean
+  freezePod(freezer: string): void
+  thawPod(freezer: string): void
+  killPod(freezer: string): void
+}
+
+export const hasFreezer = (freezer: string): boolean => existsSync(freezer)
 
 /**
  * Snapshots thaw the pod's cgroup, and runc thaws a container's. Processes stay frozen while either is frozen.

@@ -5,12 +5,12 @@ import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
 import { guardTickMs } from '../../../../control/object/failover-timing.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
-import { Prober } from '../../failover/index.ts'
+import { Prober, type Probes } from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import type { GuardedPod } from '../protocol/records.ts'
-import { GuardFiles, uptimeMs } from './files.ts'
-import { freezePod, killPod, thawPod } from './freezer.ts'
+import { GuardFiles, type GuardReport, uptimeMs } from './files.ts'
+import * as freezer from './freezer.ts'
 import { HeartbeatWatch } from './heartbeat.ts'
 import { lockCode } from './lock-code.ts'
 import { type GuardState, type TickFacts, tick } from './tick.ts'
@@ -19,26 +19,49 @@ import { Watchdog } from './watchdog.ts'
 /** When the host shuts down, the pods get SIGTERM together with the guard. */
 const terminationMs = 10_000
 
+/** All that the guard does to its machine. The failover simulator replaces it. */
+interface GuardMachine {
+  files: GuardFiles
+  freezer: freezer.Freezer
+  identity: Pick<GuardReport, 'pid' | 'executable'>
+  watchdog: Pick<Watchdog, 'set' | 'problem'>
+  agent: Pick<HeartbeatWatch, 'killIfHung'>
+  openProber(): Probes
+  isLeaving(order: Order | undefined, atMs: number): boolean
+}
+
 /** Returns when no pod is left to guard. An error leaves the watchdog armed. */
 export async function runGuard(directory: string, deviceRoot?: string): Promise<void> {
   const files = new GuardFiles(directory)
   lockCode()
   using _lock = await replaceOtherGuard(files)
-  const [watchdog, probes] = [new Watchdog(deviceRoot), new HostProbes()]
-  const agent = new HeartbeatWatch(files)
-  const identity = { pid: process.pid, executable: statSync('/proc/self/exe').ino }
-  let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
   let leaveMs: number | undefined
   process.on('SIGTERM', () => {
     leaveMs ??= uptimeMs() + terminationMs
   })
+  await guardPods({
+    files,
+    freezer,
+    identity: { pid: process.pid, executable: statSync('/proc/self/exe').ino },
+    watchdog: new Watchdog(deviceRoot),
+    agent: new HeartbeatWatch(files),
+    openProber: () => new Prober(),
+    isLeaving: (order, atMs) => leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses)),
+  })
+}
+
+export async function guardPods(machine: GuardMachine): Promise<void> {
+  const { files, identity, watchdog, agent } = machine
+  const { freezePod, killPod, thawPod } = machine.freezer
+  const probes = new HostProbes(machine.openProber)
+  let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
   for (; ; await Bun.sleep(guardTickMs)) {
-    const atMs = uptimeMs()
+    const atMs = files.nowMs()
     const { isExempt: wasExempt, order } = files
     // An agent without guarded pods shares the vote without waiting, and may then have written this order.
     const isExempt = wasExempt && files.isExempt
-    const isLeaving = leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses))
-    const next = tick(state, { atMs, order, isExempt, isLeaving, replies: probes.collect(), nowMs: uptimeMs() })
+    const isLeaving = machine.isLeaving(order, atMs)
+    const next = tick(state, { atMs, order, isExempt, isLeaving, replies: probes.collect(), nowMs: files.nowMs() })
     state = next.state
     if (next.probes) probes.ask(order!, atMs)
     else probes.close()
@@ -81,8 +104,10 @@ async function replaceOtherGuard(files: GuardFiles): Promise<Disposable> {
 
 /** Asks the other servers' kernels by ARP or neighbour discovery, while confirmations are overdue. */
 class HostProbes {
-  #prober: Prober | undefined
+  #prober: Probes | undefined
   #askedMs = 0
+
+  constructor(private readonly open: () => Probes) {}
 
   collect(): TickFacts['replies'] {
     const results = this.#prober?.collect({ repliesOnly: true }) ?? []
@@ -99,7 +124,7 @@ class HostProbes {
   ask({ hosts = {}, ownAddresses = {} }: Order, nowMs: number): void {
     try {
       this.#askedMs = nowMs
-      this.#prober ??= new Prober()
+      this.#prober ??= this.open()
       const isKnownTo = (name: string): boolean => !ownAddresses[name] || this.#prober!.hasAddress(ownAddresses[name])
       this.#prober.ask(new Map(Object.entries(hosts).filter(([name]) => isKnownTo(name))), [])
     } catch {

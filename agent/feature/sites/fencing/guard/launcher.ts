@@ -4,7 +4,7 @@ import type { Subprocess } from 'bun'
 import { startProgram } from '../../../../../mesh/program/program.ts'
 import { isCompiled } from '../../../../../mesh/thread/thread.ts'
 import { guardHangsAfterMs } from '../../../../control/object/failover-timing.ts'
-import { type GuardFiles, uptimeMs } from './files.ts'
+import type { GuardFiles } from './files.ts'
 
 /** Keeps a guard of this release running. */
 export class GuardLauncher {
@@ -19,7 +19,7 @@ export class GuardLauncher {
 
   get isWorking(): boolean {
     const { report, guardPid } = this.#files
-    return guardPid !== undefined && report !== undefined && uptimeMs() - report.atMs < guardHangsAfterMs
+    return guardPid !== undefined && report !== undefined && this.#files.nowMs() - report.atMs < guardHangsAfterMs
   }
 
   ensure(): void {

@@ -1,3 +1,4 @@
+import { GuardLauncher } from '../guard/launcher.ts'
 import '../../../../../test/lab/needs-root.ts'
 import { mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,7 +7,7 @@ import type { Subprocess } from 'bun'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { join as connect, Namespace } from '../../../../network/test/namespace.ts'
 import { GuardFiles } from '../guard/files.ts'
-import { killPod, thawPod } from '../guard/freezer.ts'
+import * as cgroups from '../guard/freezer.ts'
 import { OnLinkHosts } from '../hosts.ts'
 import { OwnServer } from '../own-server.ts'
 import type { GuardedPod } from '../protocol/records.ts'
@@ -48,7 +49,14 @@ export class GuardedHost {
       hosts: () => hosts,
       ownAddresses: () => onLink.ownAddresses,
     }
-    this.server = new OwnServer({ name: 'a', files, deviceRoot, ...sources, log: silentLogger })
+    this.server = new OwnServer({
+      name: 'a',
+      files,
+      freezer: cgroups,
+      launcher: new GuardLauncher(files, deviceRoot),
+      ...sources,
+      log: silentLogger,
+    })
     const ensure = this.server.launcher.ensure.bind(this.server.launcher)
     this.server.launcher.ensure = () => this.network.enter(ensure)
   }
@@ -58,9 +66,9 @@ export class GuardedHost {
   }
 
   async [Symbol.asyncDispose]() {
-    killPod(this.pod.freezer)
+    cgroups.killPod(this.pod.freezer)
     await uninstallAfterPods(this)
-    thawPod(this.pod.freezer)
+    cgroups.thawPod(this.pod.freezer)
     await this.writer.exited
     for (const folder of [join(this.#cgroup, 'container'), this.#cgroup]) rmdirSync(folder)
     for (const namespace of [this.network, this.partner]) namespace.remove()

@@ -7,7 +7,11 @@ import type { BranchRules } from '../../../../../../mesh/branch/branch-rules.ts'
 import type { BranchHooks, Opening } from '../../../../../../mesh/branch/options.ts'
 import { memoryMain } from '../../../../../../mesh/branch/test/memory-main.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
+import type { Store } from '../../../../../../mesh/store/store.ts'
+import type { ControllerFactory } from '../../../../../control/controller-runtime/context.ts'
+import { copyVolumeStates } from '../../../../../control/volume-state/copies.ts'
 import { PodGates } from '../../../../../framework/state/pod-gates.ts'
+import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
 import { branchRules } from '../../merge/branch-rules.ts'
 import { BranchFollower } from '../../node/branch-follower.ts'
 import { pollUntil } from '../../node/poll.ts'
@@ -16,6 +20,21 @@ import type { Host } from './host.ts'
 import { MainCopy } from './main-store.ts'
 import { SimulatedNeighbours } from './neighbours.ts'
 import { SimulatedWorker } from './worker.ts'
+
+export interface AgentParts {
+  localApi: LocalApi
+  store: Store
+  siteSwitch: SiteSwitch
+  podGates: PodGates
+  log: Logger
+}
+
+/** The site log, fencing, the neighbour monitor and volumes. */
+export interface BoundFeatures {
+  siteLogs: SiteLogs
+  volumeControllers: ControllerFactory
+  onLinkLost(listener: () => void): void
+}
 
 /** One process of a site's node, composed as in node/site-branch.ts. */
 export class Agent {
@@ -30,13 +49,15 @@ export class Agent {
   #worker: SimulatedWorker | undefined
   #neighbours: SimulatedNeighbours | undefined
   #workloads: SiteWorkloads | undefined
+  #bound: BoundFeatures | undefined
   #isAlive = true
 
   constructor(host: Host) {
     const { world, site } = host
     this.#host = host
     this.#log = world.logger(host.name, () => this.#isAlive)
-    this.copy = new MainCopy(world.main, { isUp: this.#hasQuorum, latencyMs: site.latencyMs }, host.stored)
+    const line = { isUp: this.#hasQuorum, latencyMs: site.latencyMs, deliver: (work: () => void) => host.inAgent(work) }
+    this.copy = new MainCopy(world.main, line, host.stored)
     this.#start().catch(this.#failed)
   }
 
@@ -73,9 +94,13 @@ export class Agent {
     const localApi = await world.startApi(this.copy, name, this.#log)
     if (!this.#isAlive) return
     const siteSwitch = new SiteSwitch(localApi.client)
+    const parts = { localApi, store: this.copy, siteSwitch, podGates: new PodGates(), log: this.#log }
+    if (host.startFeatures) this.#bound = await host.startFeatures(parts)
+    if (!this.#isAlive) return
     const sync = async () => {
       if (this.#isAlive) host.stored = this.copy.revision
     }
+    const { listen, connect } = world.network.join(name)
     const branch = new Branch({
       self: { key: name, number },
       siteMembers: () => site.hosts.map((one) => one.name),
@@ -84,7 +109,7 @@ export class Agent {
       hooks: this.#hooks(localApi, siteSwitch),
       main: memoryMain({ store: this.copy, clock, hasQuorum: this.#hasQuorum, sync }),
       disk: host.disk.open(),
-      transport: world.network.join(name),
+      transport: { connect, listen: (accept) => listen((...caller) => host.inAgent(() => accept(...caller))) },
       clock,
       logger: this.#log,
     })
@@ -93,17 +118,15 @@ export class Agent {
     await pollUntil(() => branch.status.phase !== 'main' || host.reachesMain, 5000)
     await branch.ready()
     if (!this.#isAlive) return
-    const [{ siteLogs }, podGates, branchApi] = [world, new PodGates(), () => this.#follower!.api]
-    this.#workloads =
-      siteLogs &&
-      new SiteWorkloads({ nodeName: name, localApi, branchApi, siteSwitch, siteLogs, podGates, log: this.#log })
-    this.#worker = new SimulatedWorker(host, siteSwitch, podGates)
-    this.#neighbours = new SimulatedNeighbours(host, siteSwitch.client(`system:node:${name}`), () =>
-      branch.suspect(true),
-    )
+    const [bound, branchApi, suspect] = [this.#bound, () => this.#follower!.api, () => branch.suspect(true)]
+    this.#workloads = bound && new SiteWorkloads({ ...parts, nodeName: name, branchApi, siteLogs: bound.siteLogs })
+    this.#worker = new SimulatedWorker(host, siteSwitch, parts.podGates)
+    if (bound) bound.onLinkLost(suspect)
+    else this.#neighbours = new SimulatedNeighbours(host, siteSwitch.client(`system:node:${name}`), suspect)
   }
 
-  #rules({ registry }: LocalApi): BranchRules {
+  #rules({ registry, client }: LocalApi): BranchRules {
+    const bound = this.#bound
     const holder = this.#host
     const { world, name, site } = holder
     const rules = branchRules({
@@ -127,7 +150,8 @@ export class Agent {
       merge(journals, signal, progressed) {
         world.note('merge', name)
         for (const journal of journals) world.journals.push({ ...journal, records: [...journal.records], holder })
-        return rules.merge(journals, signal, progressed)
+        const merge = () => rules.merge(journals, signal, progressed)
+        return bound ? copyVolumeStates(client('system:skein:autonomy'), bound.siteLogs, 'main').then(merge) : merge()
       },
     }
   }
@@ -144,7 +168,8 @@ export class Agent {
       siteSwitch,
       routingSwitch: new SiteSwitch(localApi.client),
       siteName: () => site.name,
-      siteLogs: world.siteLogs,
+      siteLogs: this.#bound?.siteLogs,
+      branchVolumeControllers: this.#bound?.volumeControllers,
       nameOf: (key) => key,
       clock: world.clock,
       log: this.#log,

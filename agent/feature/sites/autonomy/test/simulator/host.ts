@@ -3,7 +3,7 @@ import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
 import type { Revision } from '../../../../../../mesh/store/store.ts'
 import { uidOf } from '../../../../../control/object/meta.ts'
-import { Agent } from './agent.ts'
+import { Agent, type AgentParts, type BoundFeatures } from './agent.ts'
 import type { Site, World } from './world.ts'
 
 /** A server: what outlives its agent, and the faults that it can have. */
@@ -12,7 +12,7 @@ export class Host {
   readonly log: Logger
   /** The running pods, by uid. */
   readonly containers = new Map<string, Pod>()
-  /** The pods that have succeeded, until their containers are removed. */
+  /** The pods that have finished, until their containers are removed. */
   readonly exited = new Map<string, Pod>()
   agent: Agent | undefined
   hasPower = true
@@ -25,6 +25,8 @@ export class Host {
   bootedMs = Number.NEGATIVE_INFINITY
   /** The revision of main that the disk certainly has. */
   stored: Revision = 0
+  /** Only the servers of ../chain have these features. */
+  startFeatures: ((parts: AgentParts) => Promise<BoundFeatures>) | undefined
 
   constructor(
     readonly world: World,
@@ -49,10 +51,19 @@ export class Host {
     return other.agent !== undefined && this.sharesNetworkWith(other)
   }
 
+  /** Runs what another part of the simulation causes in the agent. */
+  inAgent(work: () => void): void {
+    work()
+  }
+
+  noticeLinks(): void {
+    this.agent?.noticeLinks()
+  }
+
   /** Boots the host if it is off, and starts the agent. */
   start(): void {
     if (this.agent || this.isDestroyed) return
-    if (!this.hasPower) this.bootedMs = performance.now()
+    if (!this.hasPower) this.bootedMs = this.world.clock.monotonicMs()
     this.hasPower = true
     this.agent = new Agent(this)
     this.world.changed('agent started', this.name)
@@ -63,7 +74,8 @@ export class Host {
     if (!this.agent) return
     const { revision } = this.agent.copy
     const unsynced = this.hasPower ? 0 : this.world.random.below(4)
-    const isRecent = performance.now() - this.world.main.batches[revision - unsynced - 1]!.events[0]!.timeMs < 1000
+    const isRecent =
+      this.world.clock.monotonicMs() - this.world.main.batches[revision - unsynced - 1]!.events[0]!.timeMs < 1000
     this.stored = Math.max(this.stored, isRecent ? revision - unsynced : revision)
     this.world.network.crash(this.name)
     this.disk.powerCut()
@@ -96,7 +108,7 @@ export class Host {
     if (pod.spec?.restartPolicy !== 'Never') return
     const exit = () => {
       if (this.containers.delete(uidOf(pod))) this.exited.set(uidOf(pod), pod)
-      this.agent?.noticeExit()
+      this.inAgent(() => this.agent?.noticeExit())
     }
     setTimeout(exit, this.world.random.integer(100, 25_000))
   }

@@ -1,3 +1,4 @@
+import { customResourceDefinitionController } from '../../../../../control/controller/crd/controller.ts'
 import { cronJobController } from '../../../../../control/controller/cronjob/controller.ts'
 import { deploymentController } from '../../../../../control/controller/deployment/controller.ts'
 import { GarbageCollector } from '../../../../../control/controller/garbage-collector/collector.ts'
@@ -6,11 +7,20 @@ import { nodeLifecycleController } from '../../../../../control/controller/node/
 import { taintEvictionController } from '../../../../../control/controller/node/taint-eviction.ts'
 import { replicaSetController } from '../../../../../control/controller/replicaset/controller.ts'
 import { statefulSetController } from '../../../../../control/controller/statefulset/controller.ts'
+import { volumeController } from '../../../../../control/controller/volume/controller.ts'
 import type { ControlContext, Runnable } from '../../../../../control/controller-runtime/context.ts'
 import { Controller } from '../../../../../control/controller-runtime/controller.ts'
 import { Informers } from '../../../../../control/controller-runtime/informers.ts'
 import { Scheduler } from '../../../../../control/scheduler/scheduler.ts'
 import type { World } from './world.ts'
+
+const forBoundNamespaces = [
+  statefulSetController,
+  cronJobController,
+  jobController,
+  volumeController,
+  customResourceDefinitionController,
+]
 
 /** Starts those of main's controllers that take part in a cut, and resolves with a function that stops them. */
 export async function startLeader(world: World): Promise<() => Promise<unknown>> {
@@ -24,7 +34,7 @@ export async function startLeader(world: World): Promise<() => Promise<unknown>>
     events: { record() {} },
     clock: world.clock,
     random: Math.random,
-    siteLogs: world.siteLogs,
+    siteLogs: world.bound?.siteLogs,
     heard: () => world.heard,
     readyForCustomObjects: async () => undefined,
   }
@@ -33,13 +43,13 @@ export async function startLeader(world: World): Promise<() => Promise<unknown>>
     replicaSetController(context),
     nodeLifecycleController(context, {}),
     taintEvictionController(context),
-    ...(world.siteLogs ? [statefulSetController(context), cronJobController(context), jobController(context)] : []),
+    ...(world.bound ? forBoundNamespaces.map((define) => define(context)) : []),
   ]
   const running: Runnable[] = [
     new Scheduler(context),
     ...definitions.map((definition) => new Controller(context, definition)),
   ]
-  if (world.siteLogs) running.push(new GarbageCollector(context))
+  if (world.bound) running.push(new GarbageCollector(context), world.bound.volumeControllers(context))
   await Promise.all(running.map((one) => one.start()))
   return () => {
     informers.stop()

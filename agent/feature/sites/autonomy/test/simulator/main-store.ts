@@ -1,4 +1,5 @@
 /** Main without Raft, which has its own simulator: one store, and a copy on each node that follows it over a line. */
+import type { Clock } from '../../../../../../mesh/clock/clock.ts'
 import { EventRing } from '../../../../../../mesh/store/event-ring.ts'
 import type { RevisionBatch } from '../../../../../../mesh/store/state.ts'
 import {
@@ -20,13 +21,17 @@ export class MainStore extends MemoryStore {
   readonly listeners = new Set<(transaction: Transaction, events: StoreEvent[]) => void>()
   readonly #newest = new Map<string, StoreEvent>()
 
+  constructor(private readonly clock: Clock) {
+    super({ clock })
+  }
+
   override commit(transaction: Transaction): Promise<Committed> {
     const committed = super.commit(transaction)
     const { revision } = this
     if (revision === this.batches.length) return committed
     const events = transaction.changes.map(({ key, value }) => {
       const { value: previous = null, revision: previousRevision = 0, created = revision } = this.#newest.get(key) ?? {}
-      const event = { key, value, revision, previous, previousRevision, created, timeMs: performance.now() }
+      const event = { key, value, revision, previous, previousRevision, created, timeMs: this.clock.monotonicMs() }
       if (value) this.#newest.set(key, event)
       else this.#newest.delete(key)
       return event
@@ -40,6 +45,8 @@ export class MainStore extends MemoryStore {
 export interface Line {
   isUp(): boolean
   latencyMs: number
+  /** Runs the work in the process at the line's end. */
+  deliver(work: () => void): void
 }
 
 const timeoutMs = 5000
@@ -66,10 +73,11 @@ export class MainCopy implements Store {
   readonly fetch = (): void => {
     if (this.#isFetching || !this.line.isUp()) return
     this.#isFetching = true
-    setTimeout(() => {
+    const arrive = () => {
       this.#isFetching = false
       if (this.line.isUp()) this.advance(this.main.revision)
-    }, this.line.latencyMs)
+    }
+    this.line.deliver(() => setTimeout(arrive, this.line.latencyMs))
   }
 
   advance(revision: Revision): void {

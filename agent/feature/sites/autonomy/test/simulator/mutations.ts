@@ -1,11 +1,14 @@
-/** A safeguard removed from the source. The simulator must notice. */
-export interface Mutation {
-  name: string
+export interface Edit {
   /** Relative to the repository. */
   file: string
   /** Occurs exactly once in the file. */
   from: string
   to: string
+}
+
+/** A safeguard removed from the source. The simulator must notice. */
+export interface Mutation extends Edit {
+  name: string
   /** The invariant that must be violated. */
   violates: string
   /** The search starts here, and stays with this seed's scenario. */

@@ -126,7 +126,7 @@ export class StoreChecks {
     this.#checkBinding(after)
     const pod = (after ?? before)!
     const isDeleted = before && isActive(before) && !(after && isActive(after))
-    if ((!before || isDeleted) && controllerOf(pod)?.kind !== 'ReplicaSet' && !world.siteLogs)
+    if ((!before || isDeleted) && controllerOf(pod)?.kind !== 'ReplicaSet' && !world.bound)
       world.fail("a branch leaves a StatefulSet's pods", key)
     const site = world.hosts.get(pod.spec?.nodeName ?? '')?.site ?? host.site
     if (site !== host.site) world.fail("a branch leaves other sites' pods", key)

@@ -69,7 +69,7 @@ export class SimulatedWorker {
     })
   }
 
-  freezerOf = (): string => ''
+  freezerOf = uidOf
 
   wakeHeld(): void {
     if (!this.#isStopped) for (const pod of this.#pods.list()) this.#observe(pod)
@@ -99,7 +99,10 @@ export class SimulatedWorker {
       if (isDeleting(pod))
         await resource.delete(nameOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } })
       else if (this.host.exited.has(uidOf(pod)) && !isFinished(pod))
-        await resource.updateStatus({ ...pod, status: { phase: 'Succeeded' } })
+        await resource.updateStatus({
+          ...pod,
+          status: { phase: pod.spec?.restartPolicy === 'Never' ? 'Succeeded' : 'Failed' },
+        })
       else if (!isReady(pod) && this.host.containers.has(uidOf(pod))) {
         const running = { ...pod, status: { startTime: lastTransitionTime, ...pod.status, phase: 'Running' } }
         await resource.updateStatus(withPodCondition(running, { type: 'Ready', status: 'True', lastTransitionTime }))
@@ -109,14 +112,19 @@ export class SimulatedWorker {
   }
 
   async #writeNode(): Promise<number> {
-    const { name, world, reachesMain } = this.host
-    if (reachesMain && !this.siteSwitch.isOnBranch) world.heard.set(name, performance.now())
+    const { name, world, reachesMain, bootedMs } = this.host
+    if (reachesMain && !this.siteSwitch.isOnBranch) world.heard.set(name, world.clock.monotonicMs())
     const resource = this.#client.resource(nodes)
     const node = await resource.get(name, { resourceVersion: '0' })
     if (this.#isStatusDue || readiness(node) !== 'True') {
       const now = timestamp(world.clock.nowMs())
       const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now }]
-      await resource.patch(name, { status: { conditions } }, { type: 'merge' }, 'status')
+      await resource.patch(
+        name,
+        { status: { conditions, nodeInfo: { bootID: `${bootedMs}` } } },
+        { type: 'merge' },
+        'status',
+      )
       this.#isStatusDue = false
     }
     return heartbeatMs

@@ -6,7 +6,7 @@ import type { Clock } from '../../../../../../mesh/clock/clock.ts'
 import type { LogFields, Logger } from '../../../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../../../mesh/store/store.ts'
 import { Random } from '../../../../../../test/random/random.ts'
-import type { MemorySiteLogs } from '../../../../../framework/test/memory-site-logs.ts'
+import type { BoundFeatures } from './agent.ts'
 import { ContainerChecks } from './container-checks.ts'
 import { Host } from './host.ts'
 import { startLeader } from './leader.ts'
@@ -38,8 +38,8 @@ export class World {
   /** How often the interesting things happened. */
   readonly counts: Record<string, number> = {}
   api!: LocalApi
-  /** The shop's log, in the scenarios that bind the namespace. */
-  siteLogs: MemorySiteLogs | undefined
+  /** The leader's features, in the histories of ../chain. */
+  bound: BoundFeatures | undefined
   stopLeader: (() => Promise<unknown>) | undefined
   /** The first violation. */
   failure: string | undefined
@@ -50,7 +50,7 @@ export class World {
     readonly trace?: (line: string) => void,
   ) {
     this.random = new Random(seed)
-    this.main = new MainStore({ clock })
+    this.main = new MainStore(clock)
     this.network = new MemoryNetwork(this.random.next)
     this.network.reaches = (a, b) => this.hosts.get(a)!.sharesNetworkWith(this.hosts.get(b)!)
     this.main.listeners.add((transaction, events) => {
@@ -59,10 +59,10 @@ export class World {
     })
   }
 
-  addSite(name: string, size: number, latencyMs: number): Site {
+  addSite(name: string, size: number, latencyMs: number, Kind = Host): Site {
     const site: Site = { name, hosts: [], isLineUp: true, latencyMs }
     for (let index = 1; index <= size; index++) {
-      const host = new Host(this, site, `${name}-${index}`, this.hosts.size + 1)
+      const host = new Kind(this, site, `${name}-${index}`, this.hosts.size + 1)
       site.hosts.push(host)
       this.hosts.set(host.name, host)
     }
@@ -92,7 +92,7 @@ export class World {
   /** Lets the agents notice a fault or a repair. */
   changed(what: string, where: string): void {
     this.note(what, where)
-    for (const host of this.hosts.values()) host.agent?.noticeLinks()
+    for (const host of this.hosts.values()) host.noticeLinks()
   }
 
   note(what: string, detail: string): void {

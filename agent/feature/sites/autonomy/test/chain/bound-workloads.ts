@@ -1,19 +1,19 @@
 /** A StatefulSet and a CronJob in a bound namespace. ../../workloads/test has a faster model with harsher faults. */
-import { boundSiteLabel, siteLabel } from '../../../../../../api/object/site.ts'
-import { cronjobs, jobs, namespaces, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
-import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
-import { MemorySiteLogs } from '../../../../../framework/test/memory-site-logs.ts'
-import { personClient } from '../../merge/test/person.ts'
-import { cut, judgedCutOff, opened, restartAgent } from './faults.ts'
-import { appOf, deploymentOf, namespace, onMain } from './objects.ts'
-import type { Site, World } from './world.ts'
 
-export async function boundWorkloads(world: World, shop: Site): Promise<void> {
+import { personClient } from '../../merge/test/person.ts'
+import { cronjobs, jobs, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
+import { fencedAfterMs } from '../../../../../control/object/failover-timing.ts'
+import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
+import { guardPrefix } from '../../../fencing/protocol/records.ts'
+import { cut, judgedCutOff, opened, restartAgent } from '../simulator/faults.ts'
+import { appOf, deploymentOf, namespace, onMain } from '../simulator/objects.ts'
+import type { Shop } from './shop.ts'
+
+export async function boundWorkloads(bound: Shop): Promise<void> {
+  const { world, site: shop, servers } = bound
   const { containers, random } = world
-  const logs = new MemorySiteLogs('shop', 'shop-1')
-  world.siteLogs = logs
-  await world.electLeader()
-  for (const host of shop.hosts) host.start()
+  const records = (prefix: string) =>
+    servers.flatMap(({ siteLogs }) => siteLogs?.own?.records.list(prefix).map(({ key }) => key) ?? [])
   const client = world.api.client('admin')
   const [sets, crons] = [client.resource(statefulsets, namespace), client.resource(cronjobs, namespace)]
   const [db, report] = ['db', 'report'].map((name) => deploymentOf({ name, replicas: 1, site: 'shop' }).spec!)
@@ -33,9 +33,7 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
     ticks.push(Number(controllerOf(pod)!.name.split('-')[1]))
     return new Set(ticks).size < ticks.length
   })
-  await client
-    .resource(namespaces)
-    .patch(namespace, { metadata: { labels: { [siteLabel]: 'shop', [boundSiteLabel]: 'shop' } } }, { type: 'merge' })
+  await bound.bind()
   const template = { ...report!.template, spec: { ...report!.template.spec!, restartPolicy: 'Never' } }
   await crons.create({
     metadata: { name: 'report' },
@@ -62,23 +60,18 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
     )
   }
   const dead = shop.hosts[1] && shop.hosts.find((host) => containers.running('db', [host])[0])
-  const fence = (value: object | null) => {
-    const key = `fences/${dead!.name}`
-    return logs.of('shop')!.commit([{ key, value, version: logs.records.get(key)?.version ?? 0 }])
-  }
   if (dead) {
     await world.eventually('a Job ends', 90_000, () =>
       world.clock.nowMs() % 60_000 < 40_000 || world.clock.nowMs() % 60_000 > 45_000 ? 'early' : undefined,
     )
     dead.cutPower()
-    await world.wait(40_000)
+    await world.wait(fencedAfterMs)
     if (containers.running('db')[0]) world.fail('a successor waits for the fence', dead.name)
-    await fence({ isComplete: true })
     await untilDatabase()
   }
   await restartAgent(random.pick(shop.hosts.filter((host) => host !== dead)))
   await world.wait(120_000, 180_000)
-  if (logs.records.list('jobs/').length > 2 || shop.hosts.some(({ exited }) => exited.size > 3))
+  if (new Set(records('jobs/')).size > 2 || shop.hosts.some(({ exited }) => exited.size > 3))
     world.fail('nothing grows', 'Jobs')
   for (let flaps = Number(process.env.FLAPS ?? 2); flaps > 0; flaps--) {
     world.setLine(shop, true)
@@ -88,7 +81,6 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
   }
   world.setLine(shop, true)
   dead?.start()
-  if (dead) await fence(null)
   await world.eventually('main has the database', 400_000, () => {
     const isMerged = shop.hosts.every(({ agent }) => agent?.isOnMain)
     return isMerged &&
@@ -104,5 +96,5 @@ export async function boundWorkloads(world: World, shop: Site): Promise<void> {
 
   allowStops()
   await Promise.all([sets.delete('db'), crons.delete('report')])
-  await world.eventually('records are removed', 60_000, () => logs.records.list()[0]?.key)
+  await world.eventually('records are removed', 60_000, () => records('').find((key) => !key.startsWith(guardPrefix)))
 }

@@ -1,0 +1,18 @@
+import { expect, test } from 'bun:test'
+
+const seeds = Number(process.env.SEEDS ?? 10_000)
+
+test.each([
+  ['every scene has its result', Math.ceil(seeds / 500), '/'],
+  ['random faults keep the invariants', seeds, '^random'],
+])(
+  '%s, with %d seeds',
+  async (_, count, pattern) => {
+    const { exited } = Bun.spawn([process.execPath, 'run-seeds.ts', pattern, '0', String(count)], {
+      cwd: import.meta.dir,
+      stdout: 'inherit',
+    })
+    expect(await exited).toBe(0)
+  },
+  4 * 3_600_000,
+)

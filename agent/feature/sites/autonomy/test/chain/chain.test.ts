@@ -1,0 +1,32 @@
+import { expect, setDefaultTimeout, test } from 'bun:test'
+import { join } from 'node:path'
+import { root } from '../../../../../../test/checks/source-files.ts'
+import { scenes } from './histories.ts'
+import { mutations } from './mutations.ts'
+import { randomHistory } from './random-history.ts'
+import { simulate } from './simulation.ts'
+
+// Bounded by steps, so a busy machine cannot fail these tests.
+setDefaultTimeout(0)
+
+/** Each scene in one mode. chain.long.ts runs all modes. */
+const chosen = [...Map.groupBy(scenes.keys(), (name) => name.split('/')[0]).values()].map(
+  (names, seed): [string, number] => [names[seed % names.length]!, seed],
+)
+
+test.each(chosen)('%s has its result with seed %d', async (name, seed) => {
+  expect((await simulate(seed, scenes.get(name)!)).failure).toBeUndefined()
+})
+
+test('random faults keep the invariants, and a seed gives the same history again', async () => {
+  const traces: string[][] = [[], []]
+  for (const trace of traces)
+    expect((await simulate(1, randomHistory, (line) => trace.push(line))).failure).toBeUndefined()
+  expect(traces[1]).toEqual(traces[0]!)
+})
+
+test.each(mutations)('the source still has the text to mutate so that $name', async (mutation) => {
+  for (const { file, from } of [mutation, mutation.also ?? mutation])
+    expect((await Bun.file(join(root, file)).text()).split(from).length - 1).toBe(1)
+  expect(scenes.has(mutation.scene)).toBe(true)
+})

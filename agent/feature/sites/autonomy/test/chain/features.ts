@@ -1,0 +1,95 @@
+/** Starts the product's features as agent/node/features.ts does, with models for what they need of the mesh and the host. */
+
+import { replicatedVolumes } from '../../../../../../api/object/volume-kind.ts'
+import { missedPulseMs } from '../../../../../../mesh/clock/mesh-timing.ts'
+import { whenServed } from '../../../../../control/controller-runtime/built-in-crd.ts'
+import type { Started } from '../../../../../framework/feature.ts'
+import { startRunnables } from '../../../../../framework/runnable.ts'
+import { createControllers } from '../../../../data/volumes/control/controllers.ts'
+import { type HolderRoutes, serveHolderRoutes } from '../../../../data/volumes/holder/routes.ts'
+import { NeighbourMonitor } from '../../../failover/neighbour-monitor.ts'
+import { NeighbourWatch } from '../../../failover/neighbour-watch.ts'
+import { ReportWriter } from '../../../failover/report-writer.ts'
+import { start as startFencing } from '../../../fencing/start.ts'
+import { start as startSiteLog } from '../../../site-log/start.ts'
+// The feature loads it at first use, and virtual time would run on meanwhile.
+import '../../../site-log/open-log.ts'
+import type { AgentParts, BoundFeatures } from '../simulator/agent.ts'
+import { startHolders } from './holders.ts'
+import { ArpSocket } from './network.ts'
+import type { Server } from './server.ts'
+import { witnessesOf } from './witness.ts'
+
+export async function startFeatures(
+  server: Server,
+  parts: AgentParts,
+): Promise<BoundFeatures & { holders: HolderRoutes }> {
+  const { name, guard, siteLogDisk } = server
+  const links = server.links!
+  const node = { ...needsOf(server, parts), neighbours: watchNeighbours(server, parts) }
+  const run = ({ runnables = [], stop }: Omit<Started, 'gives'>) =>
+    startRunnables(runnables, { follow: async () => {} }, stop)
+  const siteLog = await startSiteLog(node as never, { disk: siteLogDisk.open(), transport: links, guard: guard.files })
+  const { siteLogs } = siteLog.gives!
+  server.follow(siteLogs)
+  const stopSiteLog = await run(siteLog)
+  const stopFencing = await run(await startFencing({ ...node, siteLogs } as never, guard.forAgent()))
+  const peers = { tunnels: links as never, members: () => node.cluster.membership.members }
+  const holders = serveHolderRoutes(name, peers)
+  const stopHolders = await startHolders(server, { ...node, peers, siteLogs, holderReports: holders })
+  server.stopFeatures = async (isShutdown) => {
+    await stopHolders(isShutdown)
+    await stopFencing()
+    await stopSiteLog()
+  }
+  const services = { holderReports: holders, raiseLevel: async () => undefined }
+  return {
+    siteLogs,
+    holders,
+    volumeControllers: whenServed([replicatedVolumes], (context) => createControllers(context, services)),
+    onLinkLost: (listener) =>
+      void links.onChange(() => links.status().some(({ state }) => state !== 'connected') && listener()),
+  }
+}
+
+function needsOf(server: Server, parts: AgentParts) {
+  const { name, world, links } = server
+  const members = [...world.hosts.values()].map(({ name, number }) => ({ key: name, name, number, joinedMs: 0 }))
+  const membership = { members, awaited: [], nodeNamed: (wanted: string) => members.find((one) => one.name === wanted) }
+  const consensus = {
+    clock: world.clock,
+    get leaderSilenceMs() {
+      return server.lostMainMs === undefined ? 0 : world.clock.monotonicMs() - server.lostMainMs
+    },
+    get leadership() {
+      return { role: 'follower', leader: this.leaderSilenceMs < missedPulseMs ? 'office-1' : null }
+    },
+  }
+  return {
+    ...parts,
+    assignment: { nodeName: name },
+    keyring: { operations: { generation: 1 } },
+    mesh: { links, tunnels: links, membership, consensus, nameOf: (key: string) => key },
+    cluster: { store: parts.store, membership, levels: { has: () => true } },
+    witnesses: witnessesOf(name),
+  }
+}
+
+function watchNeighbours(server: Server, { siteSwitch, log }: AgentParts): NeighbourMonitor {
+  const links = server.links!
+  const writer = new ReportWriter(siteSwitch.client(`system:node:${server.name}`), server.name, log)
+  const monitor = new NeighbourMonitor({
+    watch: new NeighbourWatch(),
+    witnesses: async () => [],
+    report: (silent) => writer.set(silent),
+    host: { uptimeMs: server.uptimeMs, loadProber: async () => () => new ArpSocket(server) },
+    log,
+  })
+  const follow = () =>
+    monitor.set(
+      links.status().map(({ peer, state }) => ({ name: peer, address: peer, isLinked: state === 'connected' })),
+    )
+  links.onChange(follow)
+  follow()
+  return monitor
+}

@@ -1,0 +1,131 @@
+/** The product's volume holders, composed as in volumes/node/engine.ts, and the worker's mounts. */
+
+import { createInformer } from '../../../../../../api/client/reflector.ts'
+import { replicatedVolumes } from '../../../../../../api/object/volume-kind.ts'
+import { pods } from '../../../../../../api/schema/generated/resources.ts'
+import { nameOf, uidOf } from '../../../../../control/object/meta.ts'
+import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
+import { withSiteVolumes } from '../../../../../control/volume-state/client.ts'
+import { withOwnRecord } from '../../../../../control/volume-state/copies.ts'
+import type { Peers } from '../../../../../framework/peer-rpc.ts'
+import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
+import type { ReplicatedUsers } from '../../../../../worker/replicated-users.ts'
+import type { PodSuspension } from '../../../../../worker/shutdown/pod-suspension.ts'
+import { NodeHolders } from '../../../../data/volumes/holder/node-holders.ts'
+import type { HolderContext } from '../../../../data/volumes/holder/plugin.ts'
+import type { HolderRoutes } from '../../../../data/volumes/holder/routes.ts'
+import { VolumeShutdown } from '../../../../data/volumes/shutdown/volume-shutdown.ts'
+import { startContacts } from '../../../../data/volumes/site/contact.ts'
+import { startKeeper } from '../../../../data/volumes/site/keeper.ts'
+import type { AgentParts } from '../simulator/agent.ts'
+import { namespace } from '../simulator/objects.ts'
+import { holdCopies } from './copies.ts'
+import { mirrorPlugin } from './mirrors.ts'
+import type { Server } from './server.ts'
+
+interface Needs extends AgentParts {
+  siteLogs: SiteLogs
+  peers: Omit<Peers, 'links'>
+  holderReports: HolderRoutes
+}
+
+/** Resolves with the function that prepares the volumes for a stop. */
+export async function startHolders(server: Server, node: Needs): Promise<(isShutdown: boolean) => Promise<void>> {
+  const { name: nodeName, links } = server
+  const { siteLogs, holderReports, podGates, log } = node
+  const client = node.localApi.client('system:skein:volume-holder')
+  const volumes = createInformer(client, replicatedVolumes, { log })
+  const users = usersOn(server, node)
+  const volume = (name: string) => withOwnRecord(volumes.get(name)!, siteLogs)
+  const own = new NodeHolders(
+    {
+      nodeName,
+      images: server.images as never,
+      reports: holderReports,
+      stored: withSiteVolumes(client, siteLogs).resource(replicatedVolumes),
+      users,
+      events: { record() {} },
+      plugins: [
+        { hold: (held) => holdCopies(held, links!) },
+        mirrorPlugin(server),
+        await startContacts({ node } as never),
+      ],
+      isShuttingDown: (): boolean => shutdown.isShuttingDown,
+      isKnown: () => true,
+      log,
+    },
+    volume,
+  )
+  const context: Partial<HolderContext> = {
+    nodeName,
+    node: { ...node, replicatedUsers: users } as never,
+    peers: node.peers as never,
+    volume,
+    siteOf: () => server.site.name,
+    held: (name) => own.holders.get(name),
+    allHeld: () => [...own.holders.values()],
+    log,
+  }
+  const machine = { bootId: () => `${server.bootedMs}`, isStopping: async () => false }
+  const shutdown = new VolumeShutdown(context as HolderContext, own.holders, machine)
+  const changed = () => {
+    for (const volume of volumes.list()) own.changed(nameOf(volume))
+  }
+  volumes.addHandler({ added: changed, updated: changed })
+  siteLogs.onChange(changed)
+  startKeeper({ nodeName, client, volumes, siteLogs, log })
+  holderReports.connect({ reports: ({ volume }) => own.reports(volume), purge: async () => {} })
+  podGates.gates.add({
+    podsChanged() {
+      if (!users.isUsed('')) for (const held of own.holders.values()) held.wake()
+    },
+    hold(pod) {
+      try {
+        if (claimNamesOf(pod).length > 0) own.mountPath(volumes.list().map(nameOf)[0] ?? '')
+        return undefined
+      } catch (error) {
+        return { reason: 'ContainerCreating', message: String(error) }
+      }
+    },
+  })
+  return async (isShutdown) => {
+    if (isShutdown) await shutdown.shutDown({ totalMs: 60_000, podsMs: 30_000 })
+    await shutdown.beforeAgentStops().catch(({ message }) => log.warn(message))
+  }
+}
+
+/** The shop has one volume. */
+function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide'> {
+  const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).length > 0)
+  const local = () => podGates.worker?.localPods()?.flatMap(({ pod }) => pod ?? []) ?? []
+  const shutdown: Partial<PodSuspension> = {
+    pods: local,
+    async suspend(some) {
+      podGates.gates.add({ hold: () => ({ reason: 'NodeShutdown', message: '' }) })
+      await Bun.sleep(500)
+      for (const pod of some) server.stopContainer(uidOf(pod))
+      podGates.podsChanged()
+    },
+    async remove(some) {
+      const stored = siteSwitch.client(`system:node:${server.name}`).resource(pods, namespace)
+      const left = local().filter((pod) => some.map(uidOf).includes(uidOf(pod)))
+      await Promise.allSettled(left.map((pod) => stored.delete(nameOf(pod), { preconditions: { uid: uidOf(pod) } })))
+      return left.length === 0
+    },
+  }
+  return {
+    shutdown: shutdown as PodSuspension,
+    evictionThresholds: [],
+    isUsed: () => running().length > 0,
+    // The product would signal the processes in their cgroups.
+    of: () => [],
+    async kill() {
+      for (const pod of running()) {
+        server.stopContainer(uidOf(pod))
+        server.exited.set(uidOf(pod), pod)
+        podGates.worker?.wakeHeld()
+      }
+    },
+    retryMounts: () => podGates.worker?.wakeHeld(),
+  }
+}

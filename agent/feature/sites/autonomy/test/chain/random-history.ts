@@ -1,0 +1,61 @@
+import { bootMs } from '../../../../../control/object/failover-timing.ts'
+import { expectPrediction, predict } from './prediction.ts'
+import type { Server } from './server.ts'
+import type { Shop } from './shop.ts'
+import type { History } from './simulation.ts'
+
+/** Any faults in any order, their repair, and then one failure that must end as `skein site check` has predicted. */
+export const randomHistory: History = {
+  async run(shop) {
+    const { random } = shop.world
+    await shop.deploy()
+    for (let step = random.integer(0, 6); step > 0; step--) {
+      await anyFault(shop, random.chance(0.4) ? shop.primary : random.pick(shop.servers))
+      await shop.wait(0, random.pick([3, 20, 60, 90]))
+    }
+    await shop.heal()
+    // The prediction leaves out the wait of a server that has just booted.
+    await shop.until((2 * bootMs) / 1000, () => shop.servers.every((server) => server.uptimeMs() > bootMs))
+    await shop.wait(0, 10)
+    const victim = random.chance(0.8) ? shop.primary : shop.standby
+    const failure = random.chance(0.7) ? 'death' : 'death-during-cut'
+    const prediction = await predict(shop, { failure, node: victim.name })
+    shop.client.reset()
+    if (failure === 'death-during-cut') {
+      shop.setLine(false)
+      await shop.wait(70, 80)
+    }
+    victim.cutPower()
+    await expectPrediction(shop, prediction)
+  },
+}
+
+function anyFault(shop: Shop, server: Server): unknown {
+  const { random } = shop.world
+  if (random.chance(0.6)) {
+    if (!server.agent) return server.start()
+    if (!server.hasCable) return server.setCable(true)
+    if (server.process?.isStalled) return server.setStalled(false)
+    if (shop.servers.some(({ drops }) => drops.size > 0)) return shop.reconnect()
+  }
+  const other = random.pick(server.others)
+  // With the router as the arbiter, servers that reach it but not each other both continue.
+  const lost = shop.shape.thirdVote === 'router' ? 'packets' : random.pick(['frames', 'frames', 'packets'] as const)
+  return random.pick<() => unknown>([
+    () => server.cutPower(),
+    () => server.setCable(false),
+    () => server.setCable(false),
+    () => server.drop(lost, server.others),
+    () => server.others.map((one) => one.drop(lost, [server])),
+    () => [server.drop(lost, [other]), other.drop(lost, [server])],
+    () => server.killAgent(),
+    () => server.stopAgent(),
+    () => server.setStalled(true),
+    () => server.guard.hang(),
+    () => server.shutDown(),
+    () => [shop.servers.map((one) => one.cutPower()), server.start()],
+    () => shop.setLine(!shop.site.isLineUp),
+    () => shop.setArbiter(false),
+    () => shop.world.electLeader(),
+  ])()
+}

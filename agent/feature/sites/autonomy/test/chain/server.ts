@@ -1,0 +1,155 @@
+import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
+import { fencePrefix } from '../../../../../control/object/fencing.ts'
+import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
+import type { FenceRecord } from '../../../fencing/protocol/records.ts'
+import type { AgentParts, BoundFeatures } from '../simulator/agent.ts'
+import { Host } from '../simulator/host.ts'
+import { startFeatures } from './features.ts'
+import { MemoryImages } from './images.ts'
+import { SimulatedMachine } from './machine.ts'
+import { type ArpSocket, Links } from './network.ts'
+import { outsideProcess, Process } from './process.ts'
+
+/** A host whose agent runs the features of bound namespaces. */
+export class Server extends Host {
+  readonly siteLogDisk = new MemoryDisk(this.world.random.next)
+  readonly images = new MemoryImages()
+  /** The uids of the frozen pods. */
+  readonly frozen = new Set<string>()
+  readonly arpSockets = new Set<ArpSocket>()
+  /** What this server sends does not arrive there. A firewall drops packets, but passes ARP. */
+  readonly drops = new Map<Host, 'frames' | 'packets'>()
+  /** The IDs of the fences that have left this server's copy of the log. */
+  readonly liftedFences = new Set<string>()
+  override bootedMs = -3_600_000
+  clockRate = 1
+  watchdog: 'softdog' | 'hardware' | 'none' = this.world.random.pick(['softdog', 'hardware'] as const)
+  /** Its firmware answers ARP while it is off. */
+  answersArpWhenOff = false
+  /** A bridge between this server and its cable answers ARP for all other devices. */
+  hasArpProxy = false
+  guard = new SimulatedMachine(this)
+  /** These belong to the running agent. */
+  process: Process | undefined
+  links: Links | undefined
+  siteLogs: SiteLogs | undefined
+  /** Ends the agent's features gracefully. */
+  stopFeatures: ((isShutdown: boolean) => Promise<void>) | undefined
+  /** When the agent last could hear the cluster's leader, unless it can now. */
+  lostMainMs: number | undefined
+  #fenceId: string | undefined
+
+  get others(): Server[] {
+    return this.site.hosts.filter((host) => host !== this) as Server[]
+  }
+
+  readonly uptimeMs = (): number => (this.world.clock.monotonicMs() - this.bootedMs) * this.clockRate
+
+  follow(siteLogs: SiteLogs): void {
+    this.siteLogs = siteLogs
+    siteLogs.onChange(() => {
+      const id = siteLogs.own?.records.get<FenceRecord>(fencePrefix + this.name)?.value.id
+      if (this.#fenceId && this.#fenceId !== id) this.liftedFences.add(this.#fenceId)
+      this.#fenceId = id
+    })
+  }
+
+  sendsFramesTo(other: Server): boolean {
+    return super.sharesNetworkWith(other) && this.drops.get(other) !== 'frames'
+  }
+
+  sendsPacketsTo(other: Server): boolean {
+    return super.sharesNetworkWith(other) && !this.drops.has(other)
+  }
+
+  getsArpReplyFor(other: Server): boolean {
+    if (this.hasArpProxy) return true
+    if (!other.hasPower) return other.answersArpWhenOff && other.hasCable && this.hasCable
+    return this.sendsFramesTo(other) && other.sendsFramesTo(this)
+  }
+
+  exchangesPacketsWith(other: Server): boolean {
+    return this.sendsPacketsTo(other) && other.sendsPacketsTo(this)
+  }
+
+  /** For agents, so a stalled one counts as unreachable. */
+  override sharesNetworkWith(other: Server): boolean {
+    return this.exchangesPacketsWith(other) && !this.process?.isStalled && !other.process?.isStalled
+  }
+
+  override startFeatures = (parts: AgentParts): Promise<BoundFeatures> => startFeatures(this, parts)
+
+  override inAgent(work: () => void): void {
+    this.process?.deliver(work)
+  }
+
+  override noticeLinks(): void {
+    this.lostMainMs = this.reachesMain ? undefined : (this.lostMainMs ?? this.world.clock.monotonicMs())
+    this.inAgent(() => {
+      super.noticeLinks()
+      this.links?.notice()
+    })
+  }
+
+  /** Replaces only the process and its links. `start` also starts an agent in it. */
+  spawn(): Process {
+    this.process = new Process(this.clockRate)
+    this.links = new Links(this, this.process)
+    return this.process
+  }
+
+  override start(): void {
+    if (!this.agent) this.spawn().run(() => super.start())
+  }
+
+  override killAgent(): void {
+    const { process } = this
+    if (!process) return
+    process.isAlive = false
+    this.process = this.links = this.siteLogs = this.stopFeatures = undefined
+    this.siteLogDisk.powerCut()
+    process.run(() => super.killAgent())
+  }
+
+  /** `systemctl stop skein`, or a part of the host's shutdown. */
+  async stopAgent(isShutdown = false): Promise<void> {
+    const { process, stopFeatures, world } = this
+    world.note(isShutdown ? 'shutdown' : 'agent stopping', this.name)
+    if (process?.isRunning) await Promise.race([process.run(() => stopFeatures?.(isShutdown)), Bun.sleep(90_000)])
+    this.killAgent()
+  }
+
+  async shutDown(): Promise<void> {
+    await this.stopAgent(true)
+    this.cutPower()
+  }
+
+  setStalled(isStalled: boolean): void {
+    if (!this.process || this.process.isStalled === isStalled) return
+    if (isStalled) this.process.isStalled = true
+    else this.process.resume()
+    this.world.changed(isStalled ? 'agent stalled' : 'agent resumed', this.name)
+  }
+
+  drop(what: 'frames' | 'packets', to: Server[]): void {
+    for (const other of to) this.drops.set(other, what)
+    this.world.changed(`${what} dropped`, `from ${this.name} to ${to.map(({ name }) => name)}`)
+  }
+
+  override cutPower(): void {
+    super.cutPower()
+    this.guard.powerOff()
+    this.guard = new SimulatedMachine(this)
+    this.frozen.clear()
+    this.arpSockets.clear()
+    for (const image of this.images.values()) {
+      image.isMounted = false
+      void image.device.down()
+    }
+  }
+
+  /** A copy of the pod, so that the client can tell a restarted container from its predecessor. */
+  override startContainer(pod: Parameters<Host['startContainer']>[0]): void {
+    outsideProcess(() => super.startContainer({ ...pod }))
+  }
+}

@@ -1,0 +1,269 @@
+/** The manual's table of failures. `scripts/reference` generates it from this list, and the simulator asserts each result. */
+import type { Scene } from './scene.ts'
+import type { Server } from './server.ts'
+
+export interface Situation extends Scene {
+  situation: string
+  remark?: string
+}
+
+const withArbiter = { thirdVote: ['cluster', 'witness'] } as const
+const withRouter = { thirdVote: ['router'] } as const
+const guarded = { kind: ['StatefulSet'] } as const
+const takeover = 'See `skein site takeover`.'
+
+async function blackout(first: Server): Promise<void> {
+  for (const server of [first, ...first.others]) server.cutPower()
+  await first.world.wait(10_000, 60_000)
+  first.start()
+}
+
+export const situations = {
+  'power-cut': {
+    situation: 'The primary loses power',
+    result: 'fails over',
+    remark: '`skein site check` predicts the time and the loss.',
+    isPredicted: true,
+    act: ({ primary }) => primary.cutPower(),
+  },
+  'firmware-arp': {
+    situation: 'The primary is dead, but its firmware answers ARP',
+    result: 'waits',
+    remark: 'Unplug its network cable. The same holds with `tieBreaker: router`.',
+    act({ primary }) {
+      primary.answersArpWhenOff = true
+      primary.cutPower()
+    },
+  },
+  'no-data-disk': {
+    situation: 'The primary reboots at once, but without its data disk',
+    result: 'waits',
+    remark: 'Its kernel answers ARP. Switch it off.',
+    act({ primary }) {
+      primary.cutPower()
+      primary.hasPower = true
+    },
+  },
+  'pulled-cable': {
+    situation: "The primary's network cable is pulled",
+    result: 'fails over',
+    remark: 'A copy also lacks the writes until the pod is frozen.',
+    act: ({ primary }) => primary.setCable(false),
+  },
+  'isolated-guard-hangs': {
+    situation: "The primary's cable is pulled, and its guard hangs",
+    result: 'fails over',
+    remark: 'The watchdog resets the primary first.',
+    shapes: guarded,
+    async act({ shop, primary }) {
+      primary.setCable(false)
+      await shop.wait(10, 13)
+      primary.guard.hang(true)
+    },
+  },
+  'no-watchdog': {
+    situation: 'The same, on a server without a watchdog',
+    result: { copied: 'two writers', mirrored: 'fails over' },
+    remark: 'On a mirror, the former pod keeps running, but cannot write to the volume.',
+    shapes: guarded,
+    mayOverlap: true,
+    async act({ shop, primary }) {
+      primary.watchdog = 'none'
+      await shop.wait(2)
+      primary.setCable(false)
+      primary.guard.hang(true)
+    },
+  },
+  'arp-proxy': {
+    situation: 'The primary is isolated behind a bridge that answers ARP for other hosts',
+    result: { copied: 'two writers', mirrored: 'fails over' },
+    remark: 'Some Wi-Fi repeaters do this. Connect the servers to one switch.',
+    mayOverlap: true,
+    act({ primary }) {
+      primary.hasArpProxy = true
+      primary.setCable(false)
+    },
+  },
+  'guard-hangs': {
+    situation: "The primary's guard hangs",
+    result: 'continues',
+    remark: 'The agent starts another guard.',
+    shapes: guarded,
+    act: ({ primary }) => primary.guard.hang(),
+  },
+  'guard-not-replaced': {
+    situation: 'The same, and no other guard starts',
+    result: 'fails over',
+    remark: 'The watchdog resets the primary.',
+    shapes: guarded,
+    act: ({ primary }) => primary.guard.hang(true),
+  },
+  'agent-fails': {
+    situation: "The primary's agent crashes or hangs",
+    result: 'continues',
+    act: ({ shop, primary }) => (shop.world.random.chance(0.5) ? primary.killAgent() : primary.setStalled(true)),
+  },
+  'standby-dies': {
+    situation: 'The standby loses power',
+    result: { copied: 'continues', mirrored: 'pauses' },
+    remark: 'With `tieBreaker: router`, the pod may be frozen for a few seconds.',
+    shapes: { thirdVote: ['cluster', 'witness', 'third server'] },
+    act: ({ standby }) => standby.cutPower(),
+  },
+  'standby-and-arbiter': {
+    situation: 'The standby and the arbiter fail within a minute',
+    result: 'waits',
+    remark: takeover,
+    shapes: withArbiter,
+    async act({ shop, standby }) {
+      shop.setArbiter(false)
+      await shop.wait(0, 50)
+      standby.cutPower()
+    },
+  },
+  'standby-dies-with-vote': {
+    situation: "The standby loses power while the primary's agent restarts",
+    result: 'waits',
+    remark: `The standby had the only vote. ${takeover}`,
+    shapes: withArbiter,
+    async act({ primary, standby }) {
+      await primary.stopAgent()
+      standby.cutPower()
+      primary.start()
+    },
+  },
+  'switch-off': {
+    situation: 'The switch is off for a while',
+    result: 'pauses',
+    remark: 'Writes resume when the switch is back.',
+    async act({ shop }) {
+      for (const server of shop.servers) server.setCable(false)
+      await shop.wait(20, 120)
+      shop.reconnect()
+    },
+  },
+  'only-voter-dies': {
+    situation: 'The primary loses power during a long internet outage',
+    result: 'waits',
+    remark: `It had the only vote. ${takeover}`,
+    shapes: { thirdVote: ['cluster'] },
+    async act({ shop, primary }) {
+      shop.setLine(false)
+      await shop.wait(70, 90)
+      primary.cutPower()
+    },
+  },
+  'death-during-cut': {
+    situation: 'The same, with a local witness, a third server or `tieBreaker: router`',
+    result: 'fails over',
+    shapes: { thirdVote: ['witness', 'router', 'third server'] },
+    isPredicted: true,
+    async act({ shop, primary }) {
+      shop.setLine(false)
+      await shop.wait(70, 90)
+      primary.cutPower()
+    },
+  },
+  'outdated-mirror': {
+    situation: 'The primary loses power while the mirror is outdated or resynchronizing',
+    result: { mirrored: 'waits' },
+    remark: 'See `skein volumes promote --force`.',
+    async act({ shop, primary, standby }) {
+      standby.setCable(false)
+      await shop.wait(25)
+      standby.setCable(true)
+      await shop.wait(0, 3)
+      primary.cutPower()
+    },
+  },
+  'blackout-both-boot': {
+    situation: 'Both servers lose power, and boot within two minutes of each other',
+    result: 'pauses',
+    shapes: withArbiter,
+    async act({ shop, primary, standby }) {
+      await blackout(standby)
+      await shop.wait(80, 105)
+      primary.start()
+    },
+  },
+  'blackout-primary-boots': {
+    situation: 'Both lose power, and only the primary boots',
+    result: 'pauses',
+    shapes: withArbiter,
+    act: ({ primary }) => blackout(primary),
+  },
+  'blackout-standby-boots': {
+    situation: 'Both lose power, and only the standby boots',
+    result: 'fails over',
+    remark:
+      'It first waits several minutes for the primary. After a long outage, a copy may count as older than `maxLoss`.',
+    shapes: withArbiter,
+    act: ({ standby }) => blackout(standby),
+  },
+  'blackout-no-arbiter': {
+    situation: 'Both lose power, and one boots without the arbiter or with `tieBreaker: router`',
+    result: 'waits',
+    remark: takeover,
+    shapes: { thirdVote: ['cluster', 'witness', 'router'] },
+    act({ shop }) {
+      if (shop.shape.thirdVote !== 'router') shop.setArbiter(false)
+      return blackout(shop.world.random.pick(shop.servers))
+    },
+  },
+  shutdown: {
+    situation: 'The primary is rebooted or shut down',
+    result: 'moves',
+    act: ({ primary }) => primary.shutDown(),
+  },
+  'night-primary-boots': {
+    situation: 'Both are shut down together, and only the primary boots',
+    result: 'pauses',
+    shapes: withArbiter,
+    async act({ primary, standby }) {
+      await Promise.all([primary.shutDown(), standby.shutDown()])
+      await blackout(primary)
+    },
+  },
+  'night-standby-boots': {
+    situation: 'Both are shut down together, and only the standby boots',
+    result: 'waits',
+    remark: `The primary has the only vote. ${takeover}`,
+    shapes: withArbiter,
+    async act({ primary, standby }) {
+      await Promise.all([primary.shutDown(), standby.shutDown()])
+      await blackout(standby)
+    },
+  },
+  'last-boots': {
+    situation: 'The primary is shut down before the standby, and only the standby boots',
+    result: 'moves',
+    shapes: withArbiter,
+    async act({ shop, primary, standby }) {
+      await primary.shutDown()
+      await shop.wait(20)
+      await standby.shutDown()
+      await blackout(standby)
+    },
+  },
+  'first-boots': {
+    situation: 'The same, and only the former primary boots',
+    result: 'waits',
+    remark: 'The server that stopped last has newer data.',
+    shapes: withArbiter,
+    async act({ shop, primary, standby }) {
+      await primary.shutDown()
+      await shop.wait(20)
+      await standby.shutDown()
+      await blackout(primary)
+    },
+  },
+  'only-the-router': {
+    situation: 'With `tieBreaker: router`, both servers reach the router but not each other',
+    result: 'two writers',
+    shapes: withRouter,
+    act({ shop }) {
+      shop.setLine(false)
+      for (const server of shop.servers) server.drop('frames', server.others)
+    },
+  },
+} satisfies Record<string, Situation>

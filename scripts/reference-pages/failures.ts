@@ -1,0 +1,25 @@
+import type { Result } from '../../agent/feature/sites/autonomy/test/chain/scene.ts'
+import { type Situation, situations } from '../../agent/feature/sites/autonomy/test/chain/situations.ts'
+import { table } from './markdown.ts'
+
+const meanings: Record<Result, string> = {
+  continues: 'Writes are not interrupted.',
+  pauses: 'Writes stop, and resume automatically on the same server. Nothing is lost.',
+  moves: 'The pod restarts on the standby. Nothing is lost.',
+  'fails over': 'The pod restarts on the standby. A copy lacks the last writes, and a mirror lacks none.',
+  waits: 'The application is down until the failure is repaired or you intervene. A repair loses nothing.',
+  'two writers': '**Both servers accept writes.** The application later continues with the data of only one.',
+}
+
+function rowOf({ situation, result, remark = '' }: Situation): string[] {
+  const { copied = '', mirrored = '' } = typeof result === 'string' ? { copied: result, mirrored: result } : result
+  return [situation, copied, mirrored, remark]
+}
+
+export const failuresPage = (): string[] => [
+  '# Failures of a protected application',
+  'This table shows what happens to a [protected](../tasks/protect.md) database with default settings. The **primary** is the server that runs it, and the **standby** has its replica. The **arbiter** decides between two servers; by default it is the rest of the cluster. The **guard** is the process that [freezes an isolated pod](../tasks/failover.md#fencing).',
+  table(['Situation', '`copied`', '`mirrored`', 'Remarks'], Object.values<Situation>(situations).map(rowOf)),
+  table(['Result', 'Meaning'], Object.entries(meanings)),
+  "Each row is a test of the [failover simulator](../internals/failover.md#the-simulator), which runs Skein's code on models of disks, networks and DRBD.",
+]
