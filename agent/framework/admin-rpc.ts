@@ -126,10 +126,15 @@ export class AdminRegistry {
   }
 
   /** Makes a call within the node's own process. Resolves to undefined if its component has not started. */
-  async call<Request, Response>(
+  call<Request, Item>(
+    call: ItemStreamCall<Request, Item>,
+    request: NoInfer<Request>,
+  ): Promise<AsyncIterable<Item> | undefined>
+  call<Request, Response>(
     call: JsonCall<Request, Response>,
     ...[request]: RequestArgument<NoInfer<Request>>
-  ): Promise<Response | undefined> {
-    return (await this.get(call.name)?.respond(request, new AbortController().signal)) as Response | undefined
+  ): Promise<Response | undefined>
+  async call({ name }: { name: string }, request?: unknown): Promise<unknown> {
+    return this.get(name)?.respond(request, new AbortController().signal)
   }
 }

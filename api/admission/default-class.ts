@@ -1,6 +1,6 @@
 import { isEdgeNode } from '../object/edge-node.ts'
 import type { ApiObject } from '../object/object.ts'
-import { boundSiteOf, siteOf } from '../object/site.ts'
+import { boundSiteOf, classChosenAnnotation, siteOf } from '../object/site.ts'
 import { qualifiedResource } from '../object/status.ts'
 import { protectedClassName, volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
@@ -38,11 +38,19 @@ const defaulted: Record<string, Defaulted | undefined> = {
  */
 export const defaultClass: AdmissionPlugin = {
   name: 'DefaultClass',
-  mutate({ operation, definition, subresource, object, view }) {
+  mutate({ operation, definition, subresource, object, view, isReinvoked }) {
     const rule = defaulted[qualifiedResource(definition)]
     if (!rule || operation !== 'CREATE' || subresource !== '' || !object) return
     const isNamed =
       object.spec?.[rule.field] !== undefined || object.metadata.annotations?.[rule.annotation] !== undefined
+    const { metadata, spec } = object
+    // After a webhook, the class may be the default of the first pass.
+    if (
+      !isReinvoked &&
+      spec?.storageClassName === 'local-path' &&
+      boundSiteOf(view.get(namespaces, '', metadata.namespace ?? '')?.object)
+    )
+      metadata.annotations = { ...metadata.annotations, [classChosenAnnotation]: 'true' }
     const name = isNamed ? undefined : (classOfVolume(view, object) ?? newestDefault(view, rule))
     if (name === undefined) return
     // Any other default class is an administrator's choice.

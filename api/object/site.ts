@@ -65,3 +65,6 @@ export const siteNameRule = 'at most 63 lower-case letters, digits and inner das
 export function silentNeighboursOf(node: KubernetesObject | undefined): string[] {
   return node?.metadata?.annotations?.[silentNeighboursAnnotation]?.split(',').filter(Boolean) ?? []
 }
+
+/** On a PVC that was created in a bound namespace and asked for the class local-path itself, so it is meant to have no replica. */
+export const classChosenAnnotation = 'skein.local/class-chosen'

@@ -13,9 +13,19 @@ test('skein protect converts a running application, which is backed up and fails
     await shop.start()
     const { office } = shop
     const database = webDeployment('db', 1, 'shop')
-    database.spec!.template.spec!.volumes = [{ name: 'settings', persistentVolumeClaim: { claimName: 'data' } }]
+    database.spec!.template.spec!.volumes = [
+      { name: 'settings', persistentVolumeClaim: { claimName: 'data' } },
+      { name: 'uploads', persistentVolumeClaim: { claimName: 'uploads' } },
+      { name: 'cache', persistentVolumeClaim: { claimName: 'cache' } },
+    ]
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } }
-    await shop.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec }, database)
+    const pvc = (name: string, storageClassName?: string) => ({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name },
+      spec: { ...spec, storageClassName },
+    })
+    await shop.create(pvc('data'), pvc('uploads'), pvc('cache'), database)
     const serving = async () => (await shop.pods(office)).find(isServing)!
     const exec = async (script: string) =>
       shop.kubectl(office, 'exec', (await serving()).metadata!.name!, '--', 'sh', '-c', script)
@@ -35,6 +45,30 @@ test('skein protect converts a running application, which is backed up and fails
     expect(plan).toContain('convert the PVC data')
     expect(plan).toContain('prevents renaming the site')
     expect(await office.kubectl(['get', 'namespace', 'retail', '--show-labels'])).not.toContain('site=shop')
+
+    const health = async () => (await office.skein(['health', '--kubeconfig', office.kubeconfig])).stdout
+    await office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
+    await shop.until('health names the PVCs without a class', async () =>
+      /PVC retail\/cache has no replica.*and 2 more/.test(await health()),
+    )
+    // The command is killed after the first conversion, which it has requested at the same time as the node.
+    const killed = `"$0" protect retail --yes --kubeconfig "$1" >"$2" 2>&1 &
+      until grep -q -e '^retail/data:' -e failed "$2"; do sleep 0.1; done; kill -9 $!; cat "$2"`
+    const printed = await office.host.output([
+      'sh',
+      '-c',
+      killed,
+      office.executable,
+      office.kubeconfig,
+      `${office.directory}/protect.txt`,
+    ])
+    expect(printed).not.toMatch(/failed|retail\/uploads:/)
+    await shop.until(
+      'the node has converted the rest',
+      async () => !(await office.kubectl(['get', 'pv'])).includes('local-path'),
+    )
+    await shop.until('that warning has cleared', async () => !(await health()).includes('has no replica'))
+    await shop.until('the pod runs again', async () => Boolean(await serving()))
     console.log(await remote('protect', 'retail', '--yes'))
     const again: { steps: string[]; report: SiteReport } = JSON.parse(await remote('protect', 'retail', '-o', 'json'))
     expect(again.steps).toEqual([])
@@ -42,6 +76,23 @@ test('skein protect converts a running application, which is backed up and fails
       { failure: 'death', outcome: 'recovers' },
       { failure: 'death-during-cut', outcome: 'stops', code: 'no-third-vote' },
     ])
+
+    await shop.create(pvc('unused', 'local-path'))
+    expect(await shop.kubectl(office, 'get', 'pvc', 'unused', '-o', 'json')).toContain('skein.local/class-chosen')
+    const partial = await office.skein(['protect', 'retail', '--yes', '--kubeconfig', office.kubeconfig])
+    expect(partial).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('Not protected: PVC unused') })
+
+    const standby = shop.servers.find(({ name }) => name !== nodeName)!
+    const primary = shop.servers.find(({ name }) => name === nodeName)!
+    const warns = async () => {
+      await Bun.sleep(10_000)
+      return (await primary.status())!.warnings!.some(({ code }) => code === 'standby-not-ready')
+    }
+    await office.kubectl(['cordon', standby.name])
+    await shop.until('the primary warns about its standby', warns, 480_000)
+    await shop.until('health shows it', async () => (await health()).includes(`could not take over from ${nodeName}`))
+    await office.kubectl(['uncordon', standby.name])
+    await shop.until('the warning has cleared', async () => !(await warns()), 240_000)
 
     const destination = `${office.directory}/backups`
     mkdirSync(destination)
@@ -54,11 +105,11 @@ test('skein protect converts a running application, which is backed up and fails
     )
 
     await shop.untilPaired('cluster')
-    await shop.powerOff(shop.servers.find(({ name }) => name === nodeName)!)
+    await shop.powerOff(primary)
     await shop.until('the pod runs next door', async () => (await serving()).spec!.nodeName !== nodeName, 240_000)
     expect(await exec('cat /settings/orders')).toContain('order')
   } catch (error) {
     console.error(await shop.describe())
     throw error
   }
-}, 900_000)
+}, 1_500_000)

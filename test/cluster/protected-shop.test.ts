@@ -41,6 +41,18 @@ test("the dashboard is on this machine's loopback, and needs the sign-in link", 
   expect(await (await nodes(secret)).json()).toHaveProperty('items.length', 3)
 }, 120_000)
 
+test('the standby is ready again, except while it is cordoned', async () => {
+  const { office } = shop
+  const check = async () => (await office.skein(['site', 'check', 'shop', '--kubeconfig', office.kubeconfig])).stdout
+  await shop.until('the standby is ready', async () => (await check()).includes('Standby: ready'))
+  const { primary, standby } = await till.roles(office)
+  await office.kubectl(['cordon', standby.name])
+  expect(await check()).toContain(`If ${primary.name} stops: statefulset retail/db`)
+  const { exitCode, stdout } = await office.skein(['protect', 'retail', '--yes', '--kubeconfig', office.kubeconfig])
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining('Not protected: statefulset retail/db')])
+  await office.kubectl(['uncordon', standby.name])
+}, 300_000)
+
 test('orders are copied to the returned server while the line is cut', async () => {
   await shop.cutLine()
   await till.untilCopied()

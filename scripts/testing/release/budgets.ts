@@ -39,6 +39,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/clients/clients': 30,
   'test/cluster/churn': scaled(20, { SKEIN_CHURN_PODS: '500' }),
   'test/cluster/hardware': 45,
+  'test/cluster/protect-command': 15,
   'test/cluster/laptop': 20,
   'test/cluster/links-churn': 35,
   'test/cluster/node-hour': scaled(35, { MINUTES: '30' }),

@@ -19,6 +19,7 @@ import { counter, gauge } from '../../../framework/metrics.ts'
 import { Reconciler, type Requeue } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { takeSnapshot } from '../../data/backup/index.ts'
+import { standbyObstacle } from '../../sites/sites/index.ts'
 import { releaseCall } from './model/peer-rpc.ts'
 import { configMapIn, rebootLockName } from './model/settings.ts'
 import { rebootFailed, upgradeBlocked, upgradeFailed, upgradeIncomplete } from './model/warnings.ts'
@@ -76,6 +77,7 @@ export class UpgradeService {
           // A node that is still starting does not serve the call either.
           (error) => error instanceof UnknownPurposeError && !cluster.levels.has(levelOfRelease02 + 1),
         ),
+      standbyObstacle: () => standbyObstacle(this.context.self, this.context.view, node.running.admin),
       health: () => node.running.status(),
       nowMs: () => mesh.consensus.clock.nowMs(),
       log: node.log.child('upgrade'),

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../api/client/client.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { boundSiteOf } from '../../../../api/object/site.ts'
+import { boundSiteOf, siteOf } from '../../../../api/object/site.ts'
 import { holdersOf, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import * as refs from '../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
@@ -14,6 +14,7 @@ import { settingsNamespace } from '../../../framework/settings.ts'
 import type { SiteLogStatus } from '../../../framework/state/site-logs.ts'
 import type { HolderReports } from '../../data/volumes/index.ts'
 import { readSites } from './admin.ts'
+import { namespacesBoundTo } from './bindings.ts'
 import type { ClusterFacts, Storage } from './check/facts.ts'
 import { isReady } from './check/readiness.ts'
 import { serversOf } from './check/scenario.ts'
@@ -27,27 +28,44 @@ export interface Sources {
   nowMs(): number
 }
 
+interface Scope {
+  namespace?: string
+  /** Reads only what `standbyGaps` needs for this site, so that a regular check does not decode the pods of the whole fleet. */
+  site?: string
+}
+
 /** From this node's own copy of the state, so it works without quorum. `withResponses` adds what only other nodes know. */
 export async function readFacts(
   { client, voters, nowMs }: Sources,
-  namespace?: string,
+  { namespace, site }: Scope,
 ): Promise<{ facts: ClusterFacts; summaries: SiteSummary[] }> {
-  const list = async <T extends KubernetesObject>(ref: ResourceRef<T>, within?: string): Promise<T[]> =>
-    (await client.resource(ref, within).list({ resourceVersion: '0' })).items
+  const list = async <T extends KubernetesObject>(
+    ref: ResourceRef<T>,
+    within?: string,
+    fieldSelector?: string,
+  ): Promise<T[]> => (await client.resource(ref, within).list({ resourceVersion: '0', fieldSelector })).items
   const byName = async <T extends KubernetesObject>(ref: ResourceRef<T>): Promise<Map<string | undefined, T>> =>
     new Map((await list(ref)).map((one) => [nameOf(one), one]))
   const namespaces = new Map((await list(refs.namespaces)).map((one) => [nameOf(one), one]))
   if (namespace !== undefined && !namespaces.has(namespace))
     throw new AdminRefusal(`there is no namespace ${namespace}: see kubectl get namespaces`)
   const { summaries, nodes, stored } = await readSites(client, voters())
-  const settings = (await list(refs.configmaps, settingsNamespace)).find((one) => nameOf(one) === failoverConfigMap)
+  const listBound = async <T extends KubernetesObject>(ref: ResourceRef<T>, within?: string): Promise<T[]> => {
+    const names = site ? namespacesBoundTo(site, [...namespaces.values()]) : [within]
+    return (await Promise.all(names.map((name) => list(ref, name)))).flat()
+  }
+  const selectors = site
+    ? nodes.filter((node) => siteOf(node) === site).map((node) => `spec.nodeName=${nameOf(node)}`)
+    : [undefined]
+  const pods = (await Promise.all(selectors.map((selector) => list(refs.pods, undefined, selector)))).flat()
+  const settings = (await list(refs.configmaps, settingsNamespace, `metadata.name=${failoverConfigMap}`))[0]
   const configurations = [
     ...(await list(refs.mutatingwebhookconfigurations)),
     ...(await list(refs.validatingwebhookconfigurations)),
   ]
   const persistent = await byName(refs.persistentvolumes)
   const replicated = persistent.values().some(volumeHandleOf) ? await byName(replicatedVolumes) : undefined
-  const storage = (await list(refs.persistentvolumeclaims)).map((claim): [string, Storage] => {
+  const storage = (await listBound(refs.persistentvolumeclaims)).map((claim): [string, Storage] => {
     const bound = persistent.get(claim.spec?.volumeName)
     const volume = replicated?.get(volumeHandleOf(bound))
     return [keyOf(claim), { claim, bound, volume: volume && { ...volume, reports: [] } }]
@@ -55,16 +73,16 @@ export async function readFacts(
   const facts: ClusterFacts = {
     nodes,
     namespaces,
-    pods: (await list(refs.pods)).filter((pod) => isActive(pod) && pod.spec?.nodeName),
-    replicaSets: new Map((await list(refs.replicasets)).map((one) => [uidOf(one), one])),
-    slices: await list(refs.endpointslices),
+    pods: pods.filter((pod) => isActive(pod) && pod.spec?.nodeName),
+    replicaSets: new Map((await listBound(refs.replicasets)).map((one) => [uidOf(one), one])),
+    slices: site ? [] : await list(refs.endpointslices),
     webhooks: configurations.flatMap(({ webhooks }) => webhooks ?? []),
     voters: voters(),
     failover: failoverSettings(settings),
     storage: new Map(storage),
-    cronJobs: await list(refs.cronjobs, namespace),
-    leases: await list(refs.leases),
-    services: await list(refs.services, namespace),
+    cronJobs: await listBound(refs.cronjobs, namespace),
+    leases: site ? [] : await list(refs.leases),
+    services: site ? [] : await list(refs.services, namespace),
     siteSpecs: new Map(stored.entries().map(([name, { spec }]) => [name, spec])),
     siteLogs: new Map(),
     nowMs: nowMs(),

@@ -10,7 +10,7 @@ export async function runCheck(
   sources: Sources,
   { name, namespace }: { name?: string; namespace?: string },
 ): Promise<SiteReport[]> {
-  const { facts, summaries } = await readFacts(sources, namespace)
+  const { facts, summaries } = await readFacts(sources, { namespace })
   const [requests, cpu] = [new Semaphore(32), new Semaphore(1)]
   async function check(site: SiteSummary): Promise<SiteReport> {
     const complete = await withResponses(sources, facts, site.name)

@@ -2,6 +2,7 @@ import { ApiError } from '../../../../api/object/api-error.ts'
 import { bindingLabels, boundSiteOf } from '../../../../api/object/site.ts'
 import { protectedClassName, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { ingresses, namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { AdminRefusal, type AdminRegistry, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
@@ -10,6 +11,8 @@ import { siteNamed } from './admin.ts'
 import { addressChange, isExposed } from './binding-rules.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import { checkSite } from './check/report.ts'
+import { convertAll } from './protect/conversions.ts'
+import { remainderOf } from './protect/outcome.ts'
 import { planProtection, siteFor } from './protect/plan.ts'
 import type { Protection, protectCall } from './protect/rpc.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
@@ -18,7 +21,7 @@ type Admin = Pick<AdminRegistry, 'call'>
 
 export async function protect(
   sources: Sources,
-  admin: Admin,
+  { admin, log }: { admin: Admin; log: Logger },
   request: RequestOf<typeof protectCall>,
   dryRun: boolean,
 ): Promise<Protection> {
@@ -26,7 +29,7 @@ export async function protect(
   const { namespace } = request
   // This read is linearizable, so the local reads below include the steps that an earlier call has made.
   const storageClass = await client.resource(storageclasses).get(protectedClassName).catch(ignoreNotFound).catch(refuse)
-  const { facts, summaries } = await readFacts(sources, namespace)
+  const { facts, summaries } = await readFacts(sources, { namespace })
   const summary = siteNamed(summaries, siteFor(namespace, request.site, facts))
   const site = summary.name
   if (!storageClass || !modeOfClass(storageClass))
@@ -52,7 +55,12 @@ export async function protect(
   for (const [name, policy] of policies)
     await client.resource(replicatedVolumes).patch(name, { spec: { policy } }, { type: 'merge', dryRun }).catch(refuse)
   plan.notes.push(await backupNote(admin, facts))
-  return { namespace, site, ...plan, report: checkSite(summary, after) }
+  const report = checkSite(summary, after)
+  const remainder = remainderOf(report)
+  plan.unprotected.push(...remainder.unprotected)
+  if (plan.awaited.length === 0) plan.awaited = remainder.awaited
+  if (!dryRun) void convertAll(plan.conversions, admin, log)
+  return { namespace, site, ...plan, report }
 }
 
 function refuse(error: unknown): never {

@@ -1,3 +1,4 @@
+import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -13,10 +14,12 @@ import type { HolderReports } from '../../data/volumes/index.ts'
 import { siteVotersCall } from './check/peer-rpc.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
+import { unprotectedPvcWarnings } from './protect/default-pvcs.ts'
 import { planProtectionCall, protectCall } from './protect/rpc.ts'
 import type { Sources } from './read-facts.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
+import { watchStandby } from './standby/watch.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
@@ -27,6 +30,8 @@ interface Needs {
   running: RunningNode
   holderReports: HolderReports
   siteLogs: SiteLogs
+  siteSwitch: SiteSwitch
+  assignment: { nodeName: string }
   log: Logger
 }
 
@@ -61,14 +66,19 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       return key === mesh.links.self ? ownSiteLog() : siteVotersCall.ask(mesh.tunnels, key, {})
     },
   }
+  const standby = watchStandby(node, { ...sources, client: node.siteSwitch.client('system:skein:sites') }, log)
+  const services = { admin: node.running.admin, log }
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
+    stop: async () => standby.stop(),
     warnings: () => [
       ...(controller?.summaries.flatMap(warningsOf) ?? []),
       ...(controller?.bindingWarnings ?? []),
+      ...(controller ? unprotectedPvcWarnings(localApi.registry.view()) : []),
+      ...standby.warnings(),
       ...settings.warnings(),
     ],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
@@ -91,10 +101,8 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       }),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
       handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(sources, request)),
-      handle(planProtectionCall, async (request) =>
-        (await protection()).protect(sources, node.running.admin, request, true),
-      ),
-      handle(protectCall, async (request) => (await protection()).protect(sources, node.running.admin, request, false)),
+      handle(planProtectionCall, async (request) => (await protection()).protect(sources, services, request, true)),
+      handle(protectCall, async (request) => (await protection()).protect(sources, services, request, false)),
     ],
   }
 }

@@ -32,7 +32,27 @@ import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
 import { cancelled, checkFit } from './decisions.ts'
 import { replaceablePods } from './pods.ts'
 
+const measuring = 'measuring the folder'
+
+/** `skein protect` and its node request a conversion at the same moment. The request that loses follows the other one. */
 export async function* convert(
+  context: SourceContext,
+  request: ConvertRequest,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  let last: FillUpdate | undefined
+  try {
+    for await (last of beginOrFollow(context, request, signal)) yield last
+  } catch (error) {
+    if (last?.progress?.step !== measuring) throw error
+    const { bound } = await boundClaim(context.client, request.pvc)
+    const volume = await context.client.resource(replicatedVolumes).get(nameOf(bound)).catch(ignoreNotFound)
+    if (!volume || volume.status.trashedAt) throw error
+    yield* beginOrFollow(context, request, signal)
+  }
+}
+
+async function* beginOrFollow(
   context: SourceContext,
   request: ConvertRequest,
   signal: AbortSignal,
@@ -50,7 +70,7 @@ export async function* convert(
   if (node !== context.nodeName) return yield* forward(context, node, request, signal)
   const running = await runningConversion(context, result.volume)
   if (!running) {
-    yield { progress: { step: 'measuring the folder' } }
+    yield { progress: { step: measuring } }
     await begin(context, { claim, bound }, request)
   } else if (
     running.spec.origin?.storageClassName !== storageClass ||

@@ -65,8 +65,10 @@ export const rebootDelayed = defineWarning(
     code: 'reboot-delayed',
     severity: 'warning',
     scope: 'node',
-    summary: 'This server has refused an automatic reboot, or a program has blocked the reboot for an hour.',
-    remedy: 'Check the package manager and systemd-inhibit --list on the server. It tries again automatically.',
+    summary:
+      'This server has refused an automatic reboot, or the reboot has waited an hour for a program or for the standby.',
+    remedy:
+      'Run skein site check, or check the package manager and systemd-inhibit --list on the server. It tries again automatically.',
   },
   (reason: string) => ({ text: `this server's reboot is delayed: ${reason}` }),
 )

@@ -112,6 +112,7 @@ function chooseNext(remaining: NodeFacts[], { upgrade, nodes, isOpen, rebooting 
     else if (phase === 'Blocked') reason ??= `${name} is blocked: ${message}`
     else if (!isBack && !ignoreWindows && !isOpen(site)) reason ??= `waiting for the maintenance window of ${site}`
     else if (phase !== 'Staged') {
+      if (phase === 'Pending' && message) reason ??= `${name}: ${message}`
       reason ??= phase ? `waiting until ${name} has the executable` : `waiting for a report from ${name}`
       // A slow site does not hold up the others, but a voter must not become the canary by downloading faster.
       if (isFirst) break

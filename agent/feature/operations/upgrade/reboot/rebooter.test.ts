@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { replicatedVolumes, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { configmaps, nodes, poddisruptionbudgets, pods } from '../../../../../api/schema/generated/resources.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
 import { configMapIn, rebootLockName, settingsName } from '../model/settings.ts'
@@ -159,4 +160,26 @@ test('a refused reboot does not stop the others, and is retried less and less of
   first.host.reboot = reboot
   await run(40, first)
   expect([rebooted, failure(), warningOf(first)]).toEqual([[1, 0], undefined, ''])
+})
+
+test('a server waits for its standby without a drain, and then until its volumes have moved', async () => {
+  const first = server(0)
+  first.context.standbyObstacle = async () => 'the copy is behind'
+  await run(14, first)
+  expect([rebooted, await cordons(), warningOf(first)]).toEqual([[], '000', expect.stringContaining('is behind')])
+  first.context.standbyObstacle = async () => undefined
+  const status: Partial<VolumeState> = { primary: 'node-0', copies: ['node-1'] }
+  const volume = { metadata: {}, spec: { claim: {} }, status }
+  const { view } = first.context
+  first.context.view = {
+    get: view.get.bind(view),
+    list: (ref) => (ref === replicatedVolumes ? [volume] : view.list(ref)),
+  }
+  await run(2, first)
+  status.handover = { to: 'node-1' }
+  await run(1, first)
+  expect([rebooted, await cordons()]).toEqual([[], '100'])
+  status.primary = 'node-1'
+  await run(1, first)
+  expect(rebooted).toEqual([0])
 })

@@ -13,6 +13,7 @@ import { mayRestart } from '../plan/order.ts'
 import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
 import { failingChecks, type Health, healthProblem } from '../switch/health.ts'
 import { type RebootLock, stepTimeoutMs } from './lock.ts'
+import { pendingHandover } from './volumes.ts'
 
 export interface Host {
   isRebootRequired(): boolean
@@ -32,6 +33,7 @@ const longBlockMs = 3600_000
 export class Rebooter {
   readonly #context: Context
   readonly #host: Host
+  #drainedAtMs: number | undefined
   #healthySinceMs: number | undefined
   /** A reboot is due, but the encrypted data directory could stay locked after it. */
   #needsUnlocking: Warning | undefined
@@ -89,7 +91,8 @@ export class Rebooter {
     const isAtRisk = working?.every(({ method }) => method === 'tpm')
     this.#needsUnlocking = isAtRisk ? rebootNeedsUnlocking(working!.length > 0) : undefined
     const nowMs = this.#context.nowMs()
-    const reason = isDue && !isAtRisk ? await this.#host.blocker() : undefined
+    const reason =
+      isDue && !isAtRisk ? ((await this.#host.blocker()) ?? (await this.#context.standbyObstacle?.())) : undefined
     if (reason && reason !== this.#blocked?.reason) this.#context.log.info('the reboot waits', { reason })
     this.#blocked = reason ? { reason, sinceMs: this.#blocked?.sinceMs ?? nowMs } : undefined
     if (!isDue) this.#refusal = undefined
@@ -102,6 +105,7 @@ export class Rebooter {
 
   async #acquire(): Promise<void> {
     const { self, client, health } = this.#context
+    this.#drainedAtMs = undefined
     const data: RebootLock = {
       node: self,
       bootId: this.#host.bootId(),
@@ -115,11 +119,14 @@ export class Rebooter {
 
   /** Returns what it waits for. */
   async #drain(stored: ConfigMap): Promise<string | undefined> {
-    const { client, self, log } = this.#context
+    const { client, self, log, view, nowMs } = this.#context
     if (!(await this.#mayReboot()) || (await readUpgrade(client))?.status?.turn) return this.#release(stored)
     await this.#cordon(stored, true)
     const [remaining] = await evictPods(client, self)
     if (remaining) return `${remaining} could not be evicted`
+    this.#drainedAtMs ??= nowMs()
+    const handover = pendingHandover(view, self, nowMs() - this.#drainedAtMs)
+    if (handover) return handover
     const pauseMs = nextBackoffMs(retry, this.#refusal?.pauseMs)
     this.#refusal = undefined
     await this.#change(stored, { step: 'rebooting', since: this.#now })

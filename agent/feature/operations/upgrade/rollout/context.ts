@@ -26,6 +26,8 @@ export interface Context {
   members(): (Pick<NodeFacts, 'name' | 'role' | 'isEdge'> & { isLinked: boolean })[]
   /** Asks whether the node's release lacks this feature. False if the node does not respond. */
   isTooOld?(name: string): Promise<boolean>
+  /** Why the site's other servers could not take over from this one now. Absent on an edge node. */
+  standbyObstacle?(): Promise<string | undefined>
   health(): Promise<Health>
   nowMs(): number
   log: Logger

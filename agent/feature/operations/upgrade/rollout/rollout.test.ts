@@ -282,3 +282,23 @@ test('a node that still counts as offline does not download, because its neighbo
   await step(0, { members: () => context.members().map((each) => ({ ...each, isLinked: each.name !== 'node-0' })) })
   expect(stored().status!.nodes!['node-0']!.phase).toBe('Pending')
 })
+
+test('an upgrade waits up to an hour for the standby, and a rollback does not wait', async () => {
+  await start(next)
+  while (!upgradeIn(context.view)?.status?.turn) await run(1)
+  let minutes = 0
+  const standbyObstacle = async () => `${minutes} behind`
+  const upgrader = upgraderOf(0, { standbyObstacle, nowMs: () => minutes * 60_000 })
+  for (minutes of [0, 59, 60, 61]) {
+    await upgrader.reconcile()
+    await lead()
+    expect(upgradeIn(context.view)!.status!.message).toEndWith(
+      minutes < 60 ? 'because 0 behind' : 'node-0 is restarting',
+    )
+  }
+  await runTrial({ ...(await readState(at(0, 'upgrade'))).trial!, settleMs: 0 }, standIn(at(0)))
+  await steerUpgrade(context, 'rollback')
+  await run(1)
+  await step(0, { standbyObstacle })
+  expect([events.join(' '), installed()]).toEqual(['snapshot 0 0', 'old old old'])
+})

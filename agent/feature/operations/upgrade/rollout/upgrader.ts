@@ -30,6 +30,7 @@ import { changeState, readState } from '../switch/state.ts'
 import { isOutdated, nodeFacts, readUpgrade, undefinedIfNotFound, upgradeIn, writeReport } from './context.ts'
 import { Fetcher, type FetcherOptions } from './fetcher.ts'
 import { findSkew } from './skew-check.ts'
+import { StandbyWait, standbyRecheckMs } from './standby-wait.ts'
 
 export interface UpgraderOptions extends FetcherOptions {
   release: Pick<Release, 'version' | 'commit' | 'target'>
@@ -52,6 +53,7 @@ const gapMs = 20_000
 export class Upgrader {
   readonly fetcher: Fetcher
   readonly #options: UpgraderOptions
+  readonly #standby: StandbyWait
   #running: Content | undefined
   /** The release for which other files were last deleted. Once is enough, and spares files that a command is adding. */
   #pruned: string | undefined
@@ -59,6 +61,7 @@ export class Upgrader {
 
   constructor(options: UpgraderOptions) {
     this.#options = options
+    this.#standby = new StandbyWait(options)
     this.fetcher = new Fetcher(options)
   }
 
@@ -139,6 +142,9 @@ export class Upgrader {
     await assertExecutable(folder, candidate)
     this.#options.assertRestartable?.()
     const hasTurn = status?.turn?.node === self && status.turn.goal === goal
+    const delay = !isRollback(upgrade) && (await this.#standby.reason(goal, hasTurn))
+    if (delay)
+      return this.#report(upgrade, 'Pending', `waiting up to an hour, because ${delay}`).then(() => standbyRecheckMs)
     return hasTurn ? this.#beginTrial(upgrade, candidate) : this.#report(upgrade, 'Staged')
   }
 

@@ -1,6 +1,7 @@
 /** Whether anybody can still decide about a workload after a failure. Each obstacle is an outcome `stops`. Pure. */
 import { lackText } from '../../../../../api/object/capabilities.ts'
-import { boundSiteOf, isAutonomous } from '../../../../../api/object/site.ts'
+import { boundSiteOf, isAutonomous, siteOf } from '../../../../../api/object/site.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -41,4 +42,11 @@ export function quorumObstacle(namespace: string, scenario: Scenario, consequenc
   const reason = `${consequence} without the cluster's quorum`
   if (boundSiteOf(facts.namespaces.get(namespace)) !== site) return stops('not-bound', reason)
   return controllerObstacle(namespace, scenario) ?? stops('no-site-log', reason)
+}
+
+export function withoutSurvivors({ facts, site, failure }: Scenario): Outcome {
+  const absent = facts.nodes.find((node) => siteOf(node) === site && nameOf(node) !== failure.node)
+  return absent
+    ? stops('not-ready', `no neighbour can take over, because ${nameOf(absent)} is not ready`)
+    : stops('single-node', 'no neighbour can take over')
 }

@@ -76,3 +76,6 @@ export function storageOf(pod: Pod, { storage }: ClusterFacts): Storage[] {
     .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
     .map((name) => storage.get(keyFor(namespaceOf(pod), name)) ?? { claim: { metadata: { name } } })
 }
+
+export const pinsItsNode = (pod: Pod, { replicaSets }: ClusterFacts): boolean =>
+  Boolean(replicaSets.get(controllerOf(pod)?.uid ?? '')?.spec?.template?.spec?.nodeName)

@@ -19,6 +19,13 @@ export function finding(
   return { code, severity, subject, text, remedy: remedies[code] }
 }
 
+/** A reason why the other servers could not take over from `node` now. */
+export interface StandbyGap extends Finding {
+  node: string
+  /** The site has no third vote even when everything works, so waiting does not help. */
+  isPermanent?: boolean
+}
+
 export interface SiteReport {
   site: string
   /** What would not survive the loss of the site's connection. */
@@ -31,4 +38,6 @@ export interface SiteReport {
   predictions?: Prediction[]
   /** Only for a site that has a site log and several servers. */
   thirdVote?: ThirdVote
+  /** Empty if the standby is ready. Only for several servers with workloads in a bound namespace, and since release 0.5.0. */
+  standby?: StandbyGap[]
 }

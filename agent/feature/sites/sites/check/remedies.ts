@@ -11,13 +11,15 @@ export const remedies = {
   'no-site-log': "Connect and upgrade the site's servers, and see skein status there.",
   'no-third-vote':
     'Add a third server or a witness to the site, or set spec.tieBreaker: router on the Site. Otherwise, run skein site takeover after such a failure.',
+  'vote-unavailable': "Check the site's other servers, and its witness or connection: see skein status on its servers.",
   'not-ready': 'See skein health, and run the check again when the node is ready.',
   lease: 'Turn off its leader election, or make sure that the application works without it.',
   'pool-address': "Give the Service an address from a pool on the site's network: see skein pool.",
   'no-deployment': 'Use a Deployment.',
   toleration: 'Remove the toleration for node.kubernetes.io/unreachable.',
   'no-room': 'Lower the requests, or add a server to the site.',
-  'no-matching-node': "Change the pod's placement rules, or the neighbours' labels and taints.",
+  'no-matching-node':
+    "Change the pod's placement rules, or the neighbours' labels and taints. Uncordon a drained neighbour.",
   'image-missing':
     'Run skein images pull IMAGE --node NODE, or skein images import there. Full peers prefetch the images of bound namespaces, and skein health reports if that keeps failing.',
   quorum: 'Choose where the voters are with skein site home.',

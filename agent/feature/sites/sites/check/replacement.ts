@@ -13,10 +13,13 @@ import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
-import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
-import { nodeNamed, storageOf, workloadOf } from './facts.ts'
+import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
+import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
+
+/** An allowance for sending one copy. */
+const transferSeconds = 30
 
 /** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
 export type Replacement = Outcome & { candidates?: Node[] }
@@ -27,9 +30,8 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   const { facts, survivors, hasClusterQuorum } = scenario
   const { kind, namespace } = workloadOf(pod, facts)
   if (kind === 'Pod') return stops('no-deployment', 'no controller replaces it')
-  if (facts.replicaSets.get(controllerOf(pod)!.uid)?.spec?.template?.spec?.nodeName)
-    return stops('no-matching-node', 'its template sets nodeName')
-  if (survivors.length === 0) return stops('single-node', 'no neighbour can take over')
+  if (pinsItsNode(pod, facts)) return stops('no-matching-node', 'its template sets nodeName')
+  if (survivors.length === 0) return withoutSurvivors(scenario)
   let candidates = survivors
   const storage = storageOf(pod, facts)
   for (const { claim, bound } of storage.filter(({ volume }) => !volume)) {
@@ -90,7 +92,10 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   // An ordinal waits for the fence even if its mirrors do not.
   const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
   const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
+  // A working copy is up to one interval old, and its bound adds another.
+  const isBehind = set.every(({ spec }) => lossSeconds > 2 * spec.policy.everySeconds + transferSeconds)
   return {
+    ...(isBehind && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
     ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],

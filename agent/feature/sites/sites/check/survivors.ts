@@ -8,7 +8,7 @@ import { reactionMs } from '../../../../control/object/failover-timing.ts'
 import { controllerOf, keyFor, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { guardReasons } from '../../fencing/index.ts'
-import { controllerObstacle, quorumObstacle, usesSiteLog } from './authority.ts'
+import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
 import { isReady } from './readiness.ts'
@@ -74,7 +74,7 @@ export function cronJobOutcome(cronJob: CronJob, scenario: Scenario): Outcome {
   const { survivors, failure, facts } = scenario
   if (!facts.nodes.some((node) => siteOf(node) === scenario.site && isReady(node)))
     return { outcome: 'unknown', code: 'not-ready', reason: 'no node of the site is ready now' }
-  if (survivors.length === 0) return stops('single-node', 'no neighbour can take over')
+  if (survivors.length === 0) return withoutSurvivors(scenario)
   const obstacle =
     quorumObstacle(namespace, scenario, 'it starts no Jobs in the site') ?? controllerObstacle(namespace, scenario)
   if (obstacle) return obstacle

@@ -1,13 +1,14 @@
 import { tableText } from '../../../../framework/command/table-text.ts'
-import type { Finding, SiteReport } from './finding.ts'
+import type { Finding, SiteReport, StandbyGap } from './finding.ts'
 import { type Prediction, subjectOf, type ThirdVote, worst } from './prediction.ts'
 
 export function reportText(report: SiteReport): string {
-  const { site, cut, nodeFailure, nodeFailureDuringCut, predictions = [], thirdVote } = report
+  const { site, cut, nodeFailure, nodeFailureDuringCut, predictions = [], thirdVote, standby } = report
   return [
     `Site ${site}`,
     ...costLines(predictions),
     ...(thirdVote ? voteLines(thirdVote) : []),
+    ...(standby ? standbyLines(standby) : []),
     ...section('If it is cut off', cut),
     ...section('If a node dies', nodeFailure),
     ...(nodeFailureDuringCut?.length ? section('If a node dies during a cut', nodeFailureDuringCut) : []),
@@ -54,6 +55,11 @@ function voteLines({ kind, survivesDeathOf, survivesDeathDuringCutOf, allowsTwoW
     `    Cut off:      ${survives(survivesDeathDuringCutOf)}`,
     `    Two writers:  ${allowsTwoWriters ? 'possible if both servers reach the router but not each other; both versions are kept' : 'never'}`,
   ]
+}
+
+function standbyLines(gaps: readonly StandbyGap[]): string[] {
+  const lines = gaps.map(({ node, subject, text }) => `    If ${node} stops: ${subject}: ${text}`)
+  return [`  Standby: ${gaps.length === 0 ? 'ready' : 'not ready'}`, ...lines]
 }
 
 function section(title: string, findings: readonly Finding[]): string[] {

@@ -20,7 +20,8 @@ const patienceMs = 600_000
 export const command: CommandModule<Flags> = {
   description:
     'It binds the namespace to its site, gives each volume a replica and automatic failover, and shows what each failure will cost. ' +
-    'Converting a local-path volume restarts its pods once. If the command is interrupted, run it again.',
+    'Converting a local-path volume restarts its pods once. The node continues if the command is interrupted. ' +
+    'The exit status is 1 if a PVC or workload stays unprotected.',
   examples: {
     'skein protect tills': 'Show the plan and the cost of each failure, and ask before any change.',
     'skein protect tills --site shop': 'Protect a namespace that has no pods yet.',
@@ -45,15 +46,26 @@ export const command: CommandModule<Flags> = {
     const { site, steps, conversions } = await askNode(flags, protectCall, { namespace, site: flags.site })
     for (const step of steps) progress(`- ${step}`)
     for (const pvc of conversions) await convert(flags, pvc, progress)
-    const { notes, report } = await settled(flags, namespace, progress)
-    const text = `${namespace} is protected in the site ${site}\n\n${outlookText({ notes, report })}`
-    return printResult(context, { namespace, site, steps, notes, report }, text)
+    const { notes, report, unprotected = [] } = await settled(flags, namespace, progress)
+    const ok = unprotected.length === 0
+    const result = { ok, namespace, site, steps, unprotected, notes, report }
+    printResult(
+      context,
+      result,
+      `${namespace} is ${ok ? '' : 'not fully '}protected in the site ${site}\n\n${outlookText(result)}`,
+    )
+    return ok ? 0 : 1
   },
 }
 
-const outlookText = ({ report, notes }: Pick<Protection, 'report' | 'notes'>): string =>
-  [reportText(report), '', ...notes].join('\n')
+const outlookText = ({
+  report,
+  notes,
+  unprotected = [],
+}: Pick<Protection, 'report' | 'notes' | 'unprotected'>): string =>
+  [reportText(report), '', ...notes, ...unprotected.map((line) => `Not protected: ${line}`)].join('\n')
 
+/** Follows the node's conversion, or starts it if the node has not. */
 async function convert(flags: Flags, pvc: string, progress: Progress): Promise<void> {
   try {
     for await (const update of nodeItems(flags, convertCall, { pvc, storageClass: protectedClassName })) {

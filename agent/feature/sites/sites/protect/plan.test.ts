@@ -8,7 +8,9 @@ import { builtInClasses } from '../../../data/volumes/control/classes.ts'
 import type { ClusterFacts, Storage } from '../check/facts.ts'
 import { checkSite } from '../check/report.ts'
 import { reportText } from '../check/text.ts'
+import { GapHistory } from '../standby/monitor.ts'
 import { summarize } from '../summary.ts'
+import { remainderOf } from './outcome.ts'
 import { planProtection, siteFor } from './plan.ts'
 
 const node = (name: string, site = 'shop', modes = ['copied'], gibibytes = 15): Node => ({
@@ -158,4 +160,60 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['no controller would restart', { pods: [{ ...database, metadata: { name: 'bare', namespace: 'app' } }] }],
 ])('it refuses: %s', (message, changes) => {
   expect(() => plan(changes)).toThrow(message)
+})
+
+const standbyWith = (changes: Node): Partial<ClusterFacts> => ({
+  nodes: [{ ...a, ...changes, status: { ...a.status, ...changes.status } }, b, office],
+})
+const databaseWith = (spec: Partial<Pod['spec']>) => ({ pods: [{ ...database, spec: { ...database.spec!, ...spec } }] })
+const protectedShop = (changes: Partial<ClusterFacts>) => ({ ...plan().after, ...running('a', 'b'), ...changes })
+const withoutImage = standbyWith({ status: { images: [] } })
+function lagging(lagSeconds: number): Partial<ClusterFacts> {
+  const { storage } = plan().after
+  storage.get('app/data')!.volume!.reports[0]!.lagSeconds = lagSeconds
+  return { storage }
+}
+
+test.each<[string, Partial<ClusterFacts>, string | undefined, string]>([
+  ['nothing wrong', lagging(20), '', 'succeeds'],
+  ['a missing image', withoutImage, 'b:image-missing', 'waits'],
+  ['an image that no server has', databaseWith({ initContainers: [{ name: 'i', image: 'typo' }] }), '', 'succeeds'],
+  ['no capacity', standbyWith({ status: { allocatable: { pods: '0' } } }), 'b:no-room', 'fails'],
+  ['a cordon', standbyWith({ spec: { unschedulable: true } }), 'b:no-matching-node', 'fails'],
+  ['a copy just within maxLoss', lagging(250), 'b:no-replica', 'waits'],
+  [
+    'one voter and a missing image',
+    { ...running('b'), ...withoutImage },
+    'b:vote-unavailable b:image-missing',
+    'waits',
+  ],
+  ['a silent site log', { siteLogs: new Map() }, 'a:no-site-log b:no-site-log', 'waits'],
+  ['a server down', standbyWith({ status: { conditions: [] } }), 'b:not-ready', 'fails'],
+  ['no third vote', { nodes: [a, b], voters: ['b'] }, 'b:no-third-vote!', 'fails'],
+  ['a pinned pod', databaseWith({ nodeSelector: { 'kubernetes.io/hostname': 'b' } }), '', 'fails'],
+  ['a local-path volume', { storage: before.storage }, '', 'fails'],
+  ['one server', { nodes: [b, office] }, undefined, 'fails'],
+])("the standby's gaps, and the end of skein protect, with %s", (_name, changes, gaps, end) => {
+  const report = check(protectedShop(changes))
+  expect(report.standby?.map((gap) => `${gap.node}:${gap.code}${gap.isPermanent ? '!' : ''}`).join(' ')).toBe(gaps)
+  const { awaited, unprotected } = remainderOf(report)
+  expect(unprotected.length > 0 ? 'fails' : awaited.length > 0 ? 'waits' : 'succeeds').toBe(end)
+  expect(reportText(report).includes('Add a second server')).toBe(gaps === undefined)
+})
+
+test('only a lasting gap is a warning, which outlasts the restart of a pod', () => {
+  const [history, gaps] = [new GapHistory(), check(protectedShop(withoutImage)).standby!]
+  const warned = [...'xxxx.xxxxxx.x..'].map((mark, minute) => {
+    history.observe(mark === 'x' ? gaps : [], minute * 60_000)
+    return history.warnings.length
+  })
+  expect(warned.join('')).toBe('000000000011110')
+})
+
+test('foreign storage and a waiting local-path PVC stay unprotected', () => {
+  const unprotected = (storageClassName: string, bound?: object) => {
+    const claim = { metadata: { name: 'data', namespace: 'app' }, spec: { storageClassName } }
+    return plan({ storage: new Map([['app/data', { claim, bound }]]) }).unprotected.length
+  }
+  expect([unprotected('nfs', {}), unprotected('local-path'), unprotected('skein-protected')]).toEqual([1, 1, 0])
 })

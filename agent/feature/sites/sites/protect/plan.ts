@@ -15,6 +15,7 @@ import { serversOf } from '../check/scenario.ts'
 import type { Protection } from './rpc.ts'
 
 export interface Plan extends Pick<Protection, 'steps' | 'conversions' | 'awaited' | 'notes'> {
+  unprotected: string[]
   /** By the name of the Volume. */
   policies: Map<string, CopyPolicy>
   after: ClusterFacts
@@ -65,6 +66,7 @@ export function planProtection(namespace: string, site: string, storageClass: St
     steps: [],
     conversions: [],
     awaited: [],
+    unprotected: [],
     notes: [],
     policies: new Map(),
     after: { ...facts, namespaces, storage, siteLogs },
@@ -82,11 +84,10 @@ export function planProtection(namespace: string, site: string, storageClass: St
     const { claim, bound, volume } = one
     const [name, node] = [nameOf(claim), nodeOf(one, facts)]
     if (node === undefined) {
-      plan.notes.push(
-        bound
-          ? `The PVC ${name} stays as it is, because Skein does not manage its storage.`
-          : `The PVC ${name} of the class ${classOf(claim)} has no volume yet: run this command again when it has.`,
-      )
+      if (bound) plan.unprotected.push(`PVC ${name}: Skein does not manage its storage`)
+      else if (classOf(claim) === nameOf(storageClass))
+        plan.notes.push(`The PVC ${name} gets its replica with its volume.`)
+      else plan.unprotected.push(`PVC ${name}: it has no volume yet, so start its pod and run this command again`)
       continue
     }
     const planned = volume ? planner.withFailover(volume) : planner.converted(claim, node)

@@ -11,6 +11,8 @@ export interface Protection {
   conversions: string[]
   /** What must still happen by itself before the namespace is protected. */
   awaited: string[]
+  /** What stays unprotected, and why. Release 0.4.0 lacks this field. */
+  unprotected?: string[]
   notes: string[]
   /** The site's check, as it will be when nothing remains or is awaited. */
   report: SiteReport
@@ -20,5 +22,5 @@ const request = { namespace: field.string, site: field.optional(field.string) }
 
 export const planProtectionCall = adminCall('protect-plan', request).reads().returns<Protection>()
 
-/** Binds the namespace and changes the policies. Returns the plan, whose conversions are left to the caller. */
+/** Binds the namespace, changes the policies and starts the conversions. Release 0.4.0 leaves the conversions to the caller. */
 export const protectCall = adminCall('protect', request).logs('namespace', 'site').returns<Protection>()

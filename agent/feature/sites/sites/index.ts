@@ -1,0 +1,1 @@
+export { standbyObstacle } from './standby/wait.ts'
