@@ -130,7 +130,9 @@ describe.each(selectGroups(hosts))('$title', ({ system, services, setUp, changes
     await host.machine.shutDown()
     await host.server.boot()
     await host.untilConnected()
-    expect(await sh('test -S /run/skein/containerd/containerd.sock; skein check')).not.toMatch(/ (lack|fail) /)
+    expect(await sh('test -S /run/skein/containerd/containerd.sock; skein check')).not.toMatch(
+      / (lack(?! +class copied)|fail) /,
+    )
   })
 
   test("uninstalling removes Skein's devices and keeps the host's network", async () => {

@@ -1,5 +1,6 @@
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
+import { sharedFlagsAnnotation as annotation } from '../../../../api/object/shared-flags.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
@@ -8,7 +9,6 @@ import { Reconciler } from '../../../framework/reconciler.ts'
 import { flagsDiffer } from './warnings.ts'
 
 /** On a Node: its flags, separated by commas. Absent if it has none of them. */
-const annotation = 'skein.local/shared-flags'
 
 const flagsOf = ({ metadata }: Node): string => metadata?.annotations?.[annotation] ?? ''
 

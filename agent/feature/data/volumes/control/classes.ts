@@ -54,10 +54,19 @@ export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageC
     : storageClass
 }
 
-/** The class as it applies to a volume with this primary. A neighbour that is down counts, because the mode is permanent. */
-export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
+/** Why a volume with this primary does not become a mirror automatically. A neighbour that is down counts, because the mode is permanent. */
+export function mirrorRefusal(primary: string, nodes: Nodes): string | undefined {
   const able = [...nodes.values()].filter(({ modes }) => modes.includes('mirrored'))
   const own = able.find(({ name }) => name === primary)
-  const hasPeer = own && able.some((other) => other !== own && shareNetwork(own, other))
-  return hasPeer ? withMode(storageClass, 'mirrored') : storageClass
+  if (!own) return `${primary} cannot use DRBD (see skein node check ${primary})`
+  const near = able.filter((node) => shareNetwork(own, node))
+  if (near.length < 2) return 'no second server on this network has reported DRBD support (see skein check there)'
+  // Any of them may become the peer later.
+  const encrypting = near.find(({ alwaysEncrypts }) => alwaysEncrypts)
+  return encrypting && `${encrypting.name} runs with --encrypt always, and mirror traffic is not encrypted`
+}
+
+/** The class as it applies to a volume with this primary. */
+export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
+  return mirrorRefusal(primary, nodes) ? storageClass : withMode(storageClass, 'mirrored')
 }

@@ -1,6 +1,7 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
 
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
+import { alwaysEncrypts } from '../../../../../api/object/shared-flags.ts'
 import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
@@ -28,6 +29,7 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
     deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
     isHolderDown: !hasCapability(node, 'volume-holder'),
     isCordoned: node.spec?.unschedulable === true,
+    alwaysEncrypts: alwaysEncrypts(node),
     ...volumeSupportOf(node),
   }
 }

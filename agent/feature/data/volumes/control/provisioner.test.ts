@@ -98,6 +98,15 @@ test.each([
   expect((await scene.events()).includes('NotMirrored')).toBe(!modes.includes('mirrored'))
 })
 
+test('a protected volume is not mirrored to a server that encrypts its traffic on the LAN', async () => {
+  scene = await VolumeScene.start(['a', 'a'])
+  await scene.patch(nodes, 'node-1', { metadata: { annotations: { 'skein.local/shared-flags': 'encrypt=always' } } })
+  await scene.run('skein-protected')
+  await scene.pass(10)
+  expect((await scene.volume()).spec.mode).toBe('copied')
+  expect(await scene.events()).toContain('node-1 runs with --encrypt always')
+})
+
 test('a protected volume waits five minutes for a new neighbour whose volume holder has failed', async () => {
   scene = await VolumeScene.start(['a', 'a'])
   const annotations = { [volumeSupportAnnotation]: null, 'skein.local/capabilities': 'volume-holder=failed' }

@@ -26,15 +26,13 @@ import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import { classOn, pendingSupport, prefersMirror } from './classes.ts'
+import { classOn, mirrorRefusal, pendingSupport, prefersMirror } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
 import type { VolumeServices } from './services.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
-const notMirrored =
-  'No second server on this network has reported DRBD support, so a failover loses the writes since the last copy. For a mirror, run skein check on the other servers, and create the PVC with the class mirrored'
 
 interface Request {
   view: VolumeView
@@ -125,12 +123,19 @@ async function create(request: Request, name: string): Promise<number | undefine
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
   const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
   if (!primary) return retryMs
-  if (prefersMirror(storageClass) && awaitsSupport(request, view.nodes().get(primary)?.site)) return retryMs
-  const volume = volumeFor(claim, classOn(storageClass, primary, view.nodes()), name, primary, resolved.source)
+  const facts = view.nodes()
+  if (prefersMirror(storageClass) && awaitsSupport(request, facts.get(primary)?.site)) return retryMs
+  const volume = volumeFor(claim, classOn(storageClass, primary, facts), name, primary, resolved.source)
   await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, provisioning: true } })
   writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
-  const canMirror = prefersMirror(storageClass) && view.nodes().get(primary)?.modes.includes('mirrored')
-  if (canMirror && volume.spec.mode === 'copied') writer.event(claim, 'Warning', 'NotMirrored', notMirrored)
+  const refusal = prefersMirror(storageClass) && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
+  if (refusal)
+    writer.event(
+      claim,
+      'Warning',
+      'NotMirrored',
+      `A failover loses the writes since the last copy, because ${refusal}. To require a mirror, create the PVC with the class mirrored`,
+    )
   if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')
   return undefined

@@ -16,6 +16,8 @@ export interface NodeFacts {
   /** The feature volume-holder does not run there, although the node may be ready. */
   isHolderDown?: boolean
   isCordoned: boolean
+  /** It runs with `--encrypt always`. */
+  alwaysEncrypts?: boolean
   modes: readonly VolumeMode[]
   freeBytes: number
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import { addressOf } from '../../../../network/address/address.ts'
+import { drbdPackage } from '../node/drbd-package.ts'
 import { Drbd } from './drbd.ts'
 import { chooseEndpoints } from './endpoints.ts'
 import { conflictOn } from './host.ts'
@@ -48,4 +49,18 @@ test('a mirror prefers a shared network, and never uses public addresses', () =>
 test("a flush reports the device's own error", async () => {
   const drbd = new Drbd({ drbdsetup: '', drbdmeta: '' }, '/dev/null', '')
   await expect(drbd.flushImage()).rejects.toMatchObject({ code: 'EINVAL', syscall: 'fsync' })
+})
+
+test.each([
+  ['debian', '13', '6.12.43+deb13-cloud-arm64', 'linux-image-arm64'],
+  ['debian', '12', '6.12.25+rpt-rpi-2712', 'linux-image-rpi-2712'],
+  ['debian', '12', '6.1.75-vendor-rk35xx', undefined],
+  ['ubuntu', '24.04', '6.8.0-51-generic', 'linux-image-generic'],
+  ['ubuntu', '22.04', '6.8.0-51-generic', 'linux-image-generic-hwe-22.04'],
+  ['ubuntu', '22.04', '5.15.0-1070-raspi', 'linux-modules-extra-raspi'],
+  ['ubuntu', '24.04', '6.8.0-1010-raspi', 'linux-image-raspi'],
+  ['ubuntu', '24.04', '6.8.0-1044-aws', 'linux-modules-extra-aws'],
+  ['rocky', '9.5', '5.14.0-503.el9.x86_64', undefined],
+])('DRBD for %s %s with the kernel %s is in %s', (id, version, kernel, name) => {
+  expect(drbdPackage({ osRelease: `VERSION_ID="${version}"\nID=${id}\n`, kernel })).toBe(name)
 })

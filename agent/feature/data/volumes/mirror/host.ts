@@ -12,7 +12,7 @@ const helperParameter = '/sys/module/drbd/parameters/usermode_helper'
 const helper = '/bin/./true'
 const defaultHelper = '/sbin/drbdadm'
 
-const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+export const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
 /** Empty while the module is not loaded. Reading it never waits for a disk or the peer. */
 export const readProcDrbd = (): string => textOf('/proc/drbd')
@@ -29,7 +29,7 @@ export interface DrbdHost {
 /** The module has one helper for all devices, so Skein cannot share it. */
 export function conflictOn(host: DrbdHost): string | undefined {
   const version = /^version: (\S+)/.exec(host.procDrbd)?.[1]
-  if (version && !version.startsWith('8.4.')) return `this machine has DRBD ${version}, and not the kernel's own 8.4`
+  if (version && !version.startsWith('8.4.')) return `this machine has DRBD ${version}, and mirrors need DRBD 8.4`
   if (host.helper === helper) return undefined
   const isUsed = host.procDrbd.includes(' cs:') || host.configurationFiles.some((name) => name.endsWith('.res'))
   return isUsed ? 'this machine already uses DRBD (see /proc/drbd and /etc/drbd.d)' : undefined
@@ -44,10 +44,16 @@ function isInHostNetwork(): boolean {
   }
 }
 
+/** Of the loaded module, or else of the one that would be loaded. Undefined if there is none. */
+export async function drbdVersion(): Promise<string | undefined> {
+  const loaded = /^version: (\S+)/.exec(readProcDrbd())?.[1]
+  return loaded ?? runProgram(['modinfo', '--field', 'version', 'drbd']).catch(() => undefined)
+}
+
 /** Why this machine cannot hold a mirror; undefined if it can. Loads no module. */
 export async function mirrorObstacle(): Promise<string | undefined> {
   const procDrbd = readProcDrbd()
-  const version = procDrbd ? '' : await runProgram(['modinfo', '--field', 'version', 'drbd']).catch(() => undefined)
+  const version = await drbdVersion()
   if (version === undefined) return 'this machine lacks the kernel module drbd'
   if (!isInHostNetwork()) return "this node runs in a network namespace, and DRBD uses only the host's network"
   return conflictOn({

@@ -1,14 +1,43 @@
+import { readdirSync } from 'node:fs'
+import { release } from 'node:os'
 import type { Role } from '../../../../../mesh/link/links.ts'
 import { degraded, ok } from '../../../../framework/command/check-result.ts'
 import type { RequirementResult } from '../../../../framework/feature.ts'
 import { imageObstacle } from '../image/host-support.ts'
-import { mirrorObstacle } from '../mirror/host.ts'
+import { drbdVersion, mirrorObstacle, textOf } from '../mirror/host.ts'
+import { drbdPackage } from './drbd-package.ts'
 
 export async function checkHost(role: Role): Promise<RequirementResult[]> {
   if (role === 'edge') return [ok('volumes', 'an edge node holds no volumes of the classes copied and mirrored')]
   const obstacle = await imageObstacle()
   if (obstacle) return [degraded('volumes', obstacle, 'this node holds no volumes of the classes copied and mirrored')]
-  // Many kernels lack DRBD, and most clusters do not need it.
+  const name = drbdPackage({ osRelease: textOf('/etc/os-release'), kernel: release() })
   const noMirrors = await mirrorObstacle()
-  return [ok('volumes', noMirrors ? `class copied, but not mirrored: ${noMirrors}` : 'classes copied and mirrored')]
+  if (noMirrors) {
+    const cost = `protected volumes lose their last writes in a failover${remedyFor(await drbdVersion(), name)}`
+    return [degraded('volumes', `class copied, but not mirrored: ${noMirrors}`, cost)]
+  }
+  if (name && lacksMetapackage(name))
+    return [
+      degraded(
+        'volumes',
+        'DRBD is installed only for the running kernel',
+        `mirrored volumes stop at the next kernel update: run apt install ${name}`,
+      ),
+    ]
+  return [ok('volumes', 'classes copied and mirrored')]
+}
+
+function remedyFor(version: string | undefined, name: string | undefined): string {
+  if (version?.startsWith('8.4.')) return ''
+  if (version) return ': remove the package drbd-dkms if it is installed, or boot a kernel that has DRBD 8.4'
+  return name ? `: run apt install ${name}, and reboot` : ': boot a kernel that has DRBD 8.4 (CONFIG_BLK_DEV_DRBD)'
+}
+
+const packageLists = '/var/lib/dpkg/info'
+
+/** Ubuntu's own guide installs the extra modules of one kernel version. A variant such as `NAME-lts-24.04` counts as NAME. */
+function lacksMetapackage(name: string): boolean {
+  const isExtra = textOf(`${packageLists}/linux-modules-extra-${release()}.list`).includes('/drbd.ko')
+  return isExtra && !readdirSync(packageLists).some((file) => file.startsWith(name))
 }
