@@ -10,6 +10,8 @@ export interface SiteSpec {
   /** An administrator has given the site up. Cleared when the site is heard again. */
   lost?: boolean
   /** IPv4 addresses on the site's network. A node that gets an ARP reply from one knows that its own cable works. */
+  arpTargets?: string[]
+  /** The earlier name of `arpTargets`. It is unrelated to `witness`. */
   witnesses?: string[]
   /** One of two servers continues alone if it reaches the router but not its partner. If both do, both write. */
   tieBreaker?: 'router'
@@ -34,6 +36,8 @@ export interface Site extends KubernetesObject {
   spec?: SiteSpec
   status?: SiteStatus
 }
+
+export const arpTargetsOf = (site: Site | undefined): string[] => site?.spec?.arpTargets ?? site?.spec?.witnesses ?? []
 
 export const defaultLostAfter = '72h'
 

@@ -8,11 +8,11 @@ export const noWitness = defineWarning(
     summary:
       'A neighbour does not respond, and neither does any other device, so the node cannot tell whether the neighbour is dead.',
     remedy:
-      "Check the node's cable and switch. If the network has no gateway, add a device's address to spec.witnesses of the Site.",
+      "Check the node's cable and switch. If the network has no gateway, add a device's address to spec.arpTargets of the Site.",
   },
   (names: string[]) => ({
     text: `fast failover is not possible for ${names.join(', ')}, because nothing on the local network responds`,
-    remedy: "check this node's cable, or add a witness to the Site",
+    remedy: "check this node's cable, or add a device's address to spec.arpTargets of the Site",
   }),
 )
 

@@ -4,7 +4,7 @@ import type { Client } from '../../../../api/client/client.ts'
 import { objectWhen } from '../../../../api/client/object-when.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { siteLabel, siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
-import { type Site, sites } from '../../../../api/object/site-kind.ts'
+import { arpTargetsOf, type Site, sites } from '../../../../api/object/site-kind.ts'
 import { replicatedVolumes, siteOwnerOf } from '../../../../api/object/volume-kind.ts'
 import { namespaces, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -54,9 +54,17 @@ export function siteNamed(summaries: readonly SiteSummary[], name: string): Site
 
 export async function showSite(client: Client, voters: readonly string[], name: string): Promise<SiteDetails> {
   const { summaries, stored } = await readSites(client, voters)
-  const { metadata: { labels = {} } = {}, spec: { witnesses = [], values = {} } = {} } = stored.get(name) ?? {}
+  const { metadata: { labels = {} } = {}, spec: { values = {} } = {} } = stored.get(name) ?? {}
   const { items } = await client.resource(namespaces).list({ resourceVersion: '0' })
-  return { ...siteNamed(summaries, name), namespaces: namespacesBoundTo(name, items), labels, witnesses, values }
+  const arpTargets = arpTargetsOf(stored.get(name))
+  return {
+    ...siteNamed(summaries, name),
+    namespaces: namespacesBoundTo(name, items),
+    labels,
+    arpTargets,
+    witnesses: arpTargets,
+    values,
+  }
 }
 
 export async function setHome(client: Client, name: string | undefined): Promise<void> {

@@ -3,10 +3,12 @@ import { rbacSource } from '../../../../api/auth/rbac-source.ts'
 import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
+import { arpTargetsAlias } from './arp-targets.ts'
 import { bindingGuard } from './binding-guard.ts'
 import { siteDeletionGuard } from './deletion-guard.ts'
 
 export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
   siteDeletionGuard,
+  arpTargetsAlias,
   bindingGuard(new RbacAuthorizer(rbacSource(registry)), levels),
 ]

@@ -6,6 +6,7 @@ import {
   siteLabel,
   verdictAnnotation,
 } from '../../../../api/object/site.ts'
+import { sites } from '../../../../api/object/site-kind.ts'
 import { objectKey } from '../../../../api/resource/cache/key.ts'
 import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
@@ -170,4 +171,16 @@ test('the cluster neither places nor replaces the pods of a bound namespace whil
   expect([leftToOthers('shop'), leftToOthers('depot')]).toEqual([0, 2])
   const lost = { metadata: { annotations: { [verdictAnnotation]: 'lost' } } }
   expect([verdictFor({}, lost, true), verdictFor({}, lost, false)]).toEqual(['cut-off', 'lost'])
+})
+
+test('the ARP targets of a Site are also stored under the name that release 0.4.0 reads', async () => {
+  await using lab = await guardedLab()
+  const patch = async (spec: object) =>
+    (await lab.client.resource(sites).patch('site-c', { spec }, { type: 'merge' })).spec
+  const [printer, till] = [['192.168.2.9'], ['192.168.2.10']]
+  expect(await patch({ witnesses: till })).toEqual({ witnesses: till })
+  expect(await patch({ arpTargets: printer })).toEqual({ arpTargets: printer, witnesses: printer })
+  expect(await patch({ witnesses: till })).toEqual({ arpTargets: till, witnesses: till })
+  await expect(patch({ arpTargets: ['printer'] })).rejects.toThrow('arpTargets')
+  expect(await patch({ arpTargets: null })).toEqual({})
 })

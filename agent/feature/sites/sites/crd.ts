@@ -3,6 +3,8 @@ import { defaultLostAfter, sites, witnessPattern } from '../../../../api/object/
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
 
+const addresses = { type: 'array', maxItems: 8, items: { type: 'string', format: 'ipv4' } }
+
 const spec = {
   home: { type: 'boolean', description: 'The site gets as many voters as it can hold.' },
   lostAfter: {
@@ -11,12 +13,12 @@ const spec = {
     description: `How long the site may be cut off before its autonomous pods are replaced elsewhere. Default ${defaultLostAfter}.`,
   },
   lost: { type: 'boolean', description: 'The site is given up. Cleared when it is heard again.' },
-  witnesses: {
-    type: 'array',
-    maxItems: 8,
-    items: { type: 'string', format: 'ipv4' },
-    description: "Addresses of devices on the site's network. An ARP reply shows a node that its own cable works.",
+  arpTargets: {
+    ...addresses,
+    description:
+      "Addresses of devices on the site's network. An ARP reply shows a node that its own cable works. They do not vote.",
   },
+  witnesses: { ...addresses, description: 'The earlier name of arpTargets. For the third vote, see witness.' },
   tieBreaker: {
     type: 'string',
     enum: ['router'],
@@ -75,5 +77,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 3
+export const revision = 4
 export const crds = [siteCrd]

@@ -18,7 +18,10 @@ export interface SiteSetting {
   object: string
 }
 
-export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'witnesses' | 'values'>> {
+export interface SiteDetails
+  extends SiteSummary,
+    Pick<SiteSpec, 'arpTargets'>,
+    Required<Pick<SiteSpec, 'witnesses' | 'values'>> {
   labels: Record<string, string>
   /** Absent from nodes before release 0.4.0. */
   settings?: SiteSetting[]

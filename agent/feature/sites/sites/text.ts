@@ -27,7 +27,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
     ['Status:', site.phase],
     ['Home:', site.home ? 'yes' : 'no'],
     ['Lost after:', site.lostAfter],
-    ['Witnesses:', site.witnesses.join(', ') || '-'],
+    ['ARP targets:', site.witnesses.join(', ') || '-'],
     ['Namespaces:', site.namespaces?.join(', ') || '-'],
     ['Labels:', pairs(site.labels)],
     ['Values:', pairs(site.values)],

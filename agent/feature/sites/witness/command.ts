@@ -47,20 +47,20 @@ const remove: Subcommand<SiteFlags> = {
   },
 }
 
-const status: Subcommand<RunningNodeFlags> = {
+const status: Subcommand<SiteFlags> = {
   name: 'status',
   summary: 'test each witness from the servers that use it',
   examples: { 'skein witness status': 'Check that both servers reach the witness.' },
-  declare: declareDataDirectory,
+  declare: (command) => declareDataDirectory(command.option('--site <name>', 'show only this site')),
   async run(flags, _args, context) {
-    const witnesses = await askNode(flags, witnessStatusCall)
+    const witnesses = (await askNode(flags, witnessStatusCall)).filter(({ site }) => site === (flags.site ?? site))
     const rows = witnesses.flatMap(({ site, witness, servers }) =>
       servers.map(({ name, problem }) => [site, witness.split('@')[1]!, name, problem ?? 'reachable']),
     )
     const text =
       rows.length > 0
         ? tableText(['SITE', 'WITNESS', 'FROM', 'STATE'], rows)
-        : 'no site has a witness: see skein witness set'
+        : `no site ${flags.site ? `named ${flags.site} ` : ''}has a witness: see skein witness set`
     return printResult(context, { witnesses }, text)
   },
 }
