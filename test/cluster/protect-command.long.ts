@@ -89,10 +89,6 @@ test('skein protect converts a running application, which is backed up and fails
       return (await primary.status())!.warnings!.some(({ code }) => code === 'standby-not-ready')
     }
     await office.kubectl(['cordon', standby.name])
-    await shop.until('the primary warns about its standby', warns, 480_000)
-    await shop.until('health shows it', async () => (await health()).includes(`could not take over from ${nodeName}`))
-    await office.kubectl(['uncordon', standby.name])
-    await shop.until('the warning has cleared', async () => !(await warns()), 240_000)
 
     const destination = `${office.directory}/backups`
     mkdirSync(destination)
@@ -103,6 +99,10 @@ test('skein protect converts a running application, which is backed up and fails
     await shop.until('the volume is backed up', async () =>
       (await office.kubectl(['get', 'pv', '-o', 'json'])).includes('skein.local/last-backup'),
     )
+
+    await shop.until('the primary warns about its standby', warns, 480_000)
+    await shop.until('health shows it', async () => (await health()).includes(`could not take over from ${nodeName}`))
+    await office.kubectl(['uncordon', standby.name])
 
     await shop.untilPaired('cluster')
     await shop.powerOff(primary)

@@ -8,8 +8,6 @@ import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { flagsDiffer } from './warnings.ts'
 
-/** On a Node: its flags, separated by commas. Absent if it has none of them. */
-
 const flagsOf = ({ metadata }: Node): string => metadata?.annotations?.[annotation] ?? ''
 
 export async function start({
