@@ -58,3 +58,9 @@ function publishedText({ metadata }: KubernetesObject): string {
   const { [capabilitiesAnnotation]: text = '', 'skein.local/host': report } = metadata?.annotations ?? {}
   return report === undefined || report.includes('"publishesCapabilities":true') ? text : ''
 }
+
+/** On a Node: those of its flags that should be the same on all nodes, such as `encrypt=always,disable=traefik`. */
+export const sharedFlagsAnnotation = 'skein.local/shared-flags'
+
+export const alwaysEncrypts = ({ metadata }: KubernetesObject): boolean =>
+  metadata?.annotations?.[sharedFlagsAnnotation]?.split(',').includes('encrypt=always') === true

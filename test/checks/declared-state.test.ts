@@ -57,7 +57,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'BGPPeer 1 533f33e8',
     'HelmChart 2 0aa7fd31',
     'IPAddressPool 1 08fb58ca',
-    'Site 3 e5cd4976',
+    'Site 4 ada3d5d3',
     'SiteDeployment 2 0b5018d3',
     'SiteStack 1 58a53bf9',
     'Upgrade 2 d5b84bbd',

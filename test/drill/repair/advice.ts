@@ -25,6 +25,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/use it with (skein volumes promote \S+ --to [\w-]+)/, ({ world, command }) => world.admin.run(`${command} --yes`)],
   [/skein volumes convert \S+ --class/, ({ world, command }) => world.admin.run(`${command} replicated`)],
   [/skein volumes restore \S+ --replace/, restoreNewerBackup],
+  [/run (skein protect [a-z][\w-]*)/, ({ world, command }) => world.admin.run(`${command} --yes`)],
   [/skein volumes restore --lost/, restoreLost],
   [/skein volumes describe \S+$/, purgeDiverged],
   [/skein volumes purge \S+ --orphan --node [\w-]+/, (advice) => isServing(advice.world) && asWritten(advice)],

@@ -2,7 +2,7 @@ import type { Step } from '../contracts.ts'
 
 const protect = 'skein protect shop --yes'
 
-/** All volumes of the namespace get a replica and automatic failover. The help says to repeat an interrupted command. */
+/** All volumes of the namespace get a replica and automatic failover, and the standby becomes ready. The manual says to repeat a failed command. */
 export const step: Step = {
   needs: 'binding',
   async run({ tasks, admin }, { command }) {

@@ -1,6 +1,6 @@
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
-import { sharedFlagsAnnotation as annotation } from '../../../../api/object/shared-flags.ts'
+import { sharedFlagsAnnotation as annotation } from '../../../../api/object/capabilities.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'

@@ -3,9 +3,9 @@ import { rbacSource } from '../../../../api/auth/rbac-source.ts'
 import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
-import { arpTargetsAlias } from './arp-targets.ts'
 import { bindingGuard } from './binding-guard.ts'
-import { siteDeletionGuard } from './deletion-guard.ts'
+import { arpTargetsAlias } from './site-admission/arp-targets.ts'
+import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
 
 export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
   siteDeletionGuard,

@@ -1,5 +1,3 @@
-/** The bindings that exist. Pure. */
-import { isEdgeNode } from '../../../../api/object/edge-node.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../../../api/object/site.ts'
 import { nameOf } from '../../../control/object/meta.ts'
@@ -9,9 +7,6 @@ import { bindingWarning } from './warnings.ts'
 
 export const namespacesBoundTo = (site: string, namespaces: readonly KubernetesObject[]): string[] =>
   namespaces.flatMap((namespace) => (boundSiteOf(namespace) === site ? nameOf(namespace) : [])).sort()
-
-export const serverCount = (site: string, nodes: readonly KubernetesObject[]): number =>
-  nodes.filter((node) => siteOf(node) === site && !isEdgeNode(node)).length
 
 export function bindingWarnings(namespaces: readonly KubernetesObject[], sites: readonly SiteSummary[]): Warning[] {
   const withNodes = new Set(sites.flatMap(({ name, nodes }) => (nodes.length > 0 ? name : [])))

@@ -3,7 +3,7 @@ import { autonomyLabel, siteLabel, zoneLabel } from '../../../../api/object/site
 import { sites } from '../../../../api/object/site-kind.ts'
 import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
-import { siteDeletionGuard } from './deletion-guard.ts'
+import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
 import { siteLab } from './test/site-lab.ts'
 
 const merge = { type: 'merge' } as const

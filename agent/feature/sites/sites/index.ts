@@ -1,1 +1,1 @@
-export { standbyObstacle } from './standby/wait.ts'
+export { standbyObstacle } from './standby-obstacle.ts'

@@ -1,7 +1,10 @@
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { siteNamed } from './admin.ts'
-import type { SiteReport } from './check/finding.ts'
+import type { SiteReport, StandbyGap } from './check/finding.ts'
+import { isReady } from './check/readiness.ts'
 import { checkSite } from './check/report.ts'
+import { serversOf } from './check/scenario.ts'
+import { standbyGaps } from './check/standby.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
 import type { SiteSummary } from './summary.ts'
 
@@ -22,4 +25,12 @@ export async function runCheck(
   }
   const sites = name === undefined ? summaries : [siteNamed(summaries, name)]
   return Promise.all(sites.map((site) => requests.run(() => check(site))))
+}
+
+/** For the warning. Leaves out what follows from an absent server or a cut, because those are incidents already. */
+export async function ownGaps(sources: Sources, site: string, self: string, isCut: boolean): Promise<StandbyGap[]> {
+  const { facts } = await readFacts(sources, { site })
+  if (!serversOf(site, facts).every(isReady)) return []
+  const gaps = standbyGaps(site, await withResponses(sources, facts, site)) ?? []
+  return gaps.filter(({ node, code }) => node === self && !(isCut && code === 'vote-unavailable'))
 }

@@ -66,7 +66,13 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       return key === mesh.links.self ? ownSiteLog() : siteVotersCall.ask(mesh.tunnels, key, {})
     },
   }
-  const standby = watchStandby(node, { ...sources, client: node.siteSwitch.client('system:skein:sites') }, log)
+  const { siteSwitch, assignment } = node
+  const inSite: Sources = { ...sources, client: siteSwitch.client('system:skein:sites') }
+  const standby = watchStandby(
+    node.siteLogs,
+    async (site) => (await import('./run-check.ts')).ownGaps(inSite, site, assignment.nodeName, siteSwitch.isOnBranch),
+    log,
+  )
   const services = { admin: node.running.admin, log }
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')

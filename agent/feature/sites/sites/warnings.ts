@@ -49,35 +49,3 @@ export const bindingWarning = defineWarning(
   },
   (namespace: string, problem: string) => ({ subject: namespace, text: `the namespace ${namespace} ${problem}` }),
 )
-
-export const standbyNotReady = defineWarning(
-  {
-    code: 'standby-not-ready',
-    severity: 'warning',
-    scope: 'node',
-    summary:
-      "For five minutes, the site's other servers have lacked an image, capacity, a replica or the vote that they need to take over this server's bound namespaces.",
-    remedy: 'Run skein site check, and correct what it lists under Standby.',
-  },
-  ({ node, subject, text, remedy }: Record<'node' | 'subject' | 'text' | 'remedy', string>, others: number) => ({
-    text: `the standby could not take over from ${node}: ${subject}: ${text}${others > 0 ? ` (and ${others} more)` : ''}`,
-    separator: '. ',
-    remedy,
-  }),
-)
-
-export const pvcUnprotected = defineWarning(
-  {
-    code: 'pvc-unprotected',
-    severity: 'warning',
-    scope: 'cluster',
-    summary: "A PVC of a bound namespace has a local-path volume from before the binding or the site's second server.",
-    remedy: 'Run skein protect NAMESPACE, which restarts the pods of the PVC once.',
-  },
-  (namespace: string, [first, ...others]: string[]) => ({
-    subject: namespace,
-    object: `${namespace}/${first}`,
-    text: `the PVC ${namespace}/${first} has no replica, although its site has a second server${others.length > 0 ? ` (and ${others.length} more)` : ''}`,
-    remedy: `run skein protect ${namespace}`,
-  }),
-)

@@ -1,7 +1,6 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
 
-import { hasCapability } from '../../../../../api/object/capabilities.ts'
-import { alwaysEncrypts } from '../../../../../api/object/shared-flags.ts'
+import { alwaysEncrypts, hasCapability } from '../../../../../api/object/capabilities.ts'
 import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'

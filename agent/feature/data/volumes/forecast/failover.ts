@@ -12,9 +12,9 @@ export interface ReportedVolume extends ReplicatedVolume {
   reports: readonly HolderReport[]
 }
 
-/** `delayMs` counts from the verdict `dead`. */
+/** `delayMs` counts from the verdict `dead`. With `isStale`, it includes a wait for the primary's return. */
 export type FailoverForecast =
-  | { to: string; delayMs: number; lossSeconds: number }
+  | { to: string; delayMs: number; lossSeconds: number; isStale: boolean }
   | { refusal: string; isManual?: boolean }
 
 /**
@@ -57,5 +57,5 @@ export function forecastFailover(
     loss.kind === 'since-copy' ? (loss.lagSeconds ?? set[index]!.spec.policy.maxLossSeconds) : 0,
   )
   const waitMs = Math.max(0, ...result.waits.map(({ ms }) => ms))
-  return { to: result.to, delayMs: delayMs + waitMs, lossSeconds: Math.max(...losses) }
+  return { to: result.to, delayMs: delayMs + waitMs, lossSeconds: Math.max(...losses), isStale: waitMs > 0 }
 }

@@ -17,6 +17,8 @@ export const textOf = (path: string): string => (existsSync(path) ? readFileSync
 /** Empty while the module is not loaded. Reading it never waits for a disk or the peer. */
 export const readProcDrbd = (): string => textOf('/proc/drbd')
 
+const versionIn = (procDrbd: string): string | undefined => /^version: (\S+)/.exec(procDrbd)?.[1]
+
 export const isModuleOurs = (): boolean => textOf(helperParameter).trim() === helper
 
 export interface DrbdHost {
@@ -28,7 +30,7 @@ export interface DrbdHost {
 
 /** The module has one helper for all devices, so Skein cannot share it. */
 export function conflictOn(host: DrbdHost): string | undefined {
-  const version = /^version: (\S+)/.exec(host.procDrbd)?.[1]
+  const version = versionIn(host.procDrbd)
   if (version && !version.startsWith('8.4.')) return `this machine has DRBD ${version}, and mirrors need DRBD 8.4`
   if (host.helper === helper) return undefined
   const isUsed = host.procDrbd.includes(' cs:') || host.configurationFiles.some((name) => name.endsWith('.res'))
@@ -46,7 +48,7 @@ function isInHostNetwork(): boolean {
 
 /** Of the loaded module, or else of the one that would be loaded. Undefined if there is none. */
 export async function drbdVersion(): Promise<string | undefined> {
-  const loaded = /^version: (\S+)/.exec(readProcDrbd())?.[1]
+  const loaded = versionIn(readProcDrbd())
   return loaded ?? runProgram(['modinfo', '--field', 'version', 'drbd']).catch(() => undefined)
 }
 

@@ -1,4 +1,5 @@
 /** Which package brings DRBD to a host. It is always a metapackage, so that the next kernel gets the module too. Pure. */
+import { parseEnv } from 'node:util'
 
 export interface Distribution {
   /** The text of /etc/os-release. */
@@ -12,8 +13,7 @@ const firstUbuntuKernels: Record<string, string> = { '22.04': '5.15.', '24.04': 
 
 /** Undefined for other distributions, and for a board vendor's kernel, whose replacement might not boot. */
 export function drbdPackage({ osRelease, kernel }: Distribution): string | undefined {
-  const field = (name: string): string => new RegExp(`^${name}="?([^"\\n]*)`, 'm').exec(osRelease)?.[1] ?? ''
-  const [id, version] = [field('ID'), field('VERSION_ID')]
+  const { ID: id, VERSION_ID: version = '' } = parseEnv(osRelease)
   if (id === 'debian' || id === 'raspbian') {
     // Raspberry Pi OS calls itself Debian.
     const flavour = /-(rpi-v8|rpi-2712|amd64|arm64)$/.exec(kernel)?.[1]

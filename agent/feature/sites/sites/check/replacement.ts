@@ -18,9 +18,6 @@ import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
-/** An allowance for sending one copy. */
-const transferSeconds = 30
-
 /** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
 export type Replacement = Outcome & { candidates?: Node[] }
 
@@ -92,10 +89,8 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   // An ordinal waits for the fence even if its mirrors do not.
   const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
   const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
-  // A working copy is up to one interval old, and its bound adds another.
-  const isBehind = set.every(({ spec }) => lossSeconds > 2 * spec.policy.everySeconds + transferSeconds)
   return {
-    ...(isBehind && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
+    ...(forecast.isStale && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
     ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],

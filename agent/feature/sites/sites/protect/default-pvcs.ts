@@ -10,8 +10,8 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../api
 import { controllerOf, isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { localPathProvisioner, provisionedByAnnotation } from '../../../../control/object/volume-match.ts'
 import type { Warning } from '../../../../framework/warning.ts'
-import { serverCount } from '../bindings.ts'
-import { pvcUnprotected } from '../warnings.ts'
+import { serverCount } from '../check/readiness.ts'
+import { pvcUnprotected } from './warnings.ts'
 
 /** For PVCs that got a local-path volume by default, because they are older than the binding or the site's second server. */
 export function unprotectedPvcWarnings(view: ClusterView): Warning[] {

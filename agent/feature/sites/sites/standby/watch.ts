@@ -1,24 +1,17 @@
-import type { BranchState } from '../../../../../api/client/site-switch.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../../framework/warning.ts'
-import type { Sources } from '../read-facts.ts'
-import type { GapHistory } from './monitor.ts'
-
-interface Needs {
-  assignment: { nodeName: string }
-  siteLogs: SiteLogs
-  siteSwitch: BranchState
-}
+import type { StandbyGap } from '../check/finding.ts'
+import { GapHistory } from './gap-history.ts'
 
 /** A replica's lag has no event. */
 const checkMs = 60_000
 
-/** Loads no code and has no timer until this server has a site log. */
+/** Keeps the warning about this server's standby current. It has no timer until the server has a site log. */
 export function watchStandby(
-  { assignment, siteLogs, siteSwitch }: Needs,
-  sources: Sources,
+  siteLogs: SiteLogs,
+  gapsIn: (site: string) => Promise<StandbyGap[]>,
   log: Logger,
 ): { warnings(): Warning[]; stop(): void } {
   let history: GapHistory | undefined
@@ -29,9 +22,8 @@ export function watchStandby(
         history = undefined
         return undefined
       }
-      const { GapHistory, ownGaps } = await import('./monitor.ts')
       history ??= new GapHistory()
-      history.observe(await ownGaps(sources, site, assignment.nodeName, siteSwitch.isOnBranch), performance.now())
+      history.observe(await gapsIn(site), performance.now())
       return checkMs
     },
     failed: ({ message }) => log.warn('the standby was not checked; trying again', { error: message }),

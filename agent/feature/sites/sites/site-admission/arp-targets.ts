@@ -1,5 +1,5 @@
-import { type Site, sites } from '../../../../api/object/site-kind.ts'
-import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
+import { type Site, sites } from '../../../../../api/object/site-kind.ts'
+import type { AdmissionPlugin } from '../../../../../api/resource/admission.ts'
 
 /** Release 0.4.0 reads only `spec.witnesses`. While a Site uses `spec.arpTargets`, a change of either name changes both. */
 export const arpTargetsAlias: AdmissionPlugin = {

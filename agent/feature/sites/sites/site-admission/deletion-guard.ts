@@ -1,8 +1,8 @@
-import { siteOf } from '../../../../api/object/site.ts'
-import { sites } from '../../../../api/object/site-kind.ts'
-import { forbidden } from '../../../../api/object/status.ts'
-import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
-import { nodes } from '../../../../api/schema/generated/resources.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
+import { sites } from '../../../../../api/object/site-kind.ts'
+import { forbidden } from '../../../../../api/object/status.ts'
+import type { AdmissionPlugin } from '../../../../../api/resource/admission.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
 
 /** The leader would create the Site again without its labels, and SiteDeployments that select by them would delete their pods. */
 export const siteDeletionGuard: AdmissionPlugin = {

@@ -1,9 +1,10 @@
-import type { StoredObjects } from '../../../../../api/object/object-check.ts'
-import { siteOf } from '../../../../../api/object/site.ts'
-import { namespaces, nodes } from '../../../../../api/schema/generated/resources.ts'
-import type { RunningNode } from '../../../../framework/feature.ts'
-import { namespacesBoundTo, serverCount } from '../bindings.ts'
-import { checkSitesCall } from '../rpc.ts'
+import type { StoredObjects } from '../../../../api/object/object-check.ts'
+import { siteOf } from '../../../../api/object/site.ts'
+import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import type { RunningNode } from '../../../framework/feature.ts'
+import { namespacesBoundTo } from './bindings.ts'
+import { serverCount } from './check/readiness.ts'
+import { checkSitesCall } from './rpc.ts'
 
 /** Why this server should not stop now. Undefined if its standby can serve, or if there is no standby to wait for. */
 export async function standbyObstacle(

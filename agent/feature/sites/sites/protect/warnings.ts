@@ -1,0 +1,17 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const pvcUnprotected = defineWarning(
+  {
+    code: 'pvc-unprotected',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: "A PVC of a bound namespace has a local-path volume from before the binding or the site's second server.",
+    remedy: 'Run skein protect NAMESPACE, which restarts the pods of the PVC once.',
+  },
+  (namespace: string, [first, ...others]: string[]) => ({
+    subject: namespace,
+    object: `${namespace}/${first}`,
+    text: `the PVC ${namespace}/${first} has no replica, although its site has a second server${others.length > 0 ? ` (and ${others.length} more)` : ''}`,
+    remedy: `run skein protect ${namespace}`,
+  }),
+)

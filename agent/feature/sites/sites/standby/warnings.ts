@@ -1,0 +1,18 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+import type { StandbyGap } from '../check/finding.ts'
+
+export const standbyNotReady = defineWarning(
+  {
+    code: 'standby-not-ready',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      "For five minutes, the site's other servers have lacked an image, capacity, a replica or the vote that they need to take over this server's bound namespaces.",
+    remedy: 'Run skein site check, and correct what it lists under Standby.',
+  },
+  ({ node, subject, text, remedy }: StandbyGap, others: number) => ({
+    text: `the standby could not take over from ${node}: ${subject}: ${text}${others > 0 ? ` (and ${others} more)` : ''}`,
+    separator: '. ',
+    remedy,
+  }),
+)
