@@ -24,3 +24,8 @@ export const release: Release = {
   bun: Bun.version,
   target: `${process.platform}-${process.arch}`,
 }
+
+/** Holds the pid of an upgrade's supervisor. Every release must recognise it, because the supervisor is of another release. */
+export const supervisorVariable = 'SKEIN_UPGRADE_SUPERVISOR'
+
+export const isOnTrial = process.env[supervisorVariable] !== undefined

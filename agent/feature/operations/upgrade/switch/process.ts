@@ -3,10 +3,7 @@
 /** Read early, because the kernel reports another path once the file has been replaced. */
 export const installedExecutable = process.execPath
 
-/** Holds the supervisor's pid. Every release must recognise it, because the supervisor is of another release. */
-export const supervisorVariable = 'SKEIN_UPGRADE_SUPERVISOR'
-
-export const isOnTrial = process.env[supervisorVariable] !== undefined
+export { isOnTrial, supervisorVariable } from '../../../../framework/release.ts'
 
 /** The reason with which a candidate ends if it must not replace the installed release. */
 export class TrialRefused extends Error {}
