@@ -20,7 +20,7 @@ export const siteRequestMs = 5000
 
 /** How often each of two voters checks whether it must claim the only vote. */
 export const claimCheckMs = 1000
-/** Without a leader for this long, the preferred server claims the site log's only vote. The other waits twice as long. */
+/** Without a leader for this long, the preferred server claims the only vote. The other waits up to twice as long. */
 export const claimAfterMs = 2000
 export const witnessPollMs = 30_000
 /** A pair without its arbiter survives no failure. After this time one server gets the only vote, and survives the other. */

@@ -73,6 +73,19 @@ test.each<[string, (node: Scene) => unknown]>([
   expect(await node.check(20)).toBe(0)
 })
 
+test.each<[boolean, number, object]>([
+  [true, 2, following],
+  [false, 4, leading],
+  [true, 14, lost],
+])('preferred by the site log: %p; it claims after %d more checks', async (isPreferred, checks, before) => {
+  const { pair, set, check } = scene()
+  pair.isPreferredTo = (partner) => partner === 'b' && isPreferred
+  set(before)
+  await check()
+  set(lost)
+  expect([await check(checks - 1), await check()]).toEqual([0, 1])
+})
+
 test('a busy leader claims nothing while its commits advance', async () => {
   const { set, check } = scene()
   for (let index = 10; index < 20; index++) {

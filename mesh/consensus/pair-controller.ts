@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { claimCheckMs } from '../clock/mesh-timing.ts'
 import type { Links } from '../link/links.ts'
 import { siteLogLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import { type Arbiter, askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
+import { Claimant, type ClaimFacts } from '../pair/claimant.ts'
 import { compareForks } from '../pair/fork.ts'
 import { claimablePairing, isVoter, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -23,11 +25,8 @@ interface PairSources {
   changed(): void
 }
 
-/**
- * Checks without progress before a claim. The former leader is first, so that a broken path does not move leadership. After a
- * start the link needs time: the partner may know that this disk is an older copy.
- */
-const claimAfterChecks = { leader: 2, follower: 3, stuck: 5, started: 15 }
+/** After a start the link needs time: the partner may know that this disk is an older copy. */
+const leastWaitsMs = { stuck: 5000, started: 15_000 }
 const [leaveTimeoutMs, pollMs] = [4000, 10]
 
 /** This node's part in a pair of voters: it claims the pairing, leaves it, and notices a diverged log. See ../pair/DESIGN.md. */
@@ -36,20 +35,19 @@ export class PairController {
   wanted: (() => Arbiter | undefined) | undefined
   /** The arbiter that a pairing names. */
   named: (name: string) => Arbiter | undefined = () => undefined
+  /** The preference of a site log that has the same two servers. It only orders the claims, so failover works without it. */
+  isPreferredTo: ClaimFacts['isPreferredTo'] = () => undefined
   readonly #options: PairOptions
   readonly #sources: PairSources
   readonly #channel: PairChannel
-  #contact: { atMs: number; role: 'leader' | 'follower' } | undefined
-  #lastClaim: Claim | undefined
-  #idleChecks = 0
-  #awaitedIndex = 0
-  #isClaiming = false
+  readonly #claimant: Claimant
   #isLeaving = false
   readonly #overruled = Promise.withResolvers<NodeId>()
 
   constructor(options: PairOptions, sources: PairSources) {
     this.#options = options
     this.#sources = sources
+    this.#claimant = new Claimant(options.links.self, leastWaitsMs)
     this.#channel = new PairChannel(options.links, () => {
       this.announce()
       sources.changed()
@@ -105,14 +103,18 @@ export class PairController {
     if (log === undefined || log.isStopped) return
     const { status } = log
     const { self } = this.#options.links
-    const pairing = claimablePairing(status.configuration, self)
-    if (pairing === undefined) return void this.#retire(status)
-    const partner = votersOf(status.configuration).find((id) => id !== self)!
-    const isDue = this.#isClaimDue(status, partner)
-    this.#lastClaim = { pairing, claimant: self, partner, contactMs: this.#contact?.atMs }
-    // A node that is stopping, or whose own disk hangs, would waste the only grant.
-    if (isDue && !this.#isClaiming && !this.#isLeaving && status.stable === status.last.index)
-      void this.#claim(log, this.#lastClaim)
+    const partner =
+      claimablePairing(status.configuration, self) && votersOf(status.configuration).find((id) => id !== self)
+    const heardMs = partner === undefined ? undefined : this.#sources.heardMs(partner)
+    if (heardMs !== undefined) this.#claimant.heardPartner(status, heardMs)
+    const { takeOver, retire } = this.#claimant.check({
+      status,
+      elapsedMs: claimCheckMs,
+      isLeaving: this.#isLeaving,
+      isPreferredTo: this.isPreferredTo,
+    })
+    if (takeOver) void this.#claim(log, takeOver)
+    if (retire) void this.#ask(retire)
   }
 
   /** During a graceful stop: resolves when the partner has the only vote, or cannot get it. */
@@ -133,17 +135,6 @@ export class PairController {
     }
   }
 
-  #isClaimDue({ role, leader, commit, stable }: RaftStatus, partner: NodeId): boolean {
-    // A partner whose disk hangs still responds to heartbeats.
-    const isStuck = role === 'leader' && commit < this.#awaitedIndex
-    if (!isStuck) this.#awaitedIndex = stable
-    const atMs = this.#sources.heardMs(partner)
-    if (leader !== null && atMs !== undefined) this.#contact = { atMs, role: role === 'leader' ? role : 'follower' }
-    const isLed = leader !== null && role !== 'pre-candidate'
-    this.#idleChecks = isLed && !isStuck ? 0 : this.#idleChecks + 1
-    return this.#idleChecks >= claimAfterChecks[isStuck ? 'stuck' : (this.#contact?.role ?? 'started')]
-  }
-
   async #claim(log: MemberLog, claim: Claim): Promise<void> {
     const { pairing, claimant, partner, contactMs } = claim
     const isGranted = await this.#ask(claim)
@@ -153,27 +144,15 @@ export class PairController {
     // continued alone while this node was off, so the two must have met since.
     const isAwaited = notice?.hasNoLog && contactMs !== undefined
     const mayFork = (isGranted || isAwaited) && (notice?.fork?.pairing ?? 0) < pairing.id
-    if (!(isRouter ? mayFork : isGranted)) return
-    const fork = { pairing: pairing.id, by: claimant, wasLeader: this.#contact?.role === 'leader' }
-    if (!log.takeOver(pairing, isRouter ? fork : undefined)) return
-    this.#lastClaim = undefined
+    const fork = isRouter ? { pairing: pairing.id, by: claimant, wasLeader: this.#claimant.wasLeader } : undefined
+    const hasTakenOver = Boolean(isRouter ? mayFork : isGranted) && log.takeOver(pairing, fork)
+    this.#claimant.answered(hasTakenOver)
+    if (!hasTakenOver) return
     this.announce()
     this.#options.logger.warn('continuing as the only voter, without the other server', { partner })
   }
 
-  /** Uses up a pairing that ended without a takeover. Otherwise an older copy of the partner's disk could still claim it. */
-  async #retire({ role, isChangingConfiguration }: RaftStatus): Promise<void> {
-    this.#idleChecks = 0
-    const claim = this.#lastClaim
-    if (claim === undefined || role !== 'leader' || isChangingConfiguration) return
-    this.#lastClaim = undefined
-    await this.#ask(claim)
-  }
-
-  async #ask(claim: Claim): Promise<boolean> {
-    this.#isClaiming = true
-    const isGranted = await askArbiter(this.named(claim.pairing.arbiter), claim, this.#options.logger)
-    this.#isClaiming = false
-    return isGranted
+  #ask(claim: Claim): Promise<boolean> {
+    return askArbiter(this.named(claim.pairing.arbiter), claim, this.#options.logger)
   }
 }

@@ -73,6 +73,13 @@ export class SiteLog {
     return this.status.hasLog && this.#others.every((node) => this.#open.votes.present(node)?.hasLog === false)
   }
 
+  /** Whether this server should be the one that continues alone. Undefined unless the site consists of it and that node. */
+  isPreferredTo(node: string | undefined): boolean | undefined {
+    const { hasLog, voters } = this.status
+    if (!hasLog || this.#others.join() !== node) return undefined
+    return voters.length === 1 ? voters[0] === this.#options.self : this.#open.votes.isPreferredTo(node)
+  }
+
   /** Resolves when this node has everything that was committed before the call. Throws StoreError. */
   barrier(): Promise<void> {
     return this.#open.replica.barrier()

@@ -41,3 +41,20 @@ test.each(['off', 'unplugged'])('with the router, a server that was %s waits if 
     expect(a.log!.records.get('shared')?.value).toBe(1)
   }),
 )
+
+test('two servers agree which of them is preferred: the only voter, the holder of volumes, or the first by name', () =>
+  inFakeTime(1, async () => {
+    const site = new ToySite(2)
+    await site.found()
+    const [a, b] = site.nodes.map(({ log }) => log!)
+    const preferences = (holder: string) => {
+      site.holder = holder
+      return [a!.isPreferredTo('b'), b!.isPreferredTo('a')]
+    }
+    expect(a!.isPreferredTo('office')).toBeUndefined()
+    expect(preferences('')).toEqual([true, false])
+    expect(preferences('b')).toEqual([false, true])
+    site.setLine(false)
+    await sleep(70_000)
+    expect(preferences('a')).toEqual([false, true])
+  }))

@@ -1,6 +1,7 @@
-import { claimAfterMs, sitePresentMs } from '../clock/mesh-timing.ts'
+import { sitePresentMs } from '../clock/mesh-timing.ts'
 import { askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
-import { claimablePairing, membersOf, votersOf } from '../raft/configuration.ts'
+import { Claimant } from '../pair/claimant.ts'
+import { membersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import type { ForkCause } from './history.ts'
@@ -21,12 +22,8 @@ export class VoteController {
   readonly #fork: (cause: ForkCause) => void
   readonly #heard = new Map<string, Pick<Envelope, 'from' | 'hasLog' | 'isLeaving'> & { atMs: number }>()
   readonly #startMs: number
-  #ledMs: number
-  #contact: { atMs: number; cause: ForkCause } | undefined
-  #awaitedIndex = 0
-  #isClaiming = false
-  /** For the pairing that this node was last in. */
-  #lastClaim: Claim | undefined
+  readonly #claimant: Claimant
+  #checkedMs: number
 
   constructor(options: SiteLogOptions, replica: Replica, id: NodeId, fork: (cause: ForkCause) => void) {
     this.#options = options
@@ -34,7 +31,8 @@ export class VoteController {
     this.#id = id
     this.#fork = fork
     this.#startMs = options.clock.monotonicMs()
-    this.#ledMs = this.#startMs
+    this.#checkedMs = this.#startMs
+    this.#claimant = new Claimant(id)
   }
 
   /** Call it for each message of the same history. */
@@ -42,9 +40,8 @@ export class VoteController {
     const atMs = this.#options.clock.monotonicMs()
     if (!this.present(nameOf(from))) this.#replica.input((core) => core.reachable(from))
     this.#heard.set(nameOf(from), { from, hasLog, isLeaving, atMs })
-    const { role, leader, configuration } = this.#replica.raft.status
-    if (raft && leader !== null && configuration.voters.includes(from))
-      this.#contact = { atMs, cause: role === 'leader' ? 'leader' : 'follower' }
+    const { status } = this.#replica.raft
+    if (raft && status.configuration.voters.includes(from)) this.#claimant.heardPartner(status, atMs)
   }
 
   /** What the node said last, unless it is silent. */
@@ -55,19 +52,24 @@ export class VoteController {
 
   check(isLeaving: boolean): void {
     const { status } = this.#replica.raft
-    // A partner whose disk hangs still responds to heartbeats, so a leader alone is no progress.
-    const isStuck = status.role === 'leader' && status.commit < this.#awaitedIndex
-    if (!isStuck) this.#awaitedIndex = status.stable
-    if (status.leader !== null && !isStuck) this.#ledMs = this.#options.clock.monotonicMs()
-    const claim = this.#claimFor(status)
-    // A node that is stopping, or whose own disk hangs, would waste the only grant.
-    if (claim && !isLeaving && status.stable === status.last.index) void this.#claim(claim)
-    this.#lastClaim = claim ?? this.#lastClaim
-    if (status.role !== 'leader' || status.isChangingConfiguration) return
-    // Uses up a pairing that has ended. Otherwise an older copy of the partner's disk could still claim it.
-    if (!claim && this.#lastClaim) void this.#ask(this.#lastClaim)
-    this.#lastClaim = claim
-    this.#chooseVoters(status, isLeaving)
+    const nowMs = this.#options.clock.monotonicMs()
+    const { takeOver, retire } = this.#claimant.check({
+      status,
+      elapsedMs: nowMs - this.#checkedMs,
+      isLeaving,
+      isPreferredTo: (partner) => this.isPreferredTo(nameOf(partner)),
+    })
+    this.#checkedMs = nowMs
+    if (takeOver) void this.#claim(takeOver)
+    if (retire) void this.#ask(retire)
+    if (status.role === 'leader' && !status.isChangingConfiguration) this.#chooseVoters(status, isLeaving)
+  }
+
+  /** By weight, so that a broken path moves no volume, and then by name. */
+  isPreferredTo(node: string): boolean {
+    const { self, weightOf } = this.#options
+    const lead = weightOf(self) - weightOf(node)
+    return lead === 0 ? self < node : lead > 0
   }
 
   #chooseVoters(status: RaftStatus, isLeaving: boolean): void {
@@ -106,25 +108,16 @@ export class VoteController {
     return [{ id: this.#id, silentForMs: 0, isReady: true, isLeaving, weight: weightOf(self) }, ...others]
   }
 
-  #claimFor({ configuration }: RaftStatus): Claim | undefined {
-    const pairing = claimablePairing(configuration, this.#id)
-    const partner = votersOf(configuration).find((id) => id !== this.#id)!
-    return pairing && { pairing, claimant: this.#id, partner, contactMs: this.#contact?.atMs }
-  }
-
   async #claim(claim: Claim): Promise<void> {
-    const { self, weightOf, clock, log } = this.#options
     const { pairing, partner } = claim
-    const node = nameOf(partner)
-    const waitMs = claimAfterMs * (weightOf(self) < weightOf(node) ? 2 : 1)
-    if (this.#isClaiming || clock.monotonicMs() - this.#ledMs < waitMs) return
-    this.#isClaiming = true
     const isGranted = await this.#ask(claim)
-    this.#isClaiming = false
+    this.#claimant.answered(isGranted)
     if (!isGranted) return
-    log.warn('continuing the site log without the other server', { node, arbiter: pairing.arbiter })
-    this.#lastClaim = undefined
-    if (pairing.arbiter === routerArbiter) this.#fork(this.#contact?.cause ?? 'follower')
+    this.#options.log.warn('continuing the site log without the other server', {
+      node: nameOf(partner),
+      arbiter: pairing.arbiter,
+    })
+    if (pairing.arbiter === routerArbiter) this.#fork(this.#claimant.wasLeader ? 'leader' : 'follower')
     else this.#replica.input((raft) => raft.takeOver(pairing))
   }
 

@@ -58,6 +58,7 @@ test.each<[string, (index: number) => object]>([
   ['leads', () => leading],
   ['leads with a backlog', (index) => ({ ...leading, ...written(index), commit: index - 2 })],
   ['follows', () => ({ ...following, commit: 8 })],
+  ['only suspects its leader', () => ({ ...following, role: 'pre-candidate' })],
   ['has a hanging disk', () => ({ stable: 8 })],
 ])('a server that %s claims nothing', async (_, statusAt) => {
   const { set, check } = scene()

@@ -39,6 +39,7 @@ export const areas: Record<string, Group[]> = {
   ],
   pairs: [
     { files: sources('mesh/pair', 'arbiter fork pair-voters'), tests: tests('mesh/pair', 'pair-voters') },
+    { files: sources('mesh/pair', 'claimant'), tests: tests('mesh', 'consensus/pair-controller site-log/vote-rules') },
     { files: sources('mesh/consensus', 'pair-controller pair-selection'), slowTests: tests('mesh/consensus', 'pair') },
     {
       files: sources('mesh/pair', 'witness-client witness-file witness-protocol witness-server witnesses'),

@@ -67,6 +67,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
         const { openDevices, openLog } = await import('./open-log.ts')
         devices ??= openDevices(node)
         own = await openLog(node, site, devices, registrations, changed)
+        mesh.consensus.pair.isPreferredTo = (key) => own?.isPreferredTo(mesh.nameOf(key))
         changed()
       }
       openError = undefined

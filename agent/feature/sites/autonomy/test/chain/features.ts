@@ -58,6 +58,7 @@ function needsOf(server: Server, parts: AgentParts) {
   const membership = { members, awaited: [], nodeNamed: (wanted: string) => members.find((one) => one.name === wanted) }
   const consensus = {
     clock: world.clock,
+    pair: {},
     get leaderSilenceMs() {
       return server.lostMainMs === undefined ? 0 : world.clock.monotonicMs() - server.lostMainMs
     },
