@@ -57,5 +57,5 @@ export const mutations: Mutation[] = [
   { name: 'the prediction forgets the time until the verdict', scene: 'power-cut/copied', violates: 'recovery within the prediction',
     file: timing, from: 'reactionMs = 20_000', to: 'reactionMs = 0' },
   { name: 'the prediction forgets the writes since the last copy', scene: 'power-cut/copied', violates: 'loss within the prediction',
-    file: 'agent/feature/data/volumes/copy/lag.ts', from: ' + everySeconds', to: '' },
+    file: 'agent/feature/data/volumes/forecast/failover.ts', from: 'Math.max(...losses)', to: '0' },
 ]
