@@ -16,7 +16,7 @@ export async function predict(
     siteLogOn: async (wanted) => servers.find(({ name }) => name === wanted)?.siteLogs?.own?.status ?? null,
     nowMs: () => world.clock.nowMs(),
   }
-  const facts = await withResponses(sources, (await readFacts(sources)).facts, 'shop')
+  const facts = await withResponses(sources, (await readFacts(sources, {})).facts, 'shop')
   const { predictions } = checkSite(
     { name: 'shop', home: false, nodes: servers.map(({ name }) => ({ name, ready: true })) },
     facts,
