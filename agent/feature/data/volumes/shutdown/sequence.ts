@@ -31,6 +31,9 @@ export interface ShutdownTime {
   podsMs: number
 }
 
+/** The pods stop meanwhile. After this time, the site is assumed to have no quorum. */
+const announceMs = 10_000
+
 export async function until(holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<void> {
   for (signal.throwIfAborted(); !(await holds()); signal.throwIfAborted())
     await new Promise((resolve) => setTimeout(resolve, 100))
@@ -67,12 +70,10 @@ export async function runShutdown(groups: Group[], steps: ShutdownSteps, time: S
   /** Returns the reason if the volumes stay. */
   const handOver = async (group: Group): Promise<string | undefined> => {
     const to = group.successors.find((node) => states.get(node)?.phase === 'running')
-    const [isAnnounced] = await Promise.all([
-      to && run('announce', 3, (signal) => steps.announce(group, to, signal), shareMs),
-      run('first copy', 3, (signal) => steps.copy(group, signal), shareMs),
-    ])
+    const announced = to && run('announce', 3, (signal) => steps.announce(group, to, signal), announceMs)
+    await run('first copy', 3, (signal) => steps.copy(group, signal), shareMs)
     await run('stop pods', 3, () => steps.stopPods(group, time.podsMs))
-    if (!to || !isAnnounced || !(await run('flush', 2, (signal) => steps.untilFlushed(group, signal)))) {
+    if (!to || !(await announced) || !(await run('flush', 2, (signal) => steps.untilFlushed(group, signal)))) {
       await run('last copy', 1, (signal) => steps.copy(group, signal))
       if (to) return `the handover to ${to} was cancelled or took too long`
       return (
