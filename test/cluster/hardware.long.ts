@@ -13,7 +13,9 @@ const numaNode = (id: number) => [
   '-numa',
   `node,cpus=${id},memdev=m${id}`,
 ]
-const hardware = [...numaNode(0), ...numaNode(1), '-smp', '2,sockets=2', '-device', 'qemu-xhci', '-device', 'usb-kbd']
+const usb = ['-device', 'qemu-xhci', '-device', 'usb-kbd']
+const secondSerialPort = ['-chardev', 'null,id=ttyS1', '-device', 'isa-serial,chardev=ttyS1,index=1']
+const hardware = [...numaNode(0), ...numaNode(1), '-smp', '2,sockets=2', ...usb, ...secondSerialPort]
 const flags = [
   '--dht none',
   '--swap-behavior LimitedSwap',

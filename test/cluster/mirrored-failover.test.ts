@@ -18,7 +18,7 @@ testIf(process.arch === 'x64', 'real hosts need x86-64')(
       await till.shop.until('the primary is healthy, and has a watchdog', async () =>
         (await primary.ask('status')).includes('watchdog: yes'),
       )
-      expect((await standby.skein(['check'])).stdout).toMatch(/copied and mirrored/)
+      expect((await standby.skein(['check'])).stdout).toMatch(/^volumes +ok +classes copied and mirrored/m)
       await till.untilMirrored()
       await till.shop.untilPaired('cluster')
       await primary.powerOff()

@@ -94,8 +94,11 @@ test('the mounted root file system is prepared as the refusal says, and the node
 
 test('the raw disk holds no marker, and the TPM unlocks it after a power cut', async () => {
   await machine.powerOff()
-  const search = `tr -s '\\0' '\\n' <${machine.directory}/disk | grep -acF ${markers.map((one) => `-e ${one}`).join(' ')}`
-  expect((await run(['sh', '-c', search], { timeoutMs: 600_000 })).stdout).toBe('0\n')
+  // This text of /etc/os-release shows that the search reads the disk.
+  const plain = 'VERSION_CODENAME'
+  const patterns = [plain, ...markers].map((one) => `-e ${one}`).join(' ')
+  const search = `tr -s '\\0' '\\n' <${machine.directory}/storage/disk | grep -aoF ${patterns} | sort -u`
+  expect((await run(['sh', '-c', search], { timeoutMs: 600_000 })).stdout).toBe(`${plain}\n`)
   await bootWith('first')
   await untilStarts(2)
   console.log(await machine.output('journalctl -b -u skein -o short-monotonic | grep -E "Start|unlocked"; sync'))
