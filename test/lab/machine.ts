@@ -22,6 +22,8 @@ import { until } from './until.ts'
 
 export type { MachineOptions }
 
+const hasEnded = (child: Subprocess): boolean => (child.exitCode ?? child.signalCode) !== null
+
 export class Machine {
   readonly directory: string
   readonly #options: MachineOptions
@@ -89,9 +91,8 @@ export class Machine {
     const earlier = this.#console.length
     const launch = async (command: string[], log: string, isReady: () => boolean): Promise<void> => {
       const child = this.#spawn(command, log)
-      const hasEnded = (): boolean => (child.exitCode ?? child.signalCode) !== null
-      await until('the machine boots', () => hasEnded() || isReady(), timeoutMs).catch(() => undefined)
-      if (hasEnded() || !isReady())
+      await until('the machine boots', () => hasEnded(child) || isReady(), timeoutMs).catch(() => undefined)
+      if (hasEnded(child) || !isReady())
         throw new Error(`${this.#options.name} did not boot:\n${readFileSync(this.#path(log), 'utf8').slice(-4000)}`)
     }
     const kernel = this.#engine.command(this.#options, this.directory, parameters)
@@ -153,9 +154,13 @@ export class Machine {
     if (said.includes('Error')) throw new Error(`${line}: ${said.slice(said.indexOf('Error'))}`)
   }
 
-  /** Orderly, as by its power button. */
+  /** Orderly, as by its power button. Throws with the end of its console if the shutdown hangs. */
   async shutDown(): Promise<void> {
-    await this.run('systemctl poweroff')
+    const [kernel] = this.#processes
+    const { stdout } = await this.run('systemctl poweroff')
+    await until('it shuts down', () => !kernel || hasEnded(kernel), 600_000).catch(async () => {
+      throw new Error(`${this.#options.name} did not shut down:\n${stdout}${await this.consoleTail()}`)
+    })
     await this.untilStopped()
   }
 

@@ -11,6 +11,9 @@ export type RealHost = Partial<Omit<MachineOptions, 'name' | 'hostname' | 'init'
 
 export const installedData = '/var/lib/skein'
 
+/** A server whose kernel has crashed this often stays off. */
+const maxCrashes = 3
+
 /**
  * A server that is a `Machine`, on which Skein is installed as the manual says. It boots again after a reboot or a reset.
  * Its files and processes are in `machine`, and not in `dataDirectory` or `host`. That `host` is a laptop on the same
@@ -22,6 +25,7 @@ export class RealServer extends Server {
   reboots = 0
   /** Undefined while it is off. */
   #booted: Promise<void> | undefined
+  #crashes = 0
   #isInstalled = false
   #machineOptions!: MachineOptions
 
@@ -66,18 +70,25 @@ route add default via 192.168.${number}.1\n`,
   /** Switches it on unless it is on, and waits until it takes commands. */
   boot(): Promise<void> {
     if (this.#booted) return this.#booted
-    const booted = this.machine.boot().then(() => {
+    const booted: Promise<void> = this.machine.boot().then(() => {
       this.#followJournal()
-      void this.machine.untilStopped().then((lastLines) => {
-        if (this.#booted !== booted) return
-        this.#booted = undefined
-        if (/reboot: (Power|System halted)/.test(lastLines)) return
-        this.reboots++
-        return this.boot()
-      })
+      // An unhandled rejection would end the drill before it removes its lab.
+      this.#bootAfterReset(booted).catch(console.error)
     })
     this.#booted = booted
     return booted
+  }
+
+  async #bootAfterReset(booted: Promise<void>): Promise<void> {
+    const lastLines = await this.machine.untilStopped()
+    if (this.#booted !== booted) return
+    this.#booted = undefined
+    if (/reboot: (Power|System halted)/.test(lastLines)) return
+    this.reboots++
+    const hasCrashed = !/reboot: Restarting system|softdog: Initiating system reboot/.test(lastLines)
+    if (hasCrashed && ++this.#crashes >= maxCrashes)
+      throw new Error(`${this.name} stays off, because its kernel has crashed ${this.#crashes} times:\n${lastLines}`)
+    await this.boot()
   }
 
   #followJournal(): void {

@@ -6,14 +6,14 @@ import { mirrorPorts } from '../../agent/feature/data/volumes/mirror/endpoints.t
 import type { VolumeState } from '../../api/object/volume-kind.ts'
 import type { RealServer } from '../lab/real-server.ts'
 import { claimed, type ScriptPodOptions, scriptPod } from '../lab/script-pod.ts'
-import { type LanTill, realHostPatienceMs } from '../lab/sites/lan-till.ts'
+import type { LanTill } from '../lab/sites/lan-till.ts'
 import type { Shop } from '../lab/sites/shop.ts'
 import { create, logged, sizedClaim, volumesOf } from './copied-volumes.ts'
 
 const pvc = 'notes'
 
 const until = (shop: Shop, what: string, holds: () => Promise<boolean>): Promise<void> =>
-  shop.until(what, () => Bun.sleep(1000).then(holds), realHostPatienceMs)
+  shop.until(what, () => Bun.sleep(1000).then(holds))
 
 async function stateOf({ office }: Shop, claim = pvc): Promise<VolumeState> {
   return (await volumesOf(office)).find(({ spec }) => spec.claim.name === claim)!.status

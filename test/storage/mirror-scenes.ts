@@ -3,7 +3,7 @@ import { strict as assert } from 'node:assert'
 import { join } from 'node:path'
 import { LineProcess } from '../lab/line-process.ts'
 import type { RealServer } from '../lab/real-server.ts'
-import { type LanTill, realHostPatienceMs } from '../lab/sites/lan-till.ts'
+import type { LanTill } from '../lab/sites/lan-till.ts'
 import { hasCopyOf, sizedClaim, storageClass } from './copied-volumes.ts'
 import { untilSellsWithoutLoss, whileSelling } from './mirrored-sales.ts'
 
@@ -22,7 +22,7 @@ export async function provision(till: LanTill): Promise<string> {
   await till.untilMirrored()
   // A cordoned node gets no copy.
   await office.kubectl(['uncordon', office.name])
-  await shop.until('head office has a copy', async () => hasCopyOf(office, 'pg'), realHostPatienceMs)
+  await shop.until('head office has a copy', async () => hasCopyOf(office, 'pg'))
   await office.kubectl(['cordon', office.name])
   return office.ask('volumes', 'describe', 'retail/data-db-0')
 }

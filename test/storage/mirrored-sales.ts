@@ -1,19 +1,12 @@
 import assert from 'node:assert/strict'
-import { type LanTill, realHostPatienceMs } from '../lab/sites/lan-till.ts'
+import type { LanTill } from '../lab/sites/lan-till.ts'
 
 /** Waits until the till, which must keep selling, has sold more. Then checks that the database has every confirmed order. */
 export async function untilSellsWithoutLoss(till: LanTill): Promise<void> {
   const before = till.sold.size
-  await till.shop.until('the till sells', async () => till.sold.size >= before + 20, realHostPatienceMs)
-  const confirmed = [...till.sold.keys()]
-  const read = (): Promise<string[]> =>
-    Promise.any(till.servers.map((server) => till.query(server, 'select number from orders')))
-  const stored = new Set((await till.shop.cluster.eventually('the orders can be read', read)).map(Number))
-  assert.deepEqual(
-    confirmed.filter((number) => !stored.has(number)),
-    [],
-    'confirmed orders are missing',
-  )
+  await till.shop.until('the till sells', async () => till.sold.size >= before + 20)
+  const lost = await till.shop.cluster.eventually('the orders can be read', () => till.takeLost(...till.servers))
+  assert.deepEqual(lost, [], `${lost.length} confirmed orders are missing`)
 }
 
 /** Plays a scene while the till sells, and prints its longest pause. */

@@ -10,15 +10,16 @@ import { fetchLocked } from '../../../scripts/inputs/locked-packages.ts'
 import { run } from '../../../scripts/inputs/run.ts'
 import { labKernelSource } from '../../../scripts/inputs/wanted.ts'
 
-const wantedOptions = readFileSync(join(import.meta.dir, 'kernel-options.txt'), 'utf8')
-  .replaceAll(/#.*/g, '')
-  .match(/\S+/g)!
-  .map((option) => `CONFIG_${option}${option.includes('=') ? '' : '=y'}`)
+const readOptions = (): string[] =>
+  readFileSync(join(import.meta.dir, 'kernel-options.txt'), 'utf8')
+    .replaceAll(/#.*/g, '')
+    .match(/\S+/g)!
+    .map((option) => `CONFIG_${option}${option.includes('=') ? '' : '=y'}`)
 
 /** The disk driver skips a flush, because that request has no segments. machine.long.ts fails without this correction. */
 const flushCorrection = 's/i < req->desc_cnt/i < (req->desc_cnt ?: 1)/'
 
-function build(directory: string): void {
+function build(directory: string, wantedOptions: string[]): void {
   const { name, file } = fetchLocked([labKernelSource])[0]!
   console.error(`building the lab's kernel from ${name}; this takes several minutes, once`)
   const source = join(directory, 'source')
@@ -41,12 +42,13 @@ function build(directory: string): void {
 
 /** A directory in the user's cache, with the program `linux` and `lib/modules`. */
 export function buildKernel(): string {
+  const wantedOptions = readOptions()
   const locked = readLock().debian.find((each) => packageKey(each) === packageKey(labKernelSource))!
   return fillOnce(
     join(
       cacheDirectory('machine'),
       `kernel-${sha256([locked.sha256, wantedOptions, flushCorrection].join()).slice(0, 16)}`,
     ),
-    build,
+    (directory) => build(directory, wantedOptions),
   )
 }

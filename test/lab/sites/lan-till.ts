@@ -9,7 +9,6 @@ import type { SiteClusterOptions } from './site-cluster.ts'
 import { databaseTemplate, Till, tillImages } from './till.ts'
 
 const nodePort = 30432
-export const realHostPatienceMs = 600_000
 
 /** A till on the LAN of a shop of two real hosts. It connects to PostgreSQL directly, because processes are costly there. */
 export class LanTill extends Till {
@@ -21,9 +20,7 @@ export class LanTill extends Till {
   port = nodePort
 
   static async open(name: string, realHosts: SiteClusterOptions['realHosts'] = [{}, {}]): Promise<LanTill> {
-    const shop = await Shop.open(name, { ...smallShop, flags: [], images: tillImages, realHosts })
-    shop.patienceMs = realHostPatienceMs
-    return new LanTill(shop)
+    return new LanTill(await Shop.open(name, { ...smallShop, flags: [], images: tillImages, realHosts }))
   }
 
   get servers(): RealServer[] {
@@ -48,7 +45,7 @@ export class LanTill extends Till {
     const template = databaseTemplate({ image: 'registry.test/postgres:1' }, { volumes })
     const spec = { selector: { matchLabels: { app: 'db' } }, template }
     await this.shop.create({ apiVersion: 'apps/v1', kind, metadata: { name: 'db' }, spec })
-    await this.shop.until('the till sells', () => this.sell(this.servers[0]!), realHostPatienceMs)
+    await this.shop.until('the till sells', () => this.sell(this.servers[0]!))
   }
 
   /** Waits until head office and both kernels report a current mirror. */
@@ -65,7 +62,7 @@ export class LanTill extends Till {
         )
       return true
     }
-    await this.shop.until('the mirror is current', isCurrent, realHostPatienceMs)
+    await this.shop.until('the mirror is current', isCurrent)
     const named = (name: string): RealServer => this.servers.find((server) => server.name === name)!
     return { primary: named(state.primary), standby: named(state.mirror!.peer) }
   }

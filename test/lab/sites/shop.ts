@@ -58,7 +58,7 @@ export class Shop {
   }
 
   static async open(lab: Lab | string, options: Partial<SiteClusterOptions> = {}): Promise<Shop> {
-    return new Shop(
+    const shop = new Shop(
       await SiteCluster.open(lab, {
         nodes: 4,
         perSite: 2,
@@ -67,6 +67,8 @@ export class Shop {
         ...options,
       }),
     )
+    if (options.realHosts?.length) shop.patienceMs = 600_000
+    return shop
   }
 
   get office(): Server {

@@ -215,10 +215,13 @@ export class Till {
     return this.shop.until(`the till sells on ${server.name}`, () => this.sell(server), 240_000)
   }
 
-  /** Forgets the acknowledged orders that the database lacks, and returns their times. */
-  async takeLost(server: Server): Promise<number[]> {
-    const stored = (await this.query(server, 'select number from orders')).map(Number)
-    const lost = [...this.sold].filter(([number]) => !stored.includes(number))
+  /** Forgets the acknowledged orders that the database lacks, and returns their times. One of the servers must respond. */
+  async takeLost(...servers: Server[]): Promise<number[]> {
+    // The result may lack orders that are sold during the query.
+    const sold = [...this.sold]
+    const rows = await Promise.any(servers.map((server) => this.query(server, 'select number from orders')))
+    const stored = new Set(rows.map(Number))
+    const lost = sold.filter(([number]) => !stored.has(number))
     for (const [number] of lost) this.sold.delete(number)
     return lost.map(([, atMs]) => atMs)
   }
