@@ -109,12 +109,14 @@ test('no candidate runs if its start cannot be recorded', async () => {
   expect([isUnchanged(), await options.readHealth()]).toEqual([true, undefined])
 })
 
-test('the candidate of a killed supervisor is ended', async () => {
+test('the candidate of a killed supervisor is ended, but not its guard', async () => {
   const trial = await requestTrial(options, Bun.which('sleep')!)
   await using orphan = Bun.spawn([storedPath(options.folder, trial.candidate), '100'], { argv0: 'sleep' })
+  await using guard = Bun.spawn([storedPath(options.folder, trial.candidate), '100'], { argv0: 'skein-guard' })
   await runTrial({ ...trial, starts: 2 }, options)
-  await orphan.exited
-  expect(orphan.signalCode).toBe('SIGKILL')
+  guard.kill('SIGTERM')
+  await Promise.all([orphan.exited, guard.exited])
+  expect([orphan.signalCode, guard.signalCode]).toEqual(['SIGKILL', 'SIGTERM'])
 })
 
 test('there is one supervisor at a time', () => {

@@ -1,6 +1,6 @@
 /** Runs in the installed executable, which is known to work. It needs neither the cluster nor the candidate's cooperation. */
 
-import { readdir, readlink, realpath, rm } from 'node:fs/promises'
+import { readdir, readFile, readlink, realpath, rm } from 'node:fs/promises'
 import type { Subprocess } from 'bun'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { startProgram } from '../../../../../mesh/program/program.ts'
@@ -104,6 +104,8 @@ async function killOrphans(candidate: string): Promise<void> {
     // A process that has exited has no such link.
     const runsCandidate = async () => (await readlink(`/proc/${pid}/exe`).catch(() => '')) === candidate
     if (!(await runsCandidate())) continue
+    // The fencing guard runs the same file. Without it, the watchdog could reset the host before an agent has started.
+    if ((await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')).startsWith('skein-guard\0')) continue
     process.kill(Number(pid), 'SIGKILL')
     for (let tries = 0; tries < 200 && (await runsCandidate()); tries++) await Bun.sleep(50)
   }
