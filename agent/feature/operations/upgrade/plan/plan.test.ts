@@ -1,4 +1,5 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
+import { StandbyWait } from '../rollout/standby-wait.ts'
 import type { NodeReport, Upgrade } from '../shared/kind.ts'
 import { releaseIdOf } from './goal.ts'
 import { type NodeFacts, sourcesFor } from './order.ts'
@@ -180,4 +181,12 @@ test('a node waits for a neighbour that restarts with the only copy in the site'
   expect(sourcesFor(self, nodes)).toEqual({ waitsFor: restarting })
   other.holds = ['x64']
   expect(sourcesFor(self, nodes)).toEqual({ peers: ['b3', 'a1!'] })
+})
+
+test('a standby that fails at each turn delays an upgrade by one hour in total', async () => {
+  let [minute, waited] = [0, 0]
+  const standbyObstacle = async () => (minute % 10 < 5 ? 'no room' : undefined)
+  const wait = new StandbyWait({ standbyObstacle, nowMs: () => minute * 60_000 })
+  for (; minute < 600; minute++) if (await wait.reason('goal', minute % 10 === 0)) waited++
+  expect(waited).toBe(60)
 })

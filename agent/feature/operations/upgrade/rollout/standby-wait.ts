@@ -8,7 +8,8 @@ const withoutNumbers = (text?: string): string | undefined => text?.replace(/\d+
 
 /** Delays a node's restart while its standby could not take over. */
 export class StandbyWait {
-  #wait: { goal: string; reason: string; sinceMs: number; checkedMs: number } | undefined
+  /** All waits for one goal add up, so that a gap that keeps returning cannot delay it forever. */
+  #wait: { goal: string; reason: string | undefined; waitedMs: number; checkedMs: number } | undefined
 
   constructor(private readonly context: Pick<Context, 'standbyObstacle' | 'nowMs'>) {}
 
@@ -16,12 +17,13 @@ export class StandbyWait {
   async reason(goal: string, hasTurn: boolean): Promise<string | undefined> {
     const nowMs = this.context.nowMs()
     const wait = this.#wait?.goal === goal ? this.#wait : undefined
-    if (wait ? nowMs - wait.sinceMs >= maxWaitMs : !hasTurn) return undefined
-    if (wait && nowMs - wait.checkedMs < standbyRecheckMs) return wait.reason
+    const waitedMs = (wait?.waitedMs ?? 0) + (wait?.reason ? nowMs - wait.checkedMs : 0)
+    if (waitedMs >= maxWaitMs || !(hasTurn || wait?.reason)) return undefined
+    if (wait?.reason && nowMs - wait.checkedMs < standbyRecheckMs) return wait.reason
     const found = await this.context.standbyObstacle?.()
     // Each new text is sent to all sites, so a growing lag does not count as a change.
     const reason = withoutNumbers(found) === withoutNumbers(wait?.reason) ? wait?.reason : found
-    this.#wait = reason ? { goal, reason, sinceMs: wait?.sinceMs ?? nowMs, checkedMs: nowMs } : undefined
+    this.#wait = { goal, reason, waitedMs, checkedMs: nowMs }
     return reason
   }
 }
