@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { Client } from '../../../../../api/client/client.ts'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
+import { edgeLabel } from '../../../../../api/object/edge-node.ts'
 import { autonomyLabel, bindingLabels, siteLabel } from '../../../../../api/object/site.ts'
 import * as kinds from '../../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
@@ -94,6 +95,26 @@ test.each(['shop', 'office'])('only its own site restarts a StatefulSet that is 
     .resource(kinds.statefulsets, site)
     .patch('web', { status: { currentRevision: 'old' } }, { type: 'merge' }, 'status')
   expect(await change({ template: { metadata } })).toBe(403)
+})
+
+test.each([
+  ['till', 'not a full peer', { [edgeLabel]: 'true' }, undefined],
+  ['remote', 'not a full peer', { [siteLabel]: 'office' }, undefined],
+  ['gpu', 'ResourceClaim', {}, [{ name: 'gpu', resourceClaimName: 'gpu' }]],
+])('a StatefulSet on the node %s is not restarted: %s', async (name, reason, labels, resourceClaims) => {
+  const { client } = memory
+  await client.resource(kinds.nodes).create({ metadata: { name, labels: { [siteLabel]: 'shop', ...labels } } })
+  await client.resource(kinds.namespaces).create({ metadata: { name } })
+  await client.resource(kinds.statefulsets, name).create({ ...named('web'), spec })
+  await client
+    .resource(kinds.pods, name)
+    .create({ ...named('web-0', 'StatefulSet'), spec: { containers, nodeName: name, resourceClaims } })
+  const merge = { type: 'merge' } as const
+  await client.resource(kinds.namespaces).patch(name, { metadata: { labels: bindingLabels('shop') } }, merge)
+  const template = { metadata: { annotations: { 'kubectl.kubernetes.io/restartedAt': 'now' } } }
+  const sets = person.resource(kinds.statefulsets, name)
+  expect((await failureOf(sets.patch('web', { spec: { template } }, merge))).message).toContain(reason)
+  expect((await failureOf(person.resource(kinds.pods, name).delete('web-0'))).message).toContain(reason)
 })
 
 test('the authentication configuration cannot be written, even if kube-system is autonomous', async () => {

@@ -1,4 +1,5 @@
 import { ApiError } from '../../../../../api/object/api-error.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { autonomyLabel, boundSiteOf, isAutonomous, siteOf } from '../../../../../api/object/site.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
@@ -10,6 +11,7 @@ import {
   replicasets,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { ControllerRevision, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isSameButForRestart } from '../../../../control/controller/statefulset/restart.ts'
 import {
   authenticationConfigMap,
@@ -67,7 +69,7 @@ function refusalOf(request: AdmissionRequest, siteName: string): string | undefi
   if (resource === '/pods' && (operation === 'DELETE' || subresource === 'eviction'))
     return podRefusal(request, siteName)
   if (resource === 'apps/statefulsets' && isBound(request, siteName) && isRestart(request))
-    return restartRefusal(request)
+    return restartRefusal(request, siteName)
   if (!mergeable.has(resource)) {
     const reason = reasons.get(resource) ?? reasons.get(definition.group)
     return reason ?? 'only Deployments, ConfigMaps and Secrets can be changed there'
@@ -91,14 +93,30 @@ function isRestart({ operation, subresource, current, object }: AdmissionRequest
   )
 }
 
-function restartRefusal({ namespace, current, view }: AdmissionRequest): string | undefined {
+function restartRefusal(request: AdmissionRequest, siteName: string): string | undefined {
+  const { namespace, name: setName, current, view } = request
   const { currentRevision = '', updateRevision = '' } = (current as StatefulSet).status ?? {}
   const [from, to] = [currentRevision, updateRevision].map(
     (name) => (view.get(controllerrevisions, namespace, name)?.object as ControllerRevision | undefined)?.data,
   )
-  return isSameButForRestart(from, to)
-    ? undefined
-    : 'the rollout of this StatefulSet is unfinished, so only deleting a pod restarts it'
+  if (!isSameButForRestart(from, to))
+    return 'the rollout of this StatefulSet is unfinished, so only deleting a pod restarts it'
+  return view
+    .list(pods, namespace)
+    .filter((pod) => controllerName(pod, 'StatefulSet') === setName)
+    .map((pod) => ordinalRefusal(pod as Pod, request, siteName))
+    .find(Boolean)
+}
+
+/** Why a StatefulSet's pod could run twice, or would get no successor before the site is connected. */
+function ordinalRefusal({ metadata, spec }: Pod, { view }: AdmissionRequest, siteName: string): string | undefined {
+  const node = view.get(nodes, '', spec?.nodeName ?? '')?.object
+  // The site log has no record of such a pod.
+  if (spec?.nodeName && (!node || siteOf(node) !== siteName || isEdgeNode(node)))
+    return `pod ${metadata?.name} runs on node ${spec.nodeName}, which is not a full peer of the site`
+  if (spec?.resourceClaims?.length || spec?.volumes?.some(({ ephemeral }) => ephemeral))
+    return `a new pod ${metadata?.name} could not get its ResourceClaim or ephemeral volume there`
+  return undefined
 }
 
 function podRefusal(request: AdmissionRequest, siteName: string): string | undefined {
@@ -106,10 +124,10 @@ function podRefusal(request: AdmissionRequest, siteName: string): string | undef
   const pod = view.get(pods, namespace, name)?.object
   // The request fails with NotFound.
   if (pod === undefined) return undefined
+  if (controllerName(pod, 'StatefulSet') && isBound(request, siteName))
+    return ordinalRefusal(pod as Pod, request, siteName)
   const replicaSet = view.get(replicasets, namespace, controllerName(pod, 'ReplicaSet') ?? '')?.object
-  const isReplaced =
-    controllerName(replicaSet, 'Deployment') || (controllerName(pod, 'StatefulSet') && isBound(request, siteName))
-  if (!isReplaced)
+  if (controllerName(replicaSet, 'Deployment') === undefined)
     return "only a Deployment's pods, and a StatefulSet's pods in a bound namespace, can be replaced there"
   const nodeName = pod.spec?.nodeName as string | undefined
   const isHere = !nodeName || siteOf(view.get(nodes, '', nodeName)?.object) === siteName
