@@ -3,7 +3,7 @@ import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { boundSiteOf, verdictAnnotation } from '../../../../../api/object/site.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isEligibleNode } from '../../../../control/object/eligible-node.ts'
-import { nameOf } from '../../../../control/object/meta.ts'
+import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { listsAllImages, unlistedImages } from '../../../data/volumes/index.ts'
 import { type ClusterFacts, isReported, pinsItsNode } from './facts.ts'
 import { type Finding, finding, type StandbyGap } from './finding.ts'
@@ -15,7 +15,7 @@ import { Scenario, serversOf } from './scenario.ts'
 /** The other findings are about workloads that have no standby, such as a pod with a local-path volume. */
 const aboutStandby: Finding['code'][] = ['no-replica', 'no-room', 'no-matching-node', 'no-failover', 'not-ready']
 
-/** Empty if any one server could stop. Undefined if the site has no standby, or no workload in a bound namespace. */
+/** Empty if any one server could stop. Undefined if the site has no standby, or no workload or replicated volume in a bound namespace. */
 export function standbyGaps(site: string, facts: ClusterFacts): StandbyGap[] | undefined {
   const servers = serversOf(site, facts)
   const isBound = (namespace: string): boolean =>
@@ -26,7 +26,9 @@ export function standbyGaps(site: string, facts: ClusterFacts): StandbyGap[] | u
     Object.assign(deathOf(server, site, facts), { hasSiteQuorum: true, hasClusterQuorum: true }),
   )
   const results = resultsOf(site, scenarios, facts).filter(({ workload }) => isBound(workload.namespace))
-  if (results.length === 0) return undefined
+  // During a drain, a volume's pod may be on no server.
+  const hasVolumes = facts.storage.values().some(({ claim, volume }) => volume && isBound(namespaceOf(claim)))
+  if (results.length === 0 && !hasVolumes) return undefined
   return servers.flatMap((server) => {
     const node = nameOf(server)
     const others = servers.filter((other) => other !== server)

@@ -189,6 +189,7 @@ test.each<[string, Partial<ClusterFacts>, string | undefined, string]>([
   ],
   ['a silent site log', { siteLogs: new Map() }, 'a:no-site-log b:no-site-log', 'waits'],
   ['a server down', standbyWith({ status: { conditions: [] } }), 'b:not-ready', 'fails'],
+  ['a death during a drain', { ...standbyWith({ status: { conditions: [] } }), pods: [] }, 'b:not-ready', 'fails'],
   ['no third vote', { nodes: [a, b], voters: ['b'] }, 'b:no-third-vote!', 'fails'],
   ['a pinned pod', databaseWith({ nodeSelector: { 'kubernetes.io/hostname': 'b' } }), '', 'fails'],
   ['a local-path volume', { storage: before.storage }, '', 'fails'],
