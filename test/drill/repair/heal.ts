@@ -96,7 +96,8 @@ async function openIncidents(world: World): Promise<string[]> {
   if (stdout === '') return text.includes('unknown command') ? [] : [`skein health fails: ${text}`]
   const { incidents, unknown } = JSON.parse(stdout) as ClusterHealth
   const open = incidents.filter(
-    ({ details }) => !details.every((one) => isLasting(world, one) || one.code.endsWith('-moved')),
+    ({ details, remedy }) =>
+      !details.every(({ code }) => isLasting(world, { code, remedy }) || code.endsWith('-moved')),
   )
   return [...open.map(({ title }) => title), ...unknown].map((text) => `skein health reports: ${text}`)
 }

@@ -1,3 +1,4 @@
+import { remedies } from '../../../agent/feature/sites/sites/check/remedies.ts'
 import type { Warning } from '../../../agent/framework/warning.ts'
 import type { World } from '../world/world.ts'
 
@@ -8,11 +9,16 @@ const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop']
 const ofTheLab = ['discovery-single-point', 'outside-dns']
 
 /** Whether a healthy cluster of the drill may have this warning. */
-export function isLasting({ peers, realHosts }: World, { code }: Pick<Warning, 'code'>): boolean {
+export function isLasting(
+  { peers, realHosts, bound }: World,
+  { code, remedy }: Pick<Warning, 'code' | 'remedy'>,
+): boolean {
   // The first copy needs a second server in the primary's site.
   if (code === 'volume-without-copy')
     return [...Map.groupBy(peers, ({ site }) => site).values()].some(({ length }) => length === 1)
   // A busy virtual machine often responds more than 500 ms late, and its links then do change their transport.
   if (code === 'link-unstable') return realHosts.length > 0
+  // See `BoundSite.lacksThirdVote`.
+  if (code === 'standby-not-ready') return bound?.binding.arbiter === 'cluster' && remedy === remedies['no-third-vote']
   return timed.includes(code) || ofTheLab.includes(code)
 }

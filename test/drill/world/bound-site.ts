@@ -36,6 +36,14 @@ export class BoundSite {
     await this.#witness?.exited
   }
 
+  /** After a recovery or a removal, the cluster's quorum may depend on a server of this site. It is then no third vote. */
+  async lacksThirdVote(): Promise<boolean> {
+    const { servers, binding } = this
+    if (binding.arbiter !== 'cluster' || servers.length > 2) return false
+    const { voters = [] } = (await servers[0]?.status())?.quorum ?? {}
+    return voters.length < 3 && servers.some(({ name }) => voters.includes(name))
+  }
+
   /** The servers that do not yet report enough votes to survive the next death. */
   async missingVotes(): Promise<string[]> {
     const { servers, binding } = this
