@@ -63,6 +63,20 @@ export function groupOf(view: VolumeView, volume: ReplicatedVolume): PodSet[] {
   return [...byFirst.keys()].sort().map((name) => byFirst.get(name)!)
 }
 
+/** A set whose pods fit on no other holder stays behind. If that is true of all sets, all are returned, so that the reason is reported. */
+export function startableSets(view: VolumeView, group: PodSet[]): PodSet[] {
+  if (group.length === 1) return group
+  const startable = group.filter(({ volumes, users }) => {
+    const { status } = volumes[0]!
+    const obstacleOn = obstaclesFor(view, users)
+    return namedNodes(status).some(
+      (name) =>
+        name !== status.primary && users.every((pod) => mayRunOn(view, pod, name)) && !obstacleOn(name)?.isCertain,
+    )
+  })
+  return startable.length > 0 ? startable : group
+}
+
 /** A change of one set may release the others, or make another volume the first of the group. */
 export const groupWatches = (view: VolumeView): Watch[] => [
   watch(replicatedVolumes, ({ spec }) => boundCopiedIn(view, spec.claim.namespace).map(nameOf)),
@@ -88,8 +102,11 @@ export function mayRunOn({ context: { informers } }: VolumeView, pod: Pod, name:
 export function obstaclesFor(
   { context: { informers, branch } }: VolumeView,
   users: Pod[],
-): FailoverOptions['obstacleOn'] {
-  const current = users.every(isDeleting) ? users : users.filter((pod) => !isDeleting(pod))
+): NonNullable<FailoverOptions['obstacleOn']> {
+  // A pod that the primary did not run either is no reason to keep the other pods down.
+  const scheduled = users.filter((pod) => pod.spec?.nodeName)
+  const isLive = (pod: Pod): boolean => !isDeleting(pod)
+  const current = [scheduled.filter(isLive), users.filter(isLive)].find(({ length }) => length > 0) ?? users
   const own = new Set(users.map(uidOf))
   return (name) => {
     const node = informers.of(nodes).get(name)!

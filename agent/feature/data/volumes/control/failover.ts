@@ -15,7 +15,7 @@ import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import type { Wait } from '../decision/loss.ts'
 import { describeLoss } from '../decision/promote.ts'
-import { groupOf, isInService, mayRunOn, obstaclesFor, type PodSet } from './failover-group.ts'
+import { groupOf, isInService, mayRunOn, obstaclesFor, type PodSet, startableSets } from './failover-group.ts'
 import { askNodes, isPrimaryFenced } from './node-view.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
@@ -98,7 +98,7 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
     else if (!isFenced && overdueMs > fencedAfterMs) block('its site has not fenced it')
     if (!isFenced) return view.context.branch ? 1000 : Math.min(60_000, Math.max(1000, overdueMs / 4))
   }
-  const outcome = await promoteGroup(view, group, writer)
+  const outcome = await promoteGroup(view, startableSets(view, group), writer)
   if (typeof outcome !== 'string') return outcome
   block(outcome)
   // The requests may cross sites, so they become rarer as the outage goes on.
@@ -116,8 +116,10 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
     const about = group.length > 1 ? `the namespace's volumes wait for the PVC ${volumes[0]!.spec.claim.name}: ` : ''
     const members = asked[index]
     if (!members) return `${about}no ready node both has a usable copy and may run the pod`
+    const others = asked.flatMap((set) => (set !== members && set) || [])
+    const options = { to: begun, others, obstacleOn: obstaclesFor(view, users) }
     // The nodes are read again, because the primary may have returned meanwhile.
-    const result = failOver(members, view.nodes(), clock.nowMs(), { to: begun, obstacleOn: obstaclesFor(view, users) })
+    const result = failOver(members, view.nodes(), clock.nowMs(), options)
     if (!result) return undefined
     if ('refusal' in result) return about + result.refusal
     waits.push(...result.waits)

@@ -1,4 +1,5 @@
 /** What a primary says of its copies, in its report and in the Volume. */
+import { overdueAfterMs } from '../decision/loss.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { behindSinceMs, type Freshness, lagSeconds } from './lag.ts'
 import type { Sender } from './sender.ts'
@@ -38,7 +39,7 @@ export async function publishBehind(
     const sinceMs = newest && behindSinceMs(freshness, newest)
     if (sinceMs === undefined) return []
     const since = new Date(sinceMs).toISOString()
-    const isOverdue = !sender?.progress && freshness.nowMs - sinceMs > 2000 * spec.policy.everySeconds + 10_000
+    const isOverdue = !sender?.progress && freshness.nowMs - sinceMs > overdueAfterMs(spec.policy.everySeconds)
     const isBehind = sender?.error !== undefined || isOverdue || status.behindSince?.[node] === since
     return isBehind ? [[node, since] as const] : []
   })

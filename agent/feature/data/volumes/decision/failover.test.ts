@@ -112,10 +112,35 @@ test.each<[number | undefined, NodeFacts['health'], Partial<HolderReport>]>([
 
 test('a failover records the period of its loss', () => {
   const unchecked = copies({ ...fresh, isUnchecked: true }).reports[0]!
-  expect(lostPeriod(unchecked, nodes().get('a1')!, 1e6).since).toBe('1970-01-01T00:00:01Z')
+  expect(lostPeriod(auto, unchecked, nodes().get('a1')!, 1e6).since).toBe('1970-01-01T00:00:01Z')
   expect(failOver([copies(fresh)], nodes(), 1e6)).toHaveProperty('promoted.0.state.lostWrites', [
     { epoch: 2, from: 'a1', seconds: 90, since: '1970-01-01T00:14:00Z', until: '1970-01-01T00:15:30Z' },
   ])
+})
+
+test('in a bound namespace, that period lasts until an isolated primary is fenced', () => {
+  expect(failOver([bound(copies(fresh))], nodes(), 1e6)).toHaveProperty(
+    'promoted.0.state.lostWrites.0.until',
+    '1970-01-01T00:16:00Z',
+  )
+})
+
+test('a ninth loss merges the two oldest', () => {
+  const member = copies(fresh)
+  const lost = (epoch: number) => ({ epoch, from: 'a1', since: `${epoch}:00`, until: `${epoch}:05`, seconds: 5 })
+  member.status.lostWrites = [1, 2, 3, 4, 5, 6, 7, 8].map(lost)
+  const result = failOver([member], nodes(), 1e6)
+  expect(result).toHaveProperty('promoted.0.state.lostWrites.0', { ...lost(1), until: '2:05', seconds: 10 })
+  expect(result).toHaveProperty('promoted.0.state.lostWrites.length', 8)
+})
+
+test.each([
+  ['to a2', 66],
+  ['lack 71 s', 71],
+])('with maxLoss just above the interval, an ordinary power cut still fails over: %s', (expected, seconds) => {
+  const member = bound(copies({ ...fresh, lagSeconds: 60, currentAgoMs: fresh.primaryQuietMs + seconds * 1000 }))
+  member.spec.policy.maxLossSeconds = 61
+  expect(outcome(failOver([member], nodes(), 1e6))).toContain(expected)
 })
 
 const both = copies({}, { node: 'a3' })

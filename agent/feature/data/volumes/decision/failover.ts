@@ -8,15 +8,21 @@ import type { Loss } from '../shared/promotion.ts'
 import { choose } from './choice.ts'
 import type { HolderReport } from './holder-report.ts'
 import { inventoryOf } from './inventory.ts'
-import { deadForMs, lostPeriod, possibleLossSeconds, type Wait, waitsFor } from './loss.ts'
+import {
+  allowedLossSeconds,
+  deadForMs,
+  lastDeliveryMs,
+  lostPeriod,
+  possibleLossSeconds,
+  type Wait,
+  waitsFor,
+  withLoss,
+} from './loss.ts'
 import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { promote } from './promote.ts'
 
 /** Counted from the verdict `dead`. Failover of a `copied` volume loses data, so a short outage is waited out. */
 export const copiedFailoverDelayMs = 45_000
-
-/** For each volume. Beyond it, the oldest unacknowledged loss is forgotten. */
-const maxLostWrites = 8
 
 export interface Member extends Pick<ReplicatedVolume, 'metadata' | 'spec' | 'status'> {
   /** Of the holders that answered. */
@@ -44,6 +50,8 @@ export function failoverDueInMs(
 export interface FailoverOptions {
   /** Where other volumes of the pod have gone already. */
   to?: string | undefined
+  /** The volumes of other pods that fail over in the same commit. */
+  others?: readonly Member[]
   /** Why the pods cannot start on this node. Only a promotion with loss asks. An uncertain obstacle only delays it. */
   obstacleOn?(node: string): { reason: string; isCertain: boolean } | undefined
 }
@@ -56,10 +64,12 @@ export function failOver(
   set: readonly Member[],
   nodes: Nodes,
   nowMs: number,
-  { to, obstacleOn }: FailoverOptions = {},
+  { to, others = [], obstacleOn }: FailoverOptions = {},
 ): Failover | undefined {
   const primary = nodes.get(set[0]?.status.primary ?? '')
   if (!primary || failoverDueInMs(set, primary) !== 0) return undefined
+  const lossOn = (node: string, member: Member): number | undefined =>
+    possibleLossSeconds(member, reportOf(member, node), nodes, nowMs, lastDeliveryMs(others, node))
   const objection: Objection = (member, node, loss) => {
     if (node.health !== 'ready') return `${node.name} is not ready`
     if (primary.health === 'out-of-service') return undefined
@@ -67,10 +77,10 @@ export function failOver(
     if (obstacle?.isCertain) return obstacle.reason
     const inventory = inventoryFor(member)
     const place = inventory.find((one) => one.node === node.name && isHolder(one))
-    if (place) place.lossSeconds = possibleLossSeconds(member, reportOf(member, node.name), nodes, nowMs)
+    if (place) place.lossSeconds = lossOn(node.name, member)
     const { maxLossSeconds } = member.spec.policy
-    if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: maxLossSeconds }))
-      return undefined
+    const allowed = allowedLossSeconds(member, reportOf(member, node.name))
+    if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: allowed })) return undefined
     if (place?.state === 'damaged') return `the copy on ${node.name} is damaged`
     const period = place?.lossSeconds === undefined ? 'an unknown period' : `${Math.ceil(place.lossSeconds)} s`
     return `the copy on ${node.name} may lack ${period} of writes, and maxLoss is ${maxLossSeconds} s`
@@ -82,10 +92,10 @@ export function failOver(
     if (loss.kind !== 'since-copy') return { state, loss }
     const member = set[index]!
     const copy = reportOf(member, result.to)
-    const seconds = possibleLossSeconds(member, copy, nodes, nowMs)
+    const seconds = lossOn(result.to, member)
     waits.push(...waitsFor(member, copy, primary, seconds ?? Infinity, obstacleOn?.(result.to)?.reason))
-    const lost = { epoch: state.epoch, from: primary.name, seconds, ...lostPeriod(copy, primary, nowMs) }
-    const lostWrites = [...(state.lostWrites ?? []), lost].slice(-maxLostWrites)
+    const lost = { epoch: state.epoch, from: primary.name, seconds, ...lostPeriod(member, copy, primary, nowMs) }
+    const lostWrites = withLoss(state.lostWrites ?? [], lost)
     return { state: { ...state, lostWrites }, loss: { ...loss, lagSeconds: seconds } }
   })
   return { to: result.to, promoted, waits }

@@ -1,7 +1,7 @@
 /** How many writes the promotion of a copy may lose, and for how long the primary is awaited instead. Pure. */
 import { timestamp } from '../../../../../api/object/time.ts'
 import { type LostWrites, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
-import { copySlackMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
+import { copySlackMs, fencedAfterMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
 import { hasUnflushedStop } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
 import type { NodeFacts, Nodes } from './node-facts.ts'
@@ -13,6 +13,15 @@ const contactMs = 60_000
 
 /** A verdict follows the loss of a link within this time, even if a branch has to open first. */
 const verdictMs = 30_000
+
+/** Even after an ordinary power cut, a measured loss includes the link's timeout and a short transfer. */
+const measuringSeconds = 10
+
+/** For each volume. */
+const maxLostWrites = 8
+
+/** A primary writes `behindSince` once a copy has lacked writes for this long. */
+export const overdueAfterMs = (everySeconds: number): number => 2000 * everySeconds + 10_000
 
 /** 0 for a node that may be running. */
 export function deadForMs({ health, deadForMs, forMs }: NodeFacts): number {
@@ -26,14 +35,17 @@ const stoppedForMs = (copy: HolderReport, primary: NodeFacts): number =>
 /**
  * The period from when the copy was last known to be current until the primary's host fell silent. It grows while that host
  * runs without copying, and stays the same while the host is off. Undefined if unknown.
+ *
+ * @param deliveredAtMs See `lastDeliveryMs`.
  */
 export function possibleLossSeconds(
   volume: Volume,
   copy: HolderReport,
   nodes: Nodes,
   nowMs: number,
+  deliveredAtMs?: number,
 ): number | undefined {
-  const { newest, lagSeconds, isUnchecked, currentAgoMs, primarySilentMs, primaryQuietMs } = copy
+  const { lagSeconds, isUnchecked, currentAgoMs, primarySilentMs, primaryQuietMs } = copy
   const [node, primary] = [nodes.get(copy.node), nodes.get(volume.status.primary)]
   if (!node || !primary) return undefined
   if (!isUnchecked && lagSeconds !== undefined) {
@@ -49,12 +61,39 @@ export function possibleLossSeconds(
     // In and after a cut, the times of the Ready conditions say nothing about the contact within a site.
     if (!isBound && node.forMs >= primary.forMs + contactMs) return lagSeconds
   }
-  // A former primary's own last version can be recent, and still lack all that its successor wrote.
-  if (newest?.epoch !== volume.status.epoch || newest.isDiverged) return undefined
+  const currentAtMs = Math.max(takenInEpochMs(volume, copy), idleUntilMs(volume, copy, deliveredAtMs))
+  if (currentAtMs === -Infinity) return undefined
   // A restored cluster does not know whether another node went on writing after the verdict.
-  const ageMs = nowMs - (isUnchecked ? 0 : stoppedForMs(copy, primary)) - newest.takenAtMs
+  const ageMs = nowMs - (isUnchecked ? 0 : stoppedForMs(copy, primary)) - currentAtMs
   // A version from after the primary's death was dated by a wrong clock.
   return ageMs < 0 ? undefined : Math.max(lagSeconds ?? 0, Math.ceil(ageMs / 1000))
+}
+
+/** A former primary's own last version can be recent, and still lack all that its successor wrote. */
+const takenInEpochMs = ({ status }: Volume, { newest }: HolderReport): number =>
+  newest?.epoch === status.epoch && !newest.isDiverged ? newest.takenAtMs : -Infinity
+
+/** The time of the newest snapshot that the common primary of these volumes has delivered to this node. */
+export function lastDeliveryMs(
+  volumes: readonly (Volume & { reports: readonly HolderReport[] })[],
+  node: string,
+): number {
+  return Math.max(
+    ...volumes.flatMap((volume) =>
+      volume.reports.filter((copy) => copy.node === node).map((copy) => takenInEpochMs(volume, copy)),
+    ),
+  )
+}
+
+/** While a primary delivered other volumes, it would also have offered this volume's changes, or stored `behindSince`. */
+function idleUntilMs({ spec: { policy } }: Volume, copy: HolderReport, deliveredAtMs = -Infinity): number {
+  const wasCurrent = !copy.isUnchecked && copy.currentAgoMs === undefined && copy.lagSeconds === policy.everySeconds
+  return wasCurrent ? deliveredAtMs - policy.everySeconds * 1000 - overdueAfterMs(policy.everySeconds) : -Infinity
+}
+
+/** A `maxLoss` just above the interval would otherwise block ordinary failovers at random. */
+export function allowedLossSeconds({ spec: { policy } }: Volume, { currentAgoMs }: HolderReport): number {
+  return Math.max(policy.maxLossSeconds, currentAgoMs === undefined ? 0 : policy.everySeconds + measuringSeconds)
 }
 
 /** Whether a copy lacks more than it does after an ordinary power cut. */
@@ -89,12 +128,27 @@ export function waitsFor(
   return waits.filter((wait) => wait.ms > 0)
 }
 
-/** When the writes that the copy lacks were made. */
-export function lostPeriod(copy: HolderReport, primary: NodeFacts, nowMs: number): Pick<LostWrites, 'since' | 'until'> {
+/** When the writes that the copy lacks were made. The primary of a bound volume may have been isolated, and written until its fence. */
+export function lostPeriod(
+  volume: Volume,
+  copy: HolderReport,
+  primary: NodeFacts,
+  nowMs: number,
+): Pick<LostWrites, 'since' | 'until'> {
   const sinceMs =
     copy.currentAgoMs === undefined || copy.isUnchecked ? copy.newest!.takenAtMs : nowMs - copy.currentAgoMs
-  const untilMs = Math.max(sinceMs, nowMs - stoppedForMs(copy, primary))
+  const endedAgoMs = Math.max(0, stoppedForMs(copy, primary) - (siteOwnerOf(volume) ? fencedAfterMs : 0))
+  const untilMs = Math.max(sinceMs, nowMs - endedAgoMs)
   return { since: timestamp(sinceMs), until: timestamp(untilMs + 999) }
+}
+
+/** In a full list, the oldest entry grows to cover the second. */
+export function withLoss(earlier: readonly LostWrites[], lost: LostWrites): LostWrites[] {
+  const [first, second, ...rest] = earlier
+  if (!first || !second || earlier.length < maxLostWrites) return [...earlier, lost]
+  const seconds =
+    first.seconds === undefined || second.seconds === undefined ? undefined : first.seconds + second.seconds
+  return [{ ...first, until: second.until, seconds }, ...rest, lost]
 }
 
 /** Each failover has its own subject, so an acknowledgement never covers a later loss. */

@@ -98,6 +98,8 @@ export interface VolumeHooks {
   copyNow?(nodes: string[], signal: AbortSignal): Promise<void>
   /** The machine is shutting down, and its pods have stopped. Called outside the reconciler. */
   shutDown?(): Promise<void>
+  /** That shutdown was cancelled. */
+  resume?(): void
   /** Ends background work, before the image is deleted or the agent stops. Mounts and devices stay. */
   stop?(): Promise<void>
 }

@@ -6,14 +6,11 @@ import { isConnected } from './decisions.ts'
 import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
 
-/** If the machine still runs after this time, its shutdown was cancelled. */
-const shutdownMs = 300_000
-
 /** The device's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
   /** The image size for which this process has set the device up. */
   #upBytes: number | undefined
-  #pausedUntilMs = 0
+  #isShutDown = false
 
   constructor(
     private readonly side: Side,
@@ -27,7 +24,7 @@ export class MirrorLayer implements BlockLayer {
 
   async up(): Promise<void> {
     const { side } = this
-    if (performance.now() < this.#pausedUntilMs) throw new Error('the machine is shutting down')
+    if (this.#isShutDown) throw new Error('the machine is shutting down')
     await side.open()
     const found = side.status()
     if (found?.isPrimary && found.disk === 'failed' && !isConnected(found)) await this.#clearAborted()
@@ -91,7 +88,7 @@ export class MirrorLayer implements BlockLayer {
   async shutDown(): Promise<void> {
     const { side } = this
     if (!this.isUp) return
-    this.#pausedUntilMs = performance.now() + shutdownMs
+    this.#isShutDown = true
     if (side.device.isPrimary) await this.#unmount()
     await side.locked(async () => {
       if (side.device.isPrimary) await side.drbd.demote()
@@ -99,6 +96,10 @@ export class MirrorLayer implements BlockLayer {
       await side.disconnect('gracefully')
     })
     side.held.wake()
+  }
+
+  resume(): void {
+    this.#isShutDown = false
   }
 
   /** The pods have stopped, unless frozen writes block them. */

@@ -113,6 +113,10 @@ export class MirroredVolume implements VolumeHooks {
     return this.layer.shutDown()
   }
 
+  resume(): void {
+    this.layer.resume()
+  }
+
   async stop(): Promise<void> {
     await Promise.all([this.#reconciler.stop(), this.#primary.pairing.stop()])
   }

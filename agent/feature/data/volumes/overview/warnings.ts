@@ -128,7 +128,7 @@ export const volumeWritesLost = defineWarning(
     return {
       object: pvc,
       subject,
-      text: `the PVC ${pvc} may have lost ${amount}writes between ${lost.since} and ${lost.until}, when it failed over from ${lost.from}`,
+      text: `the PVC ${pvc} may have lost ${amount}writes between ${lost.since} and ${lost.until}, when it failed over from ${lost.from} (more if that server was only isolated)`,
       remedy: `if ${lost.from} returns, it keeps them as a diverged version. Check the data, then run skein status --acknowledge ${code} --subject ${subject}`,
     }
   },

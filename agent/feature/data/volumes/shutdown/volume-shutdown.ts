@@ -64,7 +64,10 @@ export class VolumeShutdown {
   resume(): void {
     this.#phase = 'running'
     this.#sequence = undefined
-    for (const held of this.holders.values()) held.wake()
+    for (const held of this.holders.values()) {
+      for (const hooks of held.hooks ?? []) hooks.resume?.()
+      held.wake()
+    }
     this.context.node.replicatedUsers.shutdown.resume()
   }
 

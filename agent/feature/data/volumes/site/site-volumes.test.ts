@@ -225,6 +225,40 @@ test('a pod that is tied to the dead server does not hold its namespace back', a
   expect(primaries()).toBe('node-1,node-0')
 })
 
+test('nor does a pod that the standby cannot run, which follows when it can', async () => {
+  await killWithUploads({}, { tolerations: [{ key: 'special', operator: 'Exists' }] })
+  await scene.patch(nodes, 'node-1', { spec: { taints: [{ key: 'special', effect: 'NoSchedule' }] } })
+  await scene.pass(36)
+  expect(primaries()).toBe('node-0,node-1')
+  await scene.patch(nodes, 'node-1', { spec: { taints: null } })
+  await scene.pass(20)
+  expect(primaries()).toBe('node-1,node-1')
+})
+
+test('nor does a pod that fits on no server', async () => {
+  await killWithUploads({})
+  const containers = [{ name: 'export', image: 'db', resources: { requests: { cpu: '9999' } } }]
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  await scene.of(pods).create({ metadata: { name: 'export' }, spec: { containers, volumes } })
+  await scene.pass(36)
+  expect(primaries()).toBe('node-1,node-1')
+})
+
+test('after the standby has restarted, a busy volume shows until when an idle copy was current', async () => {
+  const idle = { lagSeconds: 60, newest: { epoch: 1, sequence: 1, takenAtMs: 0 } }
+  await killWithUploads({ ...idle, currentAgoMs: 3600_000 })
+  scene.primarySilentMs = undefined
+  scene.copyReports.data = { newest: { ...idle.newest, takenAtMs: scene.time.nowMs() - 20_000 } }
+  await scene.pass(36)
+  // The primary had stored that this copy is behind.
+  expect(await scene.events()).toMatch(/wait for the PVC uploads: .* may lack 35\d\d s/)
+  scene.copyReports.uploads = idle
+  await scene.pass(20)
+  expect(await scene.events()).toMatch(/FailoverDelayed: .*uploads may lack 2\d\d s/)
+  await scene.pass(250)
+  expect(primaries()).toBe('node-1,node-1')
+})
+
 test('a branch hands a mirrored volume over', async () => {
   await start({ mode: 'mirrored' })
   await openBranch('node-0', 'node-1')
