@@ -4,23 +4,26 @@ import { selectGroups } from '../lab/groups.ts'
 import { addStorageImages } from '../storage/programs.ts'
 import { TestedCluster } from './cluster.ts'
 import { excused, excusedPattern, groups } from './groups.ts'
+import { build } from './programs.ts'
 import type { TestReport } from './report.ts'
 import { expectTests } from './run.ts'
 
 const pattern = process.env.SKEIN_PATTERN
+const selected = selectGroups(groups)
 const reports: TestReport[] = []
 const hours = 3600_000
 let cluster: TestedCluster
 
 beforeAll(async () => {
-  // The test driver of devices reaches its node through `hostpathplugin`.
-  await addStorageImages()
+  await build()
+  // The storage images take long to build. The test driver of devices needs them too, for `hostpathplugin`.
+  if (selected.some(({ name }) => name !== 'node-serial')) await addStorageImages()
   cluster = await TestedCluster.open('groups', 3)
   for (const [pattern, why] of Object.entries(excused)) console.log(`left out: ${pattern}: ${why}`)
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)
 
-test.each(selectGroups(groups))(
+test.each(selected)(
   "Kubernetes' tests pass: $name",
   async (group) => {
     const skip = group.skip ? `${excusedPattern}|${group.skip}` : excusedPattern
