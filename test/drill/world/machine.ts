@@ -24,7 +24,7 @@ export class Machine {
   flags: string[] = []
   /** The next boot is the first with these `flags`, after a join token or a restore. */
   needsInstall = false
-  /** The last log line of an agent that must not be restarted. */
+  /** The last log line of an agent that cannot start without the administrator. */
   refusal: string | undefined
   #relay: LineProcess | undefined
 
@@ -135,6 +135,11 @@ export class Machine {
     return (await this.server.logTail()).trim().split('\n').at(-1)
   }
 
+  /** systemd would repeat a join with a refused token for ever. */
+  protected noteExit(code: number, lastLine: string | undefined): void {
+    if (code === permanentFailure || lastLine?.includes('create a new token')) this.refusal = lastLine
+  }
+
   protected async cutPower(): Promise<void> {
     // A process may start another before the signal arrives.
     for (let pass = 0; pass < 2; pass++) await run(['kill', '-KILL', ...(await this.processes())])
@@ -149,8 +154,8 @@ export class Machine {
       await Bun.sleep(1000)
       if (this.#relay !== boot) return
       this.log(`the agent of ${this.name} exited with ${code}${code === 0 || code > 128 ? '' : `: ${last}`}`)
-      if (code === permanentFailure) this.refusal = last
-      else await this.#startAgent(boot)
+      this.noteExit(code, last)
+      if (!this.refusal) await this.#startAgent(boot)
     })
   }
 }

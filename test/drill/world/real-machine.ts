@@ -1,5 +1,4 @@
 import type { NodeStatus } from '../../../agent/framework/status.ts'
-import { permanentFailure } from '../../../agent/host/systemd/unit.ts'
 import { type Finished, run } from '../../lab/command.ts'
 import { quote } from '../../lab/machine/ssh.ts'
 import { installedData, type RealServer } from '../../lab/real-server.ts'
@@ -31,7 +30,7 @@ export class RealMachine extends Machine {
     const status = await super.status()
     if (status || !this.isOn) return status
     const { stdout } = await this.shell('systemctl show --value --property=ExecMainStatus skein')
-    if (Number(stdout) === permanentFailure) this.refusal = await this.lastLogLine()
+    if (Number(stdout) > 0) this.noteExit(Number(stdout), await this.lastLogLine())
     return undefined
   }
 
