@@ -38,7 +38,8 @@ const conformance = (group: string, minutes: number): Step =>
 
 const drill = ([seed, rounds]: [string, number[]]): Step =>
   longStep('test/drill/drill', {
-    minutes: 2 + 3.5 * rounds.length,
+    // Seed 19 upgrades and rolls back each server in turn, so it has to start first.
+    minutes: seed === '19' ? 20 : 2 + 3.5 * rounds.length,
     variant: `${seed}-short`,
     environment: { SKEIN_SEED: seed, SKEIN_ROUNDS: rounds.join() },
   })
@@ -53,36 +54,36 @@ export const longGate: readonly GatePart[] = [
     width: 2,
     steps: [conformance('parallel', 25), conformance('serial', 25)],
   },
-  { name: 'drill', allowedMinutes: 40, width: 4, steps: Object.entries(drillRounds).map(drill) },
+  { name: 'drill', allowedMinutes: 50, width: 3, steps: Object.entries(drillRounds).map(drill) },
   {
     name: 'real-hosts',
-    allowedMinutes: 70,
+    allowedMinutes: 60,
     width: 1,
     steps: [
-      test('test/storage/mirrored-shop', 10),
+      test('test/storage/mirrored-shop', 8),
       test('test/storage/planned-stop', 12),
-      test('test/cluster/cgroup-v2', 5),
-      test('test/install/reboot', 5),
+      test('test/cluster/cgroup-v2', 4),
+      test('test/install/reboot', 4),
       longStep('test/storage/mirror-engine', {
-        minutes: 15,
+        minutes: 7,
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
       // Round 4 comes last, because it adds a third real host.
-      { ...drill(['100057', [1, 3, 9, 4]]), minutes: 20 },
+      { ...drill(['100057', [1, 3, 9, 4]]), minutes: 14 },
     ],
   },
   {
     name: 'upgrade',
-    allowedMinutes: 10,
+    allowedMinutes: 15,
     width: 1,
-    steps: [test('agent/feature/operations/upgrade/rollout/last-release', 4)],
+    steps: [test('agent/feature/operations/upgrade/rollout/last-release', 8)],
   },
   {
     name: 'recovery',
     allowedMinutes: 20,
     width: 2,
-    steps: [test('test/outside/recovery', 10), test('test/fault/restore', 5), test('test/storage/restored-cluster', 3)],
+    steps: [test('test/outside/recovery', 15), test('test/fault/restore', 5), test('test/storage/restored-cluster', 3)],
   },
   {
     name: 'simulators',
@@ -107,7 +108,7 @@ export function gateParts(isCheck: (file: string) => boolean): GatePart[] {
     { name: 'ci:checks', minutes: 4, files: files.filter(isCheck) },
     { name: 'ci:tests', minutes: 28, files: files.filter((file) => !isCheck(file)) },
   ]
-  return [{ name: 'ci', allowedMinutes: 50, width: 1, steps }, ...longGate]
+  return [{ name: 'ci', allowedMinutes: 45, width: 1, steps }, ...longGate]
 }
 
 /** The parts and steps with these names, or all of them. Throws on a name that matches none. */
