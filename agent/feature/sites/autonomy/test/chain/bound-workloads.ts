@@ -1,10 +1,10 @@
 /** A StatefulSet and a CronJob in a bound namespace. ../../workloads/test has a faster model with harsher faults. */
 
-import { personClient } from '../../merge/test/person.ts'
 import { cronjobs, jobs, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
 import { fencedAfterMs } from '../../../../../control/object/failover-timing.ts'
 import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
 import { guardPrefix } from '../../../fencing/protocol/records.ts'
+import { personClient } from '../../merge/test/person.ts'
 import { cut, judgedCutOff, opened, restartAgent } from '../simulator/faults.ts'
 import { appOf, deploymentOf, namespace, onMain } from '../simulator/objects.ts'
 import type { Shop } from './shop.ts'

@@ -3,8 +3,8 @@ import { expect, test } from 'bun:test'
 const seeds = Number(process.env.SEEDS ?? 10_000)
 
 test.each([
-  ['every scene has its result', Math.ceil(seeds / 500), '/'],
-  ['random faults keep the invariants', seeds, '^random'],
+  ['every scene has its result', Math.ceil(seeds / 500), '*/*'],
+  ['random faults keep the invariants', seeds, 'random'],
 ])(
   '%s, with %d seeds',
   async (_, count, pattern) => {

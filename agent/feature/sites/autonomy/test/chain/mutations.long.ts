@@ -6,7 +6,7 @@ import { simulate } from './simulation.ts'
 test.each(mutations)(
   'notices that $name',
   async ({ name, scene, violates }) => {
-    const search = ['run-seeds.ts', `^${scene}`, '0', '10', '--until', violates]
+    const search = ['run-seeds.ts', scene, '0', '10', '--until', violates]
     const { stdout } = Bun.spawn([process.execPath, '--preload', '../simulator/mutate.ts', ...search], {
       cwd: import.meta.dir,
       env: { ...process.env, SKEIN_MUTATION: name },

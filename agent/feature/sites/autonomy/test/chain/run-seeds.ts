@@ -1,4 +1,4 @@
-/** `bun run-seeds.ts PATTERN FIRST COUNT [--trace] [--until TEXT]`: see docs/internals/failover.md. */
+/** `bun run-seeds.ts GLOB FIRST COUNT [--trace] [--until TEXT]`: see docs/internals/failover.md. */
 import { parseArgs } from 'node:util'
 import { histories } from './histories.ts'
 import { simulate } from './simulation.ts'
@@ -10,8 +10,8 @@ const { values, positionals } = parseArgs({
 const [first = 0, count = 1] = positionals.slice(1).map(Number)
 if (![first, count].every((value) => Number.isInteger(value) && value >= 0))
   throw new Error('FIRST and COUNT must be whole numbers')
-const chosen = [...histories].filter(([name]) => new RegExp(positionals[0] ?? '').test(name))
-if (chosen.length === 0) throw new Error(`PATTERN matches none of ${[...histories.keys()].join(', ')}`)
+const chosen = [...histories].filter(([name]) => new Bun.Glob(positionals[0] ?? '**').match(name))
+if (chosen.length === 0) throw new Error(`GLOB matches none of ${[...histories.keys()].join(', ')}`)
 const totals: Record<string, number> = {}
 let failures = 0
 for (let seed = first; seed < first + count; seed++)
