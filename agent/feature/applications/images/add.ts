@@ -81,11 +81,11 @@ async function decompressed(file: FileHandle, scratch: string): Promise<FileHand
   const magic = (await file.read(Buffer.alloc(3), 0, 3, 0)).buffer.toString('hex')
   if (!(magic in decompressors)) return undefined
   const decompressor = decompressors[magic as keyof typeof decompressors]({ chunkSize: 1024 * 1024 })
-  // An error of either stream reaches the reader of the result.
-  return spool(
-    pipeline(chunksOf(file), decompressor, () => {}),
-    scratch,
-  )
+  // The pipeline starts with the first read, because an error of either stream is uncaught while it has no reader.
+  async function* chunks(): AsyncIterable<Uint8Array> {
+    yield* pipeline(chunksOf(file), decompressor, () => {})
+  }
+  return spool(chunks(), scratch)
 }
 
 /** An archive is not read sequentially. The copy is unlinked at once, so it disappears however this process ends. */
