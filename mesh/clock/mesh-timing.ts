@@ -22,6 +22,8 @@ export const siteRequestMs = 5000
 export const claimCheckMs = 1000
 /** Without a leader for this long, the preferred server claims the only vote. The other waits up to twice as long. */
 export const claimAfterMs = 2000
+/** A standby leaves the pairing to a primary whose agent may be restarting for at most this long. */
+export const deferClaimMs = 60_000
 export const witnessPollMs = 30_000
 /** A pair without its arbiter survives no failure. After this time one server gets the only vote, and survives the other. */
 export const arbiterPatienceMs = 60_000

@@ -1,4 +1,4 @@
-import { claimAfterMs } from '../clock/mesh-timing.ts'
+import { claimAfterMs, deferClaimMs } from '../clock/mesh-timing.ts'
 import { claimablePairing, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
@@ -14,6 +14,8 @@ export interface ClaimFacts {
   isLeaving: boolean
   /** Undefined prefers the former leader, so that a broken path does not move leadership. */
   isPreferredTo(partner: NodeId): boolean | undefined
+  /** Delays the claim by up to `deferClaimMs`. */
+  defersTo?(partner: NodeId): boolean
 }
 
 /**
@@ -48,7 +50,7 @@ export class Claimant {
     if (leader !== null) this.#contact = { atMs, wasLeader: role === 'leader' }
   }
 
-  check({ status, elapsedMs, isLeaving, isPreferredTo }: ClaimFacts): ClaimStep {
+  check({ status, elapsedMs, isLeaving, isPreferredTo, defersTo }: ClaimFacts): ClaimStep {
     const { role, leader, commit, stable, last, configuration } = status
     const pairing = claimablePairing(configuration, this.self)
     if (pairing === undefined) return this.#retire(status)
@@ -63,6 +65,7 @@ export class Claimant {
     // A node that is stopping, or whose own disk hangs, would waste the only grant.
     if (this.#idleMs === 0 || this.#isAsking || isLeaving || stable !== last.index) return {}
     if (this.#idleMs < this.#waitMs(isStuck, isPreferredTo(partner))) return {}
+    if (this.#idleMs < deferClaimMs && defersTo?.(partner)) return {}
     this.#isAsking = true
     return { takeOver: this.#lastClaim }
   }

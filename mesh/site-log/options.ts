@@ -16,6 +16,8 @@ export interface SiteLogOptions {
   weightOf(node: string): number
   /** Asked by the only voter directly before it gives another server a vote, and again at each check until it is true. */
   prepareToShareVote?(): boolean
+  /** Whether this server would be of no use with the only vote now, so that its claim waits up to `deferClaimMs` for the partner. */
+  defersTo?(partner: string): boolean
   /** The records or the status may have changed. */
   changed(): void
   disk: BranchDisk

@@ -23,11 +23,14 @@ export class SiteLog {
   #failure: { message: string; atMs: number } | undefined
   /** The latest history that this node has heard of. */
   #latest: History
+  readonly #heardMs = new Map<string, number>()
+  readonly #openedMs: number
   #isLeaving = false
   #isStopped = false
 
   private constructor(options: SiteLogOptions, file: LogFile) {
     this.#options = options
+    this.#openedMs = options.clock.monotonicMs()
     this.#open = this.#start(file)
     this.#latest = { generation: file.stored.generation, fork: file.stored.fork }
     options.transport.listen((envelope) => this.#receive(envelope))
@@ -78,6 +81,11 @@ export class SiteLog {
     const { hasLog, voters } = this.status
     if (!hasLog || this.#others.join() !== node) return undefined
     return voters.length === 1 ? voters[0] === this.#options.self : this.#open.votes.isPreferredTo(node)
+  }
+
+  /** By the monotonic clock: the last message from this node, or from any. Without one, when the log was opened. */
+  heardAtMs(node?: string): number {
+    return Math.max(this.#openedMs, ...(node ? [this.#heardMs.get(node) ?? 0] : this.#heardMs.values()))
   }
 
   /** Resolves when this node has everything that was committed before the call. Throws StoreError. */
@@ -172,6 +180,7 @@ export class SiteLog {
   #receive(envelope: Envelope): void {
     const { site, self, log } = this.#options
     if (envelope.site !== site || this.#isStopped) return
+    this.#heardMs.set(nameOf(envelope.from), this.#options.clock.monotonicMs())
     void this.#adopt(envelope)
     if (this.#reopening || this.#failure) return
     if (compareHistories(envelope, this.#stored) < 0) return void this.#send(nameOf(envelope.from), {})

@@ -58,6 +58,7 @@ export class VoteController {
       elapsedMs: nowMs - this.#checkedMs,
       isLeaving,
       isPreferredTo: (partner) => this.isPreferredTo(nameOf(partner)),
+      defersTo: (partner) => this.#options.defersTo?.(nameOf(partner)) === true,
     })
     this.#checkedMs = nowMs
     if (takeOver) void this.#claim(takeOver)

@@ -18,6 +18,7 @@ export interface PortEntry {
     | 'services'
     | 'bgp'
     | 'mirrors'
+    | 'guards'
     | 'rendezvous'
     | 'router'
   /** No socket is bound to the port: the kernel redirects its packets. */
@@ -54,6 +55,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },
   { protocols: tcp, ports: [29000, 29999], label: '29000 to 29999', address: 'private', when: 'mirrors', clients: 'the other node of the mirror', purpose: 'DRBD, one port for each `mirrored` volume. Packets from pods and other hosts are dropped.' },
+  { protocols: udp, ports: [28480], address: 'all', when: 'guards', clients: "the site's other servers", purpose: 'Authenticated heartbeats for [fencing](../tasks/failover.md#fencing).' },
   { protocols: tcp, ports: [28479], address: 'private', when: 'bgp', clients: 'none', purpose: "BIRD's listening socket, at the source address of each [BGP](../tasks/bgp.md) session. Nodes connect to the router's port 179, so a firewall may block this port." },
   { protocols: udp, ports: [3784, 4784], address: 'all', when: 'bgp', clients: 'routers', purpose: 'BFD, if a peer uses it. Port 4784 is for multihop peers.' },
   { protocols: both, ports: [30000, 32767], label: '30000 to 32767', address: 'all', when: 'services', isRedirect: true, clients: 'your users', purpose: 'NodePorts, and the health check ports of Services with `externalTrafficPolicy: Local`.' },

@@ -1,4 +1,5 @@
 import type { DeclaredState } from '../../agent/framework/state/declaration.ts'
+import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { code, sentence, table } from './markdown.ts'
 
 const readers = { all: 'All', ingress: 'Those that serve ingress' }
@@ -9,7 +10,9 @@ export function statePage({ objects, crds, storeKeys, levels, edgeConfigMaps }: 
     edge: [...edgeConfigMaps].map(([key, edge]) => [code(key), readers[edge]]),
     crds: crds.map((one) => [one.resources.map(({ kind }) => kind).join(', '), one.installedBy ?? 'The leader']),
     keys: storeKeys.map(({ prefix, about }) => [code(prefix), about]),
-    levels: levels.map(({ level, what }) => [String(level), sentence(what)]),
+    levels: levels
+      .filter(({ level }) => level <= knownFeatureLevel)
+      .map(({ level, what }) => [String(level), sentence(what)]),
   }
   return [
     '# Stored state',

@@ -3,15 +3,17 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import { boundSiteOf, isAutonomous, siteLabel, type Verdict, verdictOf } from '../../../api/object/site.ts'
 import { namespaces, nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { fenceMarkOf, isSameFence } from '../object/fencing.ts'
 import { nameOf, namespaceOf } from '../object/meta.ts'
 import type { Watch } from './controller.ts'
 import type { Informers } from './informers.ts'
 
 /**
  * The node's verdict as it applies to this pod. No other site can replace a pod that selects its site, or whose namespace is bound, so
- * it is never given up.
+ * it is never given up. A fence counts only for the pods of bound namespaces.
  */
 export function verdictFor(pod: Pod, node: KubernetesObject | undefined, isBound = false): Verdict | undefined {
+  if (isBound && fenceMarkOf(node)) return 'dead'
   const verdict = verdictOf(node)
   return verdict === 'lost' && (isBound || pod.spec?.nodeSelector?.[siteLabel] !== undefined) ? 'cut-off' : verdict
 }
@@ -52,7 +54,8 @@ export class AwayPods {
       {
         ref: nodes,
         added: () => [],
-        updated: (previous, node) => (verdictOf(previous) === verdictOf(node) ? [] : ofNode(node)),
+        updated: (previous, node) =>
+          verdictOf(previous) === verdictOf(node) && isSameFence(previous, node) ? [] : ofNode(node),
         deleted: (node) => (verdictOf(node) ? ofNode(node) : []),
       },
       {

@@ -1,5 +1,7 @@
+import { verdictOf } from '../../../api/object/site.ts'
 import { millisOf } from '../../../api/object/time.ts'
 import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { fenceMarkOf } from './fencing.ts'
 import { isDeleting } from './meta.ts'
 import { podCondition } from './pod.ts'
 
@@ -25,3 +27,10 @@ export function verdictTimeMs(node: Node): number | undefined {
 export function creationTimeMs({ metadata }: Pod): number {
   return metadata?.creationTimestamp ? millisOf(metadata.creationTimestamp) : 0
 }
+
+/** For a bound namespace, a node whose lease has ended is as good as dead, even if something answers ARP for it. */
+export const isDeadOrFenced = (node: Node | undefined): boolean =>
+  verdictOf(node) === 'dead' || fenceMarkOf(node) !== undefined
+
+/** `verdictTimeMs` for a bound namespace. */
+export const failureTimeMs = (node: Node): number | undefined => fenceMarkOf(node)?.atMs ?? verdictTimeMs(node)

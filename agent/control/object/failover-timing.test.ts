@@ -41,3 +41,16 @@ test('the prediction allows for the report and for both steps of the fence', () 
 test('a node that changes its parent in the mesh stays Ready', () => {
   expect(unheardMs).toBeLessThan(gracePeriodMs)
 })
+
+test('with grants, the first stage follows the freeze and the second follows the reset', () => {
+  const { grantedLeaseMs, challengeEveryMs, leaseEndedAfterMs, fenceWaitMs } = timing
+  expect([leaseEndedAfterMs, fenceWaitMs()]).toEqual([13_000, 25_000])
+  expect(onSlowClock(grantedLeaseMs + challengeEveryMs)).toBeLessThan(onFastClock(leaseEndedAfterMs))
+  for (const resetMs of [timing.grantedWatchdogMs, 20_000, 60_000])
+    expect(onSlowClock(grantedLeaseMs + resetMs)).toBeLessThan(onFastClock(fenceWaitMs(resetMs)))
+})
+
+test('with grants, a hung guard is replaced before the reset, and the primary has the vote before its lease expires', () => {
+  expect(timing.guardHangsAfterMs + 3 * timing.challengeEveryMs).toBeLessThan(timing.grantedWatchdogMs)
+  expect(sitePresentMs + claimAfterMs + claimCheckMs + 2 * timing.challengeEveryMs).toBeLessThan(timing.grantedLeaseMs)
+})

@@ -47,3 +47,24 @@ export const rebootWaitMs = 300_000
 
 /** What `skein site check` allows for the neighbours' report, the verdict and the start of a container. */
 export const reactionMs = 20_000
+
+// The remaining times apply to a server whose lease comes from the grants of other guards.
+
+/** Also the tick of a guard that has peers. */
+export const challengeEveryMs = 500
+/** A fence begins when a server has sent neither a challenge nor a message of the site log for this long. */
+export const suspectAfterMs = 3000
+/** From the sending of the challenge. */
+export const grantedLeaseMs = 10_000
+/** Replaces `watchdogMs`. */
+export const grantedWatchdogMs = 10_000
+
+/** The whole seconds after which the fastest clock has outlasted this time on the slowest clock. */
+const outlasting = (ms: number): number => Math.ceil((ms * (1 + clockError)) / (1 - clockError) / 1000) * 1000
+
+/** A working guard has frozen its pods. */
+export const leaseEndedAfterMs = outlasting(grantedLeaseMs + challengeEveryMs)
+/** A watchdog that needs `resetMs` has reset the host, even if the guard hung at the end of its lease. */
+export const fenceWaitMs = (resetMs: number = grantedWatchdogMs): number => outlasting(grantedLeaseMs + resetMs)
+/** Replaces `reactionMs` in a pair with an arbiter, whose fence counts from the failure itself. */
+export const pairReactionMs = 10_000

@@ -10,6 +10,7 @@ import {
 } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
+import { isSameFence } from '../object/fencing.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition } from '../object/pod.ts'
 import { volumeSupportOf } from '../object/replicated-volume.ts'
@@ -86,7 +87,7 @@ export class Scheduler implements Runnable {
       },
       updated: (previous, node) => {
         this.#setNode(node)
-        if (verdictOf(previous) && !verdictOf(node)) this.#happened('node added')
+        if ((verdictOf(previous) && !verdictOf(node)) || !isSameFence(previous, node)) this.#happened('node added')
         if (isOtherPlace(previous, node)) this.#happened('node updated')
       },
       deleted: (node) => this.#cluster.deleteNode(nameOf(node)),

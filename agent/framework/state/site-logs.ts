@@ -36,4 +36,6 @@ export interface OwnSiteLog {
   }
   /** Resolves when a quorum has confirmed that `records` has all that was committed before the call. Throws StoreError. */
   barrier(): Promise<void>
+  /** By `performance.now()`: the last message from this node, or from any. Without one, when this agent opened the log. */
+  heardAtMs?(node?: string): number
 }

@@ -36,6 +36,12 @@ export const compactStorageLevel = 8
 /** From this level on there may be site logs and pairs of voters. An earlier build would overrule the one and misread the other. */
 export const siteLogLevel = 9
 
+/**
+ * From this level on the guards of a site grant each other's leases. An earlier build would renew its lease by ARP, while its record
+ * promises otherwise. No cluster reaches this level while `knownFeatureLevel` is below it.
+ */
+export const guardGrantsLevel = 10
+
 /** The level of a new cluster that does not encrypt Secrets. Nodes of the previous release can still join it. */
 export const initialFeatureLevel = customObjectsLevel
 

@@ -1,10 +1,12 @@
 import { silentNeighboursOf, siteOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
-import { nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { fenceMarkOf } from '../../object/fencing.ts'
 import { nameOf } from '../../object/meta.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
+import { FencedEndpoints } from './fenced-endpoints.ts'
 import { judgeOnBranch } from './judge.ts'
 import { conditionTaints } from './lifecycle.ts'
 import { markPodsNotReady, markUnknown, recordVerdict, writeVerdict } from './node-writes.ts'
@@ -22,8 +24,10 @@ const membersIntervalMs = 1000
 export function branchNodeControllers(context: ControlContext, scope: BranchScope): ControllerDefinition[] {
   return [
     branchLifecycleController(context, scope),
-    taintEvictionController(context, ({ node, isAutonomous }, { isFailover }) => {
-      return isFailover && isAutonomous && siteOf(node) === scope.site && branchVerdict(context, scope, node) === 'dead'
+    taintEvictionController(context, ({ node, isAutonomous, isBound }, { isFailover }) => {
+      const verdict = branchVerdict(context, scope, node)
+      const isFenced = isBound === true && verdict !== undefined && fenceMarkOf(node) !== undefined
+      return isFailover && isAutonomous && siteOf(node) === scope.site && (verdict === 'dead' || isFenced)
     }),
   ]
 }
@@ -52,9 +56,14 @@ function branchLifecycleController(context: ControlContext, scope: BranchScope):
   const { informers, clock } = context
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
+  const fenced = new FencedEndpoints(context)
   return {
     name: 'node-controller',
-    watches: [watch(nodesRef, (node: Node) => [nameOf(node), ...silentNeighboursOf(node)]), reads(podsRef)],
+    watches: [
+      watch(nodesRef, (node: Node) => [nameOf(node), ...silentNeighboursOf(node)]),
+      reads(podsRef),
+      reads(namespaces),
+    ],
     async reconcile(key, writer) {
       const node = nodes.get(key)
       if (!node) return undefined
@@ -68,7 +77,7 @@ function branchLifecycleController(context: ControlContext, scope: BranchScope):
       if (isDead) {
         recordVerdict(node, verdict, writer)
         await markPodsNotReady(pods.byIndex(nodeNameIndex, key), writer, nowMs)
-      }
+      } else if (isLocal) await fenced.remove(node, () => pods.byIndex(nodeNameIndex, key), writer)
       return isLocal ? membersIntervalMs : undefined
     },
   }

@@ -15,8 +15,10 @@ import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
+import { isSameFence } from '../../object/fencing.ts'
 import { nameOf, namespaceOf } from '../../object/meta.ts'
 import type { KubernetesObject } from '../../object/types.ts'
+import { FencedEndpoints } from './fenced-endpoints.ts'
 import type { LeaderRenewal } from './lease-renewal.ts'
 import {
   conditionTaints,
@@ -49,6 +51,7 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
   const observations = new NodeObservations()
+  const fenced = new FencedEndpoints(context)
   const lastEviction = new Map<string, number>()
   /** When the node turned for which its pods were marked. */
   const marked = new Map<string, string>()
@@ -75,6 +78,7 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
           tell(node, 'RemovingNode', `Removing Node ${nameOf(node)} from Controller`)
           observations.deleted(nameOf(node))
           marked.delete(nameOf(node))
+          fenced.forget(nameOf(node))
           return []
         },
       },
@@ -111,7 +115,7 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
       if (readiness(node) !== 'True' && marked.get(key) !== turn) {
         await markPodsNotReady(pods.byIndex(nodeNameIndex, key), writer, nowMs)
         marked.set(key, turn)
-      }
+      } else await fenced.remove(node, () => pods.byIndex(nodeNameIndex, key), writer)
       await reclaimSite(context, node, judgement.evidence)
       const watchMs = silentMs < graceMs ? graceMs - silentMs : gracePeriodMs
       return Math.min(watchMs, againMs ?? watchMs, judgement.againMs)
@@ -154,6 +158,7 @@ function isOther(previous: Node, node: Node): boolean {
     !isEqualJson(previous.spec?.taints, node.spec?.taints) ||
     previous.spec?.unschedulable !== node.spec?.unschedulable ||
     verdictOf(previous) !== verdictOf(node) ||
+    !isSameFence(previous, node) ||
     zoneOf(previous) !== zoneOf(node)
   )
 }

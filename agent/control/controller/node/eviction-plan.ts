@@ -5,6 +5,7 @@ import type { ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.
 import type { Node, Pod, PodSpec, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 import { verdictFor } from '../../controller-runtime/away-pods.ts'
 import { creationTimeMs, verdictTimeMs } from '../../object/failed-over.ts'
+import { fenceMarkOf } from '../../object/fencing.ts'
 import { controllerOf } from '../../object/meta.ts'
 import { claimNamesOf } from '../../object/pod-pvcs.ts'
 import { isTolerated, tolerates } from '../../object/taint.ts'
@@ -39,14 +40,15 @@ export function planEviction(facts: EvictionFacts, nowMs: number): Eviction | un
   const { pod, node, isAutonomous, settings } = facts
   const verdict = verdictFor(pod, node, facts.isBound)
   const applies = verdict === 'dead' ? isAutonomous || settings.isEnabled : verdict === 'lost' && isAutonomous
+  const fence = facts.isBound ? fenceMarkOf(node) : undefined
   // A node that has just returned still has its verdict.
-  const isGivenUp = applies && readiness(node) === 'Unknown'
+  const isGivenUp = applies && (readiness(node) === 'Unknown' || fence !== undefined)
   const isFailover = isGivenUp && isMovable(facts)
   const taints = node.spec?.taints ?? []
   const at = (dueMs: number | undefined) => (dueMs === undefined ? undefined : { dueMs, isFailover })
   if (!hasDefaultToleration(facts)) return at(evictionTimeMs(pod, taints, nowMs))
 
-  const judgedMs = verdictTimeMs(node) ?? nowMs
+  const judgedMs = fence?.atMs ?? verdictTimeMs(node) ?? nowMs
   // A younger pod was put there in spite of the verdict, for example by a branch on which the node is alive.
   if (isGivenUp && (isFailover || verdict === 'lost') && creationTimeMs(pod) <= judgedMs) return at(nowMs)
   const taint = taints.find(({ key, effect }) => key === unreachable.key && effect === unreachable.effect)

@@ -7,6 +7,7 @@ import type { Node, Pod, Taint } from '../../../../api/schema/generated/types/co
 import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { verdictTimeAnnotation, verdictTimeMs } from '../../object/failed-over.ts'
+import { fenceAnnotation } from '../../object/fencing.ts'
 import { nameOf } from '../../object/meta.ts'
 import { isReady, podCondition, withPodCondition } from '../../object/pod.ts'
 import { readiness, unknownConditions } from './lifecycle.ts'
@@ -39,6 +40,8 @@ export async function writeVerdict(
   if (isSame && isEquivalent(taints, node.spec?.taints ?? [])) return
   const { [verdictAnnotation]: _, [verdictTimeAnnotation]: __, ...annotations } = node.metadata?.annotations ?? {}
   if (verdict) Object.assign(annotations, { [verdictAnnotation]: verdict, [verdictTimeAnnotation]: timestamp(nowMs) })
+  // The node may lift its fence during the cut. A server that still reaches this store writes the mark again.
+  if (verdict === 'cut-off') delete annotations[fenceAnnotation]
   // The time of the cut does not count. After a long cut, a healthy node may redial minutes later than its neighbour.
   const restarted = (taint: Taint) => (taint.key === unreachableKey ? { ...taint, timeAdded: timestamp(nowMs) } : taint)
   const written = !isSame && verdict === undefined ? taints.map(restarted) : taints

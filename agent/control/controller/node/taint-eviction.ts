@@ -14,6 +14,7 @@ import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch, watchMetadata } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
 import { failoverReason, isFailedOver } from '../../object/failed-over.ts'
+import { fenceMarkOf } from '../../object/fencing.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { withPodCondition } from '../../object/pod.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
@@ -34,10 +35,12 @@ export function taintEvictionController(
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
   const isEvicting = (node: Node) =>
-    verdictOf(node) !== undefined || node.spec?.taints?.some(({ effect }) => effect === 'NoExecute')
+    verdictOf(node) !== undefined ||
+    fenceMarkOf(node) !== undefined ||
+    node.spec?.taints?.some(({ effect }) => effect === 'NoExecute')
   const podKeysOf = (node: Node) => (isEvicting(node) ? pods.byIndex(nodeNameIndex, nameOf(node)).map(keyOf) : [])
   const allPodKeys = () => nodes.list().flatMap(podKeysOf)
-  const essence = (node: Node) => [node.spec?.taints, verdictOf(node), readiness(node)]
+  const essence = (node: Node) => [node.spec?.taints, verdictOf(node), fenceMarkOf(node)?.id, readiness(node)]
   return {
     name: 'taint-eviction-controller',
     account: 'node-controller',
@@ -71,7 +74,7 @@ export function taintEvictionController(
       if (isDeleting(pod) && !eviction.isFailover) return undefined
       if (eviction.dueMs > nowMs) return Math.min(eviction.dueMs - nowMs, maxWaitMs)
       if (eviction.isFailover) {
-        const message = `Evicted because node ${nameOf(node)} is ${verdictOf(node)}`
+        const message = `Evicted because node ${nameOf(node)} is ${facts.isBound && fenceMarkOf(node) ? 'fenced' : verdictOf(node)}`
         await evict(pod, failoverReason, message, writer, nowMs)
         writer.event(pod, 'Warning', 'Failover', message)
       } else await evictForTaint(pod, '', writer, nowMs)

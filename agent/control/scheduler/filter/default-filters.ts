@@ -1,7 +1,7 @@
 import { dynamicResources } from './dynamic-resources.ts'
 import type { Filter } from './filter.ts'
 import { interPodAffinity } from './inter-pod-affinity.ts'
-import { nodeAffinity, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
+import { nodeAffinity, nodeFence, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
 import { nodePorts } from './node-ports.ts'
 import { nodeResourcesFit } from './node-resources.ts'
 import { volumePrimary, volumeRoom } from './replicated-volume.ts'
@@ -9,12 +9,13 @@ import { podTopologySpread } from './topology-spread.ts'
 import { volumeBinding, volumeRestrictions, volumeZone } from './volume.ts'
 import { nodeVolumeLimits } from './volume-limits.ts'
 
-/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `volumePrimary` and `volumeRoom` are Skein's. */
+/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `nodeFence`, `volumePrimary` and `volumeRoom` are Skein's. */
 export const defaultFilters: readonly Filter[] = [
   nodeUnschedulable,
   nodeName,
   taintToleration,
   nodeAffinity,
+  nodeFence,
   nodePorts,
   nodeResourcesFit,
   volumeRestrictions,

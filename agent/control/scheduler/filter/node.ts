@@ -1,3 +1,6 @@
+import { boundSiteOf } from '../../../../api/object/site.ts'
+import { fenceMarkOf } from '../../object/fencing.ts'
+import { namespaceOf } from '../../object/meta.ts'
 import { matchesNodeAffinity } from '../../object/node-selector.ts'
 import { isTolerated, untoleratedTaint } from '../../object/taint.ts'
 import { type Filter, unresolvable } from './filter.ts'
@@ -42,5 +45,15 @@ export const nodeAffinity: Filter = {
     if (!nodeSelector && !affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution) return undefined
     const rejection = unresolvable("node(s) didn't match Pod's node affinity/selector")
     return ({ node }) => (matchesNodeAffinity(pod, node) ? undefined : rejection)
+  },
+}
+
+/** A fenced node may still count as ready, and takes the pods of other namespaces. */
+export const nodeFence: Filter = {
+  name: 'NodeFence',
+  prepare({ pod }, snapshot) {
+    if (!boundSiteOf({ metadata: { labels: snapshot.labelsOfNamespace(namespaceOf(pod)) } })) return undefined
+    const rejection = unresolvable('node(s) were fenced by their site')
+    return ({ node }) => (fenceMarkOf(node) ? rejection : undefined)
   },
 }

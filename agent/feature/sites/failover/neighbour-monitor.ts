@@ -53,6 +53,7 @@ export class NeighbourMonitor {
     retry: 10_000,
   })
   #neighbours: readonly Neighbour[] = []
+  #suspects: readonly string[] = []
   #prober: Probes | undefined
   #error: string | undefined
   #waitsAfterBoot = true
@@ -63,13 +64,19 @@ export class NeighbourMonitor {
     this.#watch = options.watch
   }
 
-  set(neighbours: readonly Neighbour[]): void {
+  set(neighbours: readonly Neighbour[], suspects = this.#suspects): void {
     const before = this.#unlinked
     this.#neighbours = neighbours
-    for (const { name, isLinked } of neighbours) if (isLinked) this.#watch.linked(name)
+    this.#suspects = suspects
+    for (const { name, isLinked } of neighbours) if (isLinked && !suspects.includes(name)) this.#watch.linked(name)
     this.#options.report(this.#watch.silent)
     // A round that is under way gets its whole time.
     if ([...this.#unlinked.keys()].some((name) => !before.has(name))) this.#rounds.wakeAfter(this.#prober ? roundMs : 0)
+  }
+
+  /** Probes these neighbours although their links have not failed yet. */
+  suspect(names: readonly string[]): void {
+    if (names.join() !== this.#suspects.join()) this.set(this.#neighbours, names)
   }
 
   /** Lets a host that has just booted report its neighbours. */
@@ -115,7 +122,11 @@ export class NeighbourMonitor {
   }
 
   get #unlinked(): Map<string, string> {
-    return new Map(this.#neighbours.filter(({ isLinked }) => !isLinked).map(({ name, address }) => [name, address]))
+    return new Map(
+      this.#neighbours
+        .filter(({ name, isLinked }) => !isLinked || this.#suspects.includes(name))
+        .map(({ name, address }) => [name, address]),
+    )
   }
 
   async #round(): Promise<number | undefined> {

@@ -1,5 +1,5 @@
 import { boundSiteOf } from '../../../../api/object/site.ts'
-import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, type VolumeRecord } from '../../../../api/object/volume-kind.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import {
   cronjobs,
@@ -42,6 +42,16 @@ function hasLocalPath(pod: Pod, storage: Storage): boolean {
 
 /** Whether a volume on one server's disk keeps the pod, and any successor of the same name, on that server. */
 export const isPinned = (pod: Pod, view: View): boolean => hasLocalPath(pod, storageIn(view, pod))
+
+/** Whether the pod has PVCs, and all are mirrors that have failed over from that node. A predecessor there can then write nothing. */
+export function hasOnlyPromotedMirrors(pod: Pod, from: string, view: View, records: OwnSiteLog['records']): boolean {
+  const storage = claimNamesOf(pod).map(storageIn(view, pod))
+  const isPromoted = ({ bound, volume }: ReturnType<Storage>): boolean => {
+    const promotion = records.get<VolumeRecord>(`volumes/${volumeHandleOf(bound)}`)?.value.status.promotion
+    return volume?.spec.mode === 'mirrored' && promotion?.from === from && !promotion.forced
+  }
+  return storage.length > 0 && storage.every(isPromoted)
+}
 
 /** Why a pod of a bound namespace needs a guard, if it does. A `mirrored` volume needs none, because it stops its own writes. */
 export function guardReasons(

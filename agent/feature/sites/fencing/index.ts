@@ -1,4 +1,5 @@
+export { hearsGuardOf } from './grants/contacts.ts'
 export { GuardFiles } from './guard/files.ts'
-export { guardReasons, isPinned } from './guarded-pods.ts'
-export { isSoleVoter } from './protocol/records.ts'
+export { guardReasons, hasOnlyPromotedMirrors, isPinned } from './guarded-pods.ts'
+export { fenceWaitsOf, guardPrefix, isSoleVoter } from './protocol/records.ts'
 export type { HungAgent } from './supervision.ts'

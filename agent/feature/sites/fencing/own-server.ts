@@ -2,7 +2,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { GuardLauncher } from './guard/launcher.ts'
 import type { Machine } from './machine.ts'
 import type { GuardedServer, Order } from './protocol/confirmation.ts'
-import type { Hosts } from './protocol/lease.ts'
+import { expiredLease, type Hosts } from './protocol/lease.ts'
 import type { GuardedPod } from './protocol/records.ts'
 
 interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer'> {
@@ -12,6 +12,7 @@ interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer
   isBound(pod: GuardedPod): boolean
   hosts(): Hosts | undefined
   ownAddresses(): Hosts | undefined
+  grants?: GuardedServer['grants']
   log: Logger
 }
 
@@ -20,6 +21,7 @@ export class OwnServer implements GuardedServer {
   readonly name: string
   readonly uptimeMs = (): number => this.#options.files.nowMs()
   readonly launcher: GuardLauncher
+  readonly grants: GuardedServer['grants']
   order: Order | undefined
   readonly #options: OwnServerOptions
 
@@ -28,6 +30,7 @@ export class OwnServer implements GuardedServer {
     this.name = options.name
     this.order = options.files.order
     this.launcher = options.launcher
+    this.grants = options.grants
   }
 
   /** A pod stays guarded while it has a cgroup, even if its object or its PVC is gone. */
@@ -95,8 +98,18 @@ export class OwnServer implements GuardedServer {
       this.#options.freezer.thawPod(freezer)
     }
     const ownAddresses = this.#options.ownAddresses() ?? this.order?.ownAddresses
-    this.#write({ ...order, ownAddresses, banned: this.banned })
+    this.#write({ ...order, ownAddresses, banned: this.banned, peers: this.order?.peers })
     this.keepGuard()
+  }
+
+  /** Needs no quorum, because a guard may always grant. */
+  setPeers(peers: Order['peers']): void {
+    if (Bun.deepEquals(peers, this.order?.peers)) return
+    this.#write({ pods: [], confirmedMs: expiredLease.confirmedMs, ...this.order, peers })
+  }
+
+  get needsGuard(): boolean {
+    return this.guarded.length > 0 || this.order?.peers !== undefined
   }
 
   exempt(): void {
@@ -105,6 +118,7 @@ export class OwnServer implements GuardedServer {
 
   keepGuard(): void {
     // A guard that was killed has left the watchdog armed.
-    if (this.guarded.length > 0 || this.#options.files.report?.guarded.length) this.launcher.ensure()
+    const { report } = this.#options.files
+    if (this.needsGuard || report?.guarded.length || report?.contacts) this.launcher.ensure()
   }
 }

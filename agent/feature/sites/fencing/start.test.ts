@@ -25,6 +25,7 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
     const endBootWait = mock()
     const { runnables } = await start({
       neighbours: { endBootWait },
+      cluster: { levels: { has: () => false } },
       options: { worker: { cgroupRoot: '/lab' } },
       assignment: { nodeName: 'a' },
       directory: { worker: '/nonexistent' },
@@ -62,6 +63,7 @@ async function startOn(records: object, banned: object[] = []) {
   const neighbours = { status: [], silenceOf: (): unknown => undefined }
   const started = await start({
     neighbours,
+    cluster: { levels: { has: () => false } },
     options: { worker: { cgroupRoot: '/lab' } },
     assignment: { nodeName: 'a' },
     localApi: { registry: { view: () => ({ get }), refresh } },

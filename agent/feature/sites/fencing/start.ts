@@ -4,7 +4,7 @@ import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
-import { confirmEveryMs } from '../../../control/object/failover-timing.ts'
+import { challengeEveryMs, confirmEveryMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
@@ -15,17 +15,19 @@ import { lacksQuorum, SiteStepFailure } from '../../../framework/state/site-step
 import type { NeighbourMonitor } from '../failover/index.ts'
 import { forgetRemovedServers, reviewBans } from './cleanup.ts'
 import { FencingGate } from './gate.ts'
+import { grantEvidence } from './grants/contacts.ts'
+import { type FollowGuardRules, GuardPaths, type PathNeeds } from './grants/guard-paths.ts'
 import { guardedPod, isBound } from './guarded-pods.ts'
 import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
+import type { Hosts } from './protocol/lease.ts'
 import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
 
-interface Needs extends MachineNeeds {
-  assignment: { nodeName: string }
+interface Needs extends MachineNeeds, PathNeeds {
   localApi: Pick<LocalApi, 'registry'>
   mesh: Pick<Mesh, 'membership'>
   neighbours: NeighbourMonitor
@@ -38,7 +40,7 @@ const guardStartMs = 20_000
 export async function start(
   node: Needs,
   machine: Machine = thisMachine(node),
-): Promise<Started<{ hungAgent?: HungAgent }>> {
+): Promise<Started<{ hungAgent?: HungAgent; followGuardRules: FollowGuardRules }>> {
   const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
@@ -60,6 +62,11 @@ export async function start(
       ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
       : undefined
   }
+  const addresses = (): Hosts =>
+    Object.fromEntries(
+      neighbours.status.filter(({ name }) => isServer(name)).map(({ name, address }) => [name, address]),
+    )
+  const paths = new GuardPaths(node, files)
   let failure: Error | undefined
   let workedMs = performance.now()
   const server: OwnServer = new OwnServer({
@@ -68,16 +75,15 @@ export async function start(
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
     isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
     ownAddresses: () => onLink.ownAddresses,
-    hosts() {
-      const servers = neighbours.status.filter(({ name }) => isServer(name))
-      return onLink.of(Object.fromEntries(servers.map(({ name, address }) => [name, address])))
-    },
+    hosts: () => onLink.of(addresses()),
+    grants: paths.grants,
     log,
   })
 
   const confirmer = new Reconciler({
     async reconcile() {
       const current = fencingLog()
+      server.setPeers(siteLogs.of(site()) && paths.peersOf({ ...server.order?.hosts, ...addresses() }))
       if (current) {
         if (needsConfirmation(server, current)) await confirm(server, current)
       } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
@@ -96,13 +102,15 @@ export async function start(
   const keeper = new Reconciler({
     reconcile() {
       server.keepGuard()
-      supervision.update({ hasSiteLog: siteLogs.own !== undefined, hasGuard: server.guarded.length > 0 })
-      if (server.guarded.length === 0 || server.launcher.isWorking) workedMs = performance.now()
+      paths.observe(server.order?.peers, siteLogs.own?.status.arbiter)
+      supervision.update({ hasSiteLog: siteLogs.own !== undefined, hasGuard: server.needsGuard })
+      if (!server.needsGuard || server.launcher.isWorking) workedMs = performance.now()
       const pods = namesOf(server.frozen).join(' ')
       if (pods && !wasFrozen) log.warn('pods are frozen, because this server is isolated from its site', { pods })
       wasFrozen = pods !== ''
       if (gate.hasChanged()) podGates.worker?.wakeHeld()
       cleaner.wake()
+      if (server.order?.peers) return challengeEveryMs
       return siteLogs.of(site()) || server.banned.length > 0 ? confirmEveryMs / 2 : undefined
     },
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
@@ -129,9 +137,9 @@ export async function start(
   const reporter = new Reconciler({
     async reconcile() {
       const current = fencingLog()
-      const hasChanged = current && (await report(current, neighbours))
+      const hasChanged = current && (await report(current, neighbours, grantEvidence(files, paths.hasLevel)))
       reportFailure.note(undefined)
-      return hasChanged ? 0 : current && confirmEveryMs
+      return hasChanged ? 0 : current && (server.order?.peers ? challengeEveryMs : confirmEveryMs)
     },
     failed({ message }) {
       log.debug('a fence was not recorded', { error: message })
@@ -161,7 +169,7 @@ export async function start(
   const status = (): FencingStatus | undefined => {
     const [guarded, frozen] = [namesOf(server.guarded), namesOf(server.frozen)]
     const waiting = failure ? namesOf(server.pods()).filter((name) => !guarded.includes(name)) : []
-    if (guarded.length + waiting.length === 0) return undefined
+    if (!server.needsGuard && waiting.length === 0) return undefined
     const stalled = performance.now() - workedMs > guardStartMs ? 'its guard process does not respond' : undefined
     const error = failure && !(failure instanceof StoreError) ? failure.message : stalled
     return {
@@ -175,7 +183,7 @@ export async function start(
     }
   }
   return {
-    gives: { hungAgent: supervision.hungAgent },
+    gives: { hungAgent: supervision.hungAgent, followGuardRules: paths.followRules },
     // As `one-node`, so that a stopping agent does not wait for a quorum.
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
     async stop() {
@@ -183,7 +191,7 @@ export async function start(
       supervision.stop()
     },
     status: () => ({ fencing: status() }),
-    warnings: () => [...warningsOf(status()), ...reportFailure.warnings, ...cleanupFailure.warnings],
+    warnings: () => [...warningsOf(status()), ...paths.warnings, ...reportFailure.warnings, ...cleanupFailure.warnings],
     metrics: () => [
       gauge('skein_fencing_frozen_pods', 'Pods that are frozen because this node is isolated.', server.frozen.length),
     ],

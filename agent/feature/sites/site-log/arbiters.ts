@@ -14,9 +14,12 @@ export function arbitersOf(
   site: string,
   registrations: Registrations,
   generation: () => number,
+  hearsGuardOf: (node: string) => boolean = () => false,
 ): SiteLogOptions['arbiter'] {
   const { mesh, keyring } = node
-  const router = createRouterArbiter((partner, contactMs) => node.neighbours.hasOutlived(nameOf(partner), contactMs))
+  const router = createRouterArbiter(
+    (partner, contactMs) => !hearsGuardOf(nameOf(partner)) && node.neighbours.hasOutlived(nameOf(partner), contactMs),
+  )
   const cluster: Arbiter = {
     // A restore or recovery may forget a grant.
     name: `cluster/${lineageOf(keyring)?.slice(0, 16) ?? keyring.operations.generation}`,

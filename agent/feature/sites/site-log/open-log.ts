@@ -1,18 +1,20 @@
-import { type VolumeRecord, volumeRecordPrefix } from '../../../../api/object/volume-kind.ts'
 import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
 import { tunnelTransport } from '../../../../mesh/branch/adapter/tunnel-transport.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import { SiteLog } from '../../../../mesh/site-log/site-log.ts'
-import { GuardFiles, isSoleVoter } from '../fencing/index.ts'
+import { isMachineStopping } from '../../../worker/shutdown/inhibitor-lock.ts'
+import { GuardFiles, hearsGuardOf, isSoleVoter } from '../fencing/index.ts'
 import { arbitersOf } from './arbiters.ts'
 import type { Needs } from './needs.ts'
+import { defersTo, volumesOn } from './primary-vote.ts'
 import type { Registrations } from './registrations.ts'
 import { serversOf } from './site-facts.ts'
 
 export interface LogDevices extends Pick<SiteLogOptions, 'disk' | 'transport'> {
   guard: GuardFiles
+  isMachineStopping(): Promise<boolean>
 }
 
 /** Call it once. Neighbours keep their connections when this node opens another log. */
@@ -26,7 +28,7 @@ export function openDevices(node: Needs): LogDevices {
       return streams.connect(key, timeoutMs)
     },
   })
-  return { transport, disk: fileDisk(node.directory.siteLog), guard: GuardFiles.of(node.directory) }
+  return { transport, disk: fileDisk(node.directory.siteLog), guard: GuardFiles.of(node.directory), isMachineStopping }
 }
 
 /** Connects a site log to this node's disk and neighbours. */
@@ -41,9 +43,15 @@ export async function openLog(
     site,
     self: node.assignment.nodeName,
     members: () => serversOf(node, site),
-    arbiter: arbitersOf(node, site, registrations, () => log.status.generation),
-    weightOf: (name) =>
-      log.records.list<VolumeRecord>(volumeRecordPrefix).filter(({ value }) => value.status.primary === name).length,
+    arbiter: arbitersOf(
+      node,
+      site,
+      registrations,
+      () => log.status.generation,
+      (name) => hearsGuardOf(guard, name),
+    ),
+    weightOf: (name) => volumesOn(log.records, name).length,
+    defersTo: (partner) => defersTo(partner, node.assignment.nodeName, log.records, guard),
     prepareToShareVote: () => guard.prepareToShareVote(),
     changed,
     disk,

@@ -4,6 +4,7 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -17,11 +18,12 @@ import type { Warning } from '../../../framework/warning.ts'
 import type { Needs } from './needs.ts'
 import type { LogDevices } from './open-log.ts'
 import { connectSiteLogs } from './peer-rpc.ts'
+import { keepsVote } from './primary-vote.ts'
 import { registrationBy, registrationOfLost } from './registration.ts'
 import { Registrations } from './registrations.ts'
 import { takeoverCall } from './rpc.ts'
 import { boundSites, isGivenUp, serversOf, siteOfNode } from './site-facts.ts'
-import { siteLogKeys, siteLogUse } from './state.ts'
+import { guardGrantsUse, siteLogKeys, siteLogUse } from './state.ts'
 import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
 
 /** The checks read only this node's memory, and repeat only on the cluster's leader and in sites that have or need a log. */
@@ -87,7 +89,11 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
   const registrar: Reconciler = new Reconciler({
     async reconcile() {
       const { role, leader } = mesh.consensus.leadership
-      obstacle = role === 'leader' && boundSites(node).size > 0 ? await cluster.levels.tryRaise(siteLogUse) : undefined
+      const raises = role === 'leader' && boundSites(node).size > 0
+      obstacle = raises ? await cluster.levels.tryRaise(siteLogUse) : undefined
+      // Fencing works by ARP until then, so an obstacle needs no warning.
+      if (raises && !obstacle && knownFeatureLevel >= guardGrantsUse.level)
+        await cluster.levels.tryRaise(guardGrantsUse)
       const isLost = (site: string): boolean => isGivenUp(node, site)
       if (role === 'leader')
         for (const site of known.keys())
@@ -160,7 +166,9 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     async stop() {
       labelled.stop()
       ownNode?.stop()
-      await Promise.all([keys.stop(), own?.leave()])
+      const staysVoter =
+        own && keepsVote(own.records, node.assignment.nodeName) && !(await devices!.isMachineStopping())
+      await Promise.all([keys.stop(), staysVoter ? own?.stop() : own?.leave()])
     },
     status: () => ({ siteLog: own?.status }),
     warnings,

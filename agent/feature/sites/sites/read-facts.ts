@@ -11,11 +11,11 @@ import { isActive } from '../../../control/object/pod.ts'
 import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { settingsNamespace } from '../../../framework/settings.ts'
-import type { SiteLogStatus } from '../../../framework/state/site-logs.ts'
 import type { HolderReports } from '../../data/volumes/index.ts'
 import { readSites } from './admin.ts'
 import { namespacesBoundTo } from './bindings.ts'
 import type { ClusterFacts, Storage } from './check/facts.ts'
+import type { CheckedLog } from './check/peer-rpc.ts'
 import { isReady } from './check/readiness.ts'
 import { serversOf } from './check/scenario.ts'
 import type { SiteSummary } from './summary.ts'
@@ -24,7 +24,7 @@ export interface Sources {
   client: Client
   voters(): string[]
   holders: HolderReports
-  siteLogOn(node: string): Promise<SiteLogStatus | null>
+  siteLogOn(node: string): Promise<CheckedLog | null>
   nowMs(): number
 }
 

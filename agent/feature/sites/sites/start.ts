@@ -11,7 +11,7 @@ import type { DeclaredState } from '../../../framework/state/declaration.ts'
 import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { HolderReports } from '../../data/volumes/index.ts'
-import { siteVotersCall } from './check/peer-rpc.ts'
+import { checkedLogOf, siteVotersCall } from './check/peer-rpc.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
 import { unprotectedPvcWarnings } from './protect/default-pvcs.ts'
@@ -53,7 +53,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     }
     return { stop }
   }
-  const ownSiteLog = async () => node.siteLogs.own?.status ?? null
+  const ownSiteLog = async () => checkedLogOf(node.siteLogs.own)
   siteVotersCall.serve(mesh.tunnels, ownSiteLog)
   const sources: Sources = {
     client,

@@ -1,12 +1,11 @@
 /** Promotes a copy when the primary is dead, and deletes the pods that any promotion has left behind. */
 
-import { verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { replicatedVolumes, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { nodes as nodesRef, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
-import { creationTimeMs, verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { creationTimeMs, failureTimeMs, isDeadOrFenced, verdictTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs, reactionMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { updateTogether } from '../../../../control/volume-state/client.ts'
@@ -32,7 +31,7 @@ export function isLeftBehind({ spec, status }: Pod, { primary, promotion }: Volu
 function isStranded({ context }: VolumeView, volume: ReplicatedVolume, pod: Pod): boolean {
   const from = volume.status.promotion?.from
   const node = from && from === pod.spec?.nodeName && siteOwnerOf(volume) && context.informers.of(nodesRef).get(from)
-  return node ? verdictOf(node) === 'dead' && creationTimeMs(pod) < (verdictTimeMs(node) ?? 0) : false
+  return node ? isDeadOrFenced(node) && creationTimeMs(pod) < (failureTimeMs(node) ?? 0) : false
 }
 
 export async function reconcileFailover(
@@ -42,7 +41,7 @@ export async function reconcileFailover(
 ): Promise<number | undefined> {
   const { status } = volume
   if (!isInService(view, volume)) return undefined
-  const nodes = view.nodes()
+  const nodes = view.nodesFor([volume])
   const leftBehind = view.podsOf(volume).filter((pod) => isLeftBehind(pod, status) || isStranded(view, volume, pod))
   if (leftBehind.length > 0 && siteOwnerOf(volume)) {
     // By an outdated copy, the new primary's pod is left behind. The next copy queues the volume again.
@@ -71,7 +70,7 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
   const from = volume.status.primary
   const group = groupOf(view, volume)
   const set = group.flatMap(({ volumes }) => volumes)
-  const nodes = view.nodes()
+  const nodes = view.nodesFor(set)
   const primary = nodes.get(from)
   // The first volume acts for its group. Without a pod there is no reason yet to give up the primary's last writes.
   if (nameOf(set[0]!) !== nameOf(volume) || (group[0]!.users.length === 0 && primary?.health !== 'out-of-service'))
@@ -119,7 +118,7 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
     const others = asked.flatMap((set) => (set !== members && set) || [])
     const options = { to: begun, others, obstacleOn: obstaclesFor(view, users) }
     // The nodes are read again, because the primary may have returned meanwhile.
-    const result = failOver(members, view.nodes(), clock.nowMs(), options)
+    const result = failOver(members, view.nodesFor(volumes), clock.nowMs(), options)
     if (!result) return undefined
     if ('refusal' in result) return about + result.refusal
     waits.push(...result.waits)
@@ -152,7 +151,7 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
 
 /** Undefined if no node could take the set. */
 async function askCandidates(view: VolumeView, { volumes, users }: PodSet): Promise<Member[] | undefined> {
-  const [nodes, first] = [view.nodes(), volumes[0]!.status]
+  const [nodes, first] = [view.nodesFor(volumes), volumes[0]!.status]
   const candidates = namedNodes(first).filter(
     (name) =>
       nodes.get(name)?.health === 'ready' &&

@@ -6,11 +6,13 @@ import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
-import { type Fence, fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
+import { leaseEndedAfterMs } from '../../../../control/object/failover-timing.ts'
+import { type Fence, fencedPrecondition, fenceMarkOf, fencePrefix } from '../../../../control/object/fencing.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { networkOf, volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
 import { logOf } from '../../../../control/volume-state/client.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
+import { deadForMs } from '../decision/loss.ts'
 import type { NodeFacts, Nodes } from '../decision/node-facts.ts'
 import type { HolderReport, HolderReports } from '../holder/report.ts'
 
@@ -33,6 +35,14 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
   }
 }
 
+/** For a bound volume, a node whose lease has ended is dead. The pods of other volumes have no guard, and may still be writing. */
+export function boundFactsOf(node: Node, nowMs: number): NodeFacts {
+  const [facts, mark] = [factsOf(node, nowMs), fenceMarkOf(node)]
+  if (!mark || facts.health === 'out-of-service') return facts
+  const forMs = Math.max(deadForMs(facts), Math.max(0, nowMs - mark.atMs) + leaseEndedAfterMs)
+  return { ...facts, health: 'dead', forMs, deadForMs: forMs, fence: mark.isComplete ? 'complete' : 'lease-ended' }
+}
+
 function absenceOf(node: Node): NodeFacts['health'] {
   if (node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return 'out-of-service'
   return verdictOf(node) === 'dead' ? 'dead' : 'away'
@@ -44,8 +54,8 @@ export function runsWithoutHolder(node: Node): boolean {
   return isHeard && absenceOf(node) === 'away' && !hasCapability(node, 'volume-holder')
 }
 
-export function nodesOf(all: readonly Node[], nowMs: number): Nodes {
-  return new Map(all.map((node) => [nameOf(node), factsOf(node, nowMs)]))
+export function nodesOf(all: readonly Node[], nowMs: number, read = factsOf): Nodes {
+  return new Map(all.map((node) => [nameOf(node), read(node, nowMs)]))
 }
 
 /** The reports of those nodes that answer. */

@@ -25,6 +25,7 @@ import type { ControlContext } from '../../../../control/controller-runtime/cont
 import { type Watch, watch } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
+import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import { keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -32,7 +33,7 @@ import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import type { Nodes } from '../decision/node-facts.ts'
 import { setOf } from '../decision/volume-set.ts'
 import type { HolderReports } from '../holder/report.ts'
-import { factsOf, nodesOf } from './node-view.ts'
+import { boundFactsOf, factsOf, nodesOf } from './node-view.ts'
 
 const byClaim = 'claim'
 export const claimKeyOf = ({ spec: { claim } }: ReplicatedVolume): string => keyFor(claim.namespace, claim.name)
@@ -100,6 +101,12 @@ export class VolumeView {
     return all
   }
 
+  /** The nodes as the failover of these volumes sees them. */
+  nodesFor(set: readonly ReplicatedVolume[]): Nodes {
+    const { informers, clock } = this.context
+    return nodesOf(informers.of(nodes).list(), clock.nowMs(), set.every(siteOwnerOf) ? boundFactsOf : factsOf)
+  }
+
   claimOf(volume: ReplicatedVolume): PersistentVolumeClaim | undefined {
     const claim = this.context.informers.of(persistentvolumeclaims).get(claimKeyOf(volume))
     return claim && uidOf(claim) === volume.spec.claim.uid ? claim : undefined
@@ -134,6 +141,8 @@ export class VolumeView {
 
 export function watchNodes(keys: () => string[]): Watch {
   const updated = (previous: Node, node: Node): string[] =>
-    isEquivalent(factsOf(previous, 0), factsOf(node, 0)) ? [] : keys()
+    isEquivalent(factsOf(previous, 0), factsOf(node, 0)) && isEquivalent(fenceMarkOf(previous), fenceMarkOf(node))
+      ? []
+      : keys()
   return { ref: nodes, added: keys, deleted: keys, updated }
 }

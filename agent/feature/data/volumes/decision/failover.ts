@@ -43,6 +43,7 @@ export function failoverDueInMs(
 ): number | undefined {
   if (primary.health === 'out-of-service') return 0
   if (primary.health !== 'dead' || set.some(({ spec }) => spec.policy.failover !== 'auto')) return undefined
+  if (primary.fence === 'complete') return 0
   const delayMs = set.every(siteOwnerOf) ? fencedAfterMs : copiedFailoverDelayMs
   return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
 }

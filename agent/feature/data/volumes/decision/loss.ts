@@ -50,7 +50,8 @@ export function possibleLossSeconds(
   if (!node || !primary) return undefined
   if (!isUnchecked && lagSeconds !== undefined) {
     // The copy's own observation comes first, because it depends on no other node's clock.
-    const offMs = primaryQuietMs ?? deadForMs(primary)
+    // But a fenced host may still answer ARP.
+    const offMs = primary.fence && !primaryQuietMs ? deadForMs(primary) : (primaryQuietMs ?? deadForMs(primary))
     if (currentAgoMs !== undefined && currentAgoMs >= offMs) return Math.ceil((currentAgoMs - offMs) / 1000)
     // Otherwise the copy's bound holds only for as long as it was in contact with the primary.
     const isBound = siteOwnerOf(volume) !== undefined

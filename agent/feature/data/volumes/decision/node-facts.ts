@@ -13,6 +13,8 @@ export interface NodeFacts {
   forMs: number
   /** Since the verdict `dead`, if its time is known. A node that was cut off may have run until then. */
   deadForMs?: number | undefined
+  /** The stage of its fence. Only the facts for a bound volume have it, and then `deadForMs` includes the fence's silence. */
+  fence?: 'lease-ended' | 'complete'
   /** The feature volume-holder does not run there, although the node may be ready. */
   isHolderDown?: boolean
   isCordoned: boolean

@@ -1,12 +1,12 @@
 /** Writes the site log's copies of pods and Jobs into the store that this node follows. Pure. */
 
-import { verdictOf } from '../../../../../api/object/site.ts'
 import { millisOf, timestamp } from '../../../../../api/object/time.ts'
 import { cronjobs, jobs, nodes, pods, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import type { CronJob, Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import { referenceTo } from '../../../../control/controller/cronjob/cronjob.ts'
 import { endOf } from '../../../../control/controller/cronjob/history.ts'
 import { trackingFinalizer } from '../../../../control/controller/job/pod-counter.ts'
+import { isDeadOrFenced } from '../../../../control/object/failed-over.ts'
 import {
   isDeleting,
   nameOf,
@@ -52,8 +52,7 @@ function podWrites(facts: Facts, record: SiteRecord<PodRecord>, job?: Job): Writ
   // Its node may still release it and start the other pod, which a late write would then replace.
   if (before && !job && node !== facts.node && phaseOf(copy) === 'Pending') return []
   // A failover has deleted the pod, or would delete it again.
-  const isDead =
-    fenceOf(facts, node) || (node !== facts.node && verdictOf(find(facts.store, nodes, '', node)) === 'dead')
+  const isDead = fenceOf(facts, node) || (node !== facts.node && isDeadOrFenced(find(facts.store, nodes, '', node)))
   if (isDead && !hasResult(record.value)) return []
   // The finalizer makes this store's Job controller count the pod.
   const after = job && !endOf(job) ? withFinalizer(copy, trackingFinalizer) : withoutFinalizer(copy, trackingFinalizer)

@@ -3,11 +3,12 @@ import { cronjobs, jobs, pods } from '../../../../../api/schema/generated/resour
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isJobFinished, planJob } from '../../../../control/controller/job/job.ts'
-import { fencePrefix } from '../../../../control/object/fencing.ts'
+import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
 import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { isFinished } from '../../../../control/object/pod.ts'
 import { tickOf } from '../../../../control/object/tick.ts'
 import type { RecordChange } from '../../../../framework/state/site-logs.ts'
+import { hasOnlyPromotedMirrors } from '../../fencing/index.ts'
 import {
   type Facts,
   fenceOf,
@@ -41,7 +42,7 @@ export function claim(facts: Facts, pod: Pod, isRunning: boolean): RecordChange[
   if (!same(store, pods, pod) || (held && hasResult(held.value))) return 'this pod has finished or was replaced'
   const changes: RecordChange[] = [{ key: fencePrefix + node, version: 0 }]
   if (held && held.value.uid !== uidOf(pod)) {
-    const fence = fenceOf(facts, held.value.node)
+    const fence = fenceOf(facts, held.value.node) ?? endedLeaseOf(facts, held.value.node, pod)
     if (!fence)
       return `an earlier pod of this name may still run on node ${held.value.node}: waiting until it stops or that node is fenced`
     changes.push(fence)
@@ -59,6 +60,13 @@ export function claim(facts: Facts, pod: Pod, isRunning: boolean): RecordChange[
   const purpose = value.job ? 'job' : 'ordinal'
   if (held?.value.uid === value.uid || fits(facts, namespaceOf(pod), purpose, changes)) return changes
   return `this namespace would exceed its ${roomBytes(facts, purpose)} bytes of the site log: waiting until other pods end or the site is connected`
+}
+
+/** The first stage of a fence is enough for a pod whose predecessor cannot write even if its guard hangs. */
+function endedLeaseOf({ records, store }: Facts, node: string, pod: Pod): RecordChange | undefined {
+  const fence = records.get<Fence>(fencePrefix + node)
+  const isEnough = fence?.value.leaseEnded && hasOnlyPromotedMirrors(pod, node, store, records)
+  return isEnough ? { key: fence.key, version: fence.version } : undefined
 }
 
 /** Each claim writes the CronJob's ticks, so that of two concurrent claims the second sees the first. */

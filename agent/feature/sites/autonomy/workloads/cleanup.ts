@@ -1,12 +1,16 @@
 /** Removes the pods and Jobs that can no longer run from the store that this node follows. Pure. */
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
-import { verdictOf } from '../../../../../api/object/site.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
 import { jobs, nodes, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isJobFinished } from '../../../../control/controller/job/job.ts'
-import { creationTimeMs, failoverReason, verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import {
+  creationTimeMs,
+  failoverReason,
+  failureTimeMs,
+  isDeadOrFenced,
+} from '../../../../control/object/failed-over.ts'
 import { hasFinalizer, isDeleting, keyOf, uidOf } from '../../../../control/object/meta.ts'
 import { isFinished, withPodCondition } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -66,9 +70,9 @@ function isObsolete(facts: Facts, job: Job): boolean {
 /** Its node is fenced. A StatefulSet's pod with a PVC moves only when its volume does. */
 function isStranded(facts: Facts, pod: Pod): boolean {
   const node = nodeOf(facts, pod)
-  if (verdictOf(node) !== 'dead' || isFinished(pod) || !needsRecord(facts, pod)) return false
+  if (!isDeadOrFenced(node) || isFinished(pod) || !needsRecord(facts, pod)) return false
   // A younger pod is tied to the node, and so would its replacement be.
-  if (!fenceOf(facts, pod.spec!.nodeName!) || creationTimeMs(pod) > (verdictTimeMs(node) ?? Infinity)) return false
+  if (!fenceOf(facts, pod.spec!.nodeName!) || creationTimeMs(pod) > (failureTimeMs(node) ?? Infinity)) return false
   return isOfJob(pod) ? !facts.records.get(`pods/${keyOf(pod)}`) : claimNamesOf(pod).length === 0
 }
 

@@ -3,13 +3,14 @@ import { pods } from '../../../../../api/schema/generated/resources.ts'
 import { adoptionSteps } from './adoption.ts'
 import { cleanupSteps } from './cleanup.ts'
 import { type Facts, find, isOnMain, type Step } from './facts.ts'
+import { fenceMarkSteps } from './fence-marks.ts'
 import { ownPodSteps } from './own-pods.ts'
 import { type PodRecord, subjectOf } from './records.ts'
 import { retentionSteps } from './retention.ts'
 
 /** The most urgent first. Plan again after each step. */
 export function* plan(facts: Facts): Generator<Step> {
-  for (const steps of [ownPodSteps, adoptionSteps, retentionSteps, cleanupSteps]) {
+  for (const steps of [ownPodSteps, fenceMarkSteps, adoptionSteps, retentionSteps, cleanupSteps]) {
     for (const step of steps(facts)) if (!step.needsMain || isOnMain(facts)) yield step
   }
 }

@@ -4,6 +4,7 @@ import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
 import type { Order } from '../protocol/confirmation.ts'
+import type { Contacts } from '../protocol/exchange.ts'
 import { type GuardState, mayShareVote } from './tick.ts'
 
 /** What the guard tells the agent, and the guard that replaces it. Add only optional fields. */
@@ -17,6 +18,10 @@ export interface GuardReport extends GuardState {
   /** Also true while it is disarmed. */
   hasWatchdog: boolean
   watchdogProblem?: string | undefined
+  /** Complete up to `atMs`. Absent while the guard has no peers. */
+  contacts?: Contacts | undefined
+  /** Present once the lease depends on grants and the watchdog is set for that. See `GuardRecord.waitMs`. */
+  fenceWaitMs?: number | undefined
 }
 
 /** The last agent that the guard has killed. */

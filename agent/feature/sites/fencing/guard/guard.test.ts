@@ -1,16 +1,18 @@
 import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { until } from '../../../../../test/lab/until.ts'
-import { freezeAfterMs } from '../../../../control/object/failover-timing.ts'
+import { freezeAfterMs, grantedLeaseMs } from '../../../../control/object/failover-timing.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { freeze, isFrozen } from '../../../../worker/pod-freeze.ts'
 import { hierarchies } from '../../../data/backup/volume/test/test-cgroup.ts'
 import { Prober } from '../../failover/index.ts'
 import { ownsMachine } from '../host-watchdog.ts'
 import { confirm } from '../protocol/confirmation.ts'
+import { Exchange } from '../protocol/exchange.ts'
 import { GuardedHost, hosts } from '../test/guarded-host.ts'
 import { uninstallAfterPods, uninstallBeforePods } from '../uninstall.ts'
 import { uptimeMs } from './files.ts'
+import { openGuardSocket } from './socket.ts'
 
 const instruct = ({ server, pod }: GuardedHost, leftMs: number) =>
   server.instruct({ pods: [pod], hosts, confirmedMs: uptimeMs() - freezeAfterMs + leftMs })
@@ -68,6 +70,29 @@ scene("without an agent, the partner's ARP replies keep the pod running", async 
   instruct(host, 8000)
   await untilTick(host, uptimeMs() + 9000)
   expect(host.server.isRunnable(host.pod)).toBe(true)
+})
+
+scene("grants over UDP keep the pod running, and without the partner's guard ARP does not", async (host) => {
+  const { server, pod, files } = host
+  const keys = ['01']
+  const peers = { self: 'b', others: { a: { address: '192.168.7.2', keys } } }
+  const partner = host.partner.enter(() => new Exchange(peers, openGuardSocket, uptimeMs))
+  try {
+    // No host has the first address, which therefore causes ICMP errors.
+    server.setPeers({ self: 'a', others: { c: { address: '192.168.7.4', keys }, b: { address: hosts.b, keys } } })
+    await until('the frozen guard grants', () => {
+      partner.challenge()
+      return partner.contacts.answeredMs.a !== undefined
+    })
+    expect(partner.contacts.grantedMs).toEqual({})
+    const confirmedMs = uptimeMs() - grantedLeaseMs / 2
+    server.instruct({ pods: [pod], hosts, confirmedMs, usesGrants: true })
+    await untilTick(host, confirmedMs + grantedLeaseMs)
+    expect([server.isRunnable(pod), files.report!.fenceWaitMs]).toEqual([true, 25_000])
+  } finally {
+    partner.close()
+  }
+  await untilFrozen(host)
 })
 
 scene("the partner's own ARP requests prove nothing", async (host) => {

@@ -3,16 +3,18 @@
 import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
-import { guardTickMs } from '../../../../control/object/failover-timing.ts'
+import { challengeEveryMs, fenceWaitMs, guardTickMs } from '../../../../control/object/failover-timing.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
 import { Prober, type Probes } from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
+import { Exchange, type OpenSocket } from '../protocol/exchange.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import type { GuardedPod } from '../protocol/records.ts'
 import { GuardFiles, type GuardReport, uptimeMs } from './files.ts'
 import * as freezer from './freezer.ts'
 import { HeartbeatWatch } from './heartbeat.ts'
 import { lockCode } from './lock-code.ts'
+import { openGuardSocket } from './socket.ts'
 import { type GuardState, type TickFacts, tick } from './tick.ts'
 import { Watchdog } from './watchdog.ts'
 
@@ -24,13 +26,14 @@ interface GuardMachine {
   files: GuardFiles
   freezer: freezer.Freezer
   identity: Pick<GuardReport, 'pid' | 'executable'>
-  watchdog: Pick<Watchdog, 'set' | 'problem'>
+  watchdog: Pick<Watchdog, 'set' | 'problem' | 'resetMs'>
   agent: Pick<HeartbeatWatch, 'killIfHung'>
   openProber(): Probes
+  openSocket: OpenSocket
   isLeaving(order: Order | undefined, atMs: number): boolean
 }
 
-/** Returns when no pod is left to guard. An error leaves the watchdog armed. */
+/** Returns when it has neither pods nor peers. An error leaves the watchdog armed. */
 export async function runGuard(directory: string, deviceRoot?: string): Promise<void> {
   const files = new GuardFiles(directory)
   lockCode()
@@ -46,6 +49,7 @@ export async function runGuard(directory: string, deviceRoot?: string): Promise<
     watchdog: new Watchdog(deviceRoot),
     agent: new HeartbeatWatch(files),
     openProber: () => new Prober(),
+    openSocket: openGuardSocket,
     isLeaving: (order, atMs) => leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses)),
   })
 }
@@ -55,20 +59,38 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
   const { freezePod, killPod, thawPod } = machine.freezer
   const probes = new HostProbes(machine.openProber)
   let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
-  for (; ; await Bun.sleep(guardTickMs)) {
+  let exchange: Exchange | undefined
+  for (; ; await Bun.sleep(exchange ? challengeEveryMs : guardTickMs)) {
     const atMs = files.nowMs()
     const { isExempt: wasExempt, order } = files
     // An agent without guarded pods shares the vote without waiting, and may then have written this order.
     const isExempt = wasExempt && files.isExempt
     const isLeaving = machine.isLeaving(order, atMs)
-    const next = tick(state, { atMs, order, isExempt, isLeaving, replies: probes.collect(), nowMs: files.nowMs() })
+    if (order?.peers) {
+      exchange ??= new Exchange(order.peers, machine.openSocket, files.nowMs)
+      exchange.peers = order.peers
+    } else {
+      exchange?.close()
+      exchange = undefined
+    }
+    const grants = exchange?.contacts.answeredMs
+    const next = tick(state, {
+      atMs,
+      order,
+      isExempt,
+      isLeaving,
+      replies: probes.collect(),
+      grants,
+      nowMs: files.nowMs(),
+    })
     state = next.state
     if (next.probes) probes.ask(order!, atMs)
     else probes.close()
+    if (next.challenges) exchange?.challenge()
     next.kill.forEach(killPod)
     // The watchdog is armed before a pod may run, but gets more time only after the freeze.
     const freezes = state.frozen.length > 0
-    if (!freezes) watchdog.set(next.resetWithinMs)
+    if (!freezes) watchdog.set(next.resetWithinMs, order?.usesGrants)
     next.thaw.forEach(thawPod)
     try {
       const watchdogProblem = watchdog.problem
@@ -79,13 +101,15 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
         guarded: next.guarded,
         hasWatchdog: !watchdogProblem,
         watchdogProblem,
+        contacts: exchange?.contacts,
+        fenceWaitMs: order?.usesGrants && !freezes ? fenceWaitMs(watchdog.resetMs) : undefined,
       })
     } catch {
       // A full /run must not prevent the freeze. The agent warns of the outdated report.
     }
     state.frozen.forEach(freezePod)
-    if (freezes) watchdog.set(next.resetWithinMs)
-    if (next.exits) return
+    if (freezes) watchdog.set(next.resetWithinMs, order?.usesGrants)
+    if (next.exits) return exchange?.close()
     agent.killIfHung(atMs)
   }
 }

@@ -1,7 +1,14 @@
-/** What the guard decides once a second. Pure; all times are milliseconds since the host booted. */
-import { probeAfterMs, stayArmedMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+/** What the guard decides at each tick. Pure; all times are milliseconds since the host booted. */
+import {
+  freezeAfterMs,
+  grantedLeaseMs,
+  grantedWatchdogMs,
+  probeAfterMs,
+  stayArmedMs,
+  watchdogMs,
+} from '../../../../control/object/failover-timing.ts'
 import type { Order } from '../protocol/confirmation.ts'
-import { type Lease, mayRun, withAnswer, withConfirmation } from '../protocol/lease.ts'
+import { type Lease, mayRun, withAnswer, withConfirmation, withGrant } from '../protocol/lease.ts'
 
 /** It is part of the report, so the next guard continues from it. */
 export interface GuardState {
@@ -19,6 +26,8 @@ export interface TickFacts {
   isExempt: boolean
   /** The hosts that have replied to the last probe, and when it was sent. */
   replies: { host: string; askedMs: number }[]
+  /** See `Contacts.answeredMs`. */
+  grants?: Lease['answeredMs'] | undefined
   /** The guard got SIGTERM, and its pods have exited or had their time. */
   isLeaving: boolean
   /** Taken after the other facts. */
@@ -32,20 +41,29 @@ export interface Tick {
   kill: string[]
   thaw: string[]
   probes: boolean
+  challenges: boolean
   /** Without another tick, the host must be reset within this time. Undefined disarms the watchdog. */
   resetWithinMs: number | undefined
   exits: boolean
 }
 
-export function tick(before: GuardState, { atMs, order, isExempt, replies, isLeaving, nowMs }: TickFacts): Tick {
+export function tick(
+  before: GuardState,
+  { atMs, order, isExempt, replies, grants = {}, isLeaving, nowMs }: TickFacts,
+): Tick {
   const guarded = (order?.pods ?? []).map(({ freezer }) => freezer)
   let lease = order ? withConfirmation(before.lease, isExempt ? atMs : order.confirmedMs) : before.lease
-  for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs)
-  const lasts = (forMs: number): boolean => mayRun(lease, order?.hosts, nowMs + forMs)
+  const usesGrants = order?.usesGrants === true
+  const [leaseMs, resetMs] = usesGrants ? [grantedLeaseMs, grantedWatchdogMs] : [freezeAfterMs, watchdogMs]
+  if (usesGrants) for (const [host, askedMs] of Object.entries(grants)) lease = withGrant(lease, host, askedMs, nowMs)
+  else for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs)
+  const lasts = (forMs: number): boolean => mayRun(lease, order?.hosts, nowMs + forMs, leaseMs)
   const stopped = isLeaving || !lasts(0) ? guarded : []
   const frozen = order?.isFinal ? [] : stopped
-  const exits = isLeaving || guarded.length === 0
-  const armedUntilMs = isExempt ? (before.armedUntilMs ?? 0) : atMs + stayArmedMs
+  const isIdle = isLeaving || guarded.length === 0
+  const promisedMs = isExempt ? (before.armedUntilMs ?? 0) : atMs + stayArmedMs
+  // A guard that runs only for its peers is disarmed, and may hang before it sees its first pod.
+  const armedUntilMs = isIdle && order?.peers ? 0 : promisedMs
   // A hardware watchdog's timeout counts twice. Without the rest of the lease, the agent would have no time to replace a guard.
   const spareMs = [12_000, 8000, 4000].find((forMs) => stopped.length > 0 || lasts(forMs)) ?? 0
   return {
@@ -53,9 +71,11 @@ export function tick(before: GuardState, { atMs, order, isExempt, replies, isLea
     guarded,
     kill: order?.isFinal ? stopped : [],
     thaw: before.frozen.filter((freezer) => !frozen.includes(freezer)),
-    probes: order?.hosts !== undefined && atMs - lease.confirmedMs >= probeAfterMs && lasts(0),
-    resetWithinMs: exits || atMs >= armedUntilMs ? undefined : watchdogMs + spareMs,
-    exits,
+    probes: !usesGrants && order?.hosts !== undefined && atMs - lease.confirmedMs >= probeAfterMs && lasts(0),
+    // Each grant delays this server's fence, but none can thaw its pods.
+    challenges: stopped.length === 0,
+    resetWithinMs: isIdle || atMs >= armedUntilMs ? undefined : resetMs + spareMs,
+    exits: isLeaving || (isIdle && !order?.peers),
   }
 }
 

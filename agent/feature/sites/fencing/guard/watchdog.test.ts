@@ -60,3 +60,25 @@ test("an exempt guard disarms its predecessor's device once", () => {
   for (let count = 0; count < 10; count++) watchdog.set(undefined)
   expect([watchdog.problem, written(device)]).toEqual([undefined, 'V'])
 })
+
+test.each([
+  ['Software Watchdog', 1, 10, 10_000],
+  ['iTCO_wdt', 3, 5, 10_000],
+  ['slow', 15, 15, 30_000],
+  ['too slow', 60, 60, undefined],
+])('after the switch to grants, the device "%s" has a known reset time', (identity, least, timeout, resetMs) => {
+  const device = addWatchdog(root, 1, identity)
+  let seconds = 0
+  const watchdog = new Watchdog(root, (_, wanted) => (seconds = Math.max(least, wanted)))
+  watchdog.set(watchdogMs)
+  watchdog.set(10_000, true)
+  expect([seconds, watchdog.resetMs, written(device).at(-1)]).toEqual([timeout, resetMs, resetMs ? '.' : 'V'])
+  watchdog.set(undefined)
+})
+
+test('a guard without pods stays for its peers, and does not promise to be armed', () => {
+  const order = { pods: [], confirmedMs: 0, peers: { self: 'a', others: {} } }
+  const facts = { atMs: 50_000, nowMs: 50_000, order, isExempt: false, isLeaving: false, replies: [] }
+  const { exits, challenges, resetWithinMs, state } = tick({ lease: expiredLease, frozen: [] }, facts)
+  expect([exits, challenges, resetWithinMs, state.armedUntilMs]).toEqual([false, true, undefined, 0])
+})

@@ -1,6 +1,6 @@
 import { dlopen } from 'bun:ffi'
 import { closeSync, constants, existsSync, openSync, writeSync } from 'node:fs'
-import { watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { grantedWatchdogMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
 import { type WatchdogDevice, watchdogDevices } from './watchdog-devices.ts'
 
 const { symbols: libc } = dlopen('libc.so.6', { ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' } })
@@ -14,8 +14,10 @@ function setDeviceTimeout(descriptor: number, seconds: number): number {
 }
 
 /** Some chipsets, such as Intel's, reset only at the second expiry. */
-const timeoutSeconds = ({ isSoftware }: WatchdogDevice, resetWithinMs: number): number =>
-  Math.floor((isSoftware ? watchdogMs : resetWithinMs / 2) / 1000)
+const expiries = ({ isSoftware }: WatchdogDevice): number => (isSoftware ? 1 : 2)
+
+/** A slower device would delay every failover by minutes. */
+const maxPublishedSeconds = 30
 
 const ticksPerSearch = 5
 
@@ -23,6 +25,8 @@ interface Slot {
   device: WatchdogDevice
   descriptor?: number
   seconds?: number
+  /** The shortest timeout that the guard uses. */
+  leastSeconds?: number
   /** Undefined until the device has been opened. */
   isSuitable?: boolean
   problem?: string
@@ -32,6 +36,7 @@ interface Slot {
 export class Watchdog {
   readonly #slots = new Map<string, Slot>()
   #ticks = 0
+  #usesGrants = false
 
   /** @param root see `watchdogDevices`; without it, no device is used */
   constructor(
@@ -45,8 +50,21 @@ export class Watchdog {
     return problems.includes(undefined) ? undefined : problems.join(', ') || 'the kernel has no suitable device'
   }
 
-  /** Call it at each tick. Undefined disarms. */
-  set(resetWithinMs: number | undefined): void {
+  /** The time that the fastest working device needs for a reset at the end of a lease. */
+  get resetMs(): number | undefined {
+    const times = [...this.#slots.values()].flatMap(({ device, isSuitable, leastSeconds }) =>
+      isSuitable ? leastSeconds! * 1000 * expiries(device) : [],
+    )
+    return times.length > 0 ? Math.min(...times) : undefined
+  }
+
+  /**
+   * Call it at each tick. Undefined disarms.
+   * @param usesGrants the other servers then wait for `resetMs`, so a slower device is suitable too
+   */
+  set(resetWithinMs: number | undefined, usesGrants = false): void {
+    if (usesGrants !== this.#usesGrants) for (const slot of this.#slots.values()) slot.isSuitable = undefined
+    this.#usesGrants = usesGrants
     if (this.root !== undefined && this.#ticks++ % ticksPerSearch === 0) {
       for (const [path, { descriptor, isSuitable }] of this.#slots)
         if (descriptor === undefined && (isSuitable === undefined || !existsSync(path))) this.#slots.delete(path)
@@ -69,20 +87,29 @@ export class Watchdog {
 
   #examine(slot: Slot): void {
     const { device } = slot
-    const [descriptor, shortest] = [open(slot), timeoutSeconds(device, watchdogMs)]
+    const descriptor = open(slot)
+    const shortest = (this.#usesGrants ? grantedWatchdogMs : watchdogMs) / 1000 / expiries(device)
+    const chosen = device.isSoftware
+      ? shortest
+      : device.isAlarmOnly
+        ? Infinity
+        : this.requestTimeout(descriptor, shortest)
+    slot.leastSeconds = Math.max(shortest, chosen)
     slot.seconds = undefined
-    slot.isSuitable =
-      device.isSoftware || (!device.isAlarmOnly && this.requestTimeout(descriptor, shortest) <= shortest)
+    slot.isSuitable = chosen <= (this.#usesGrants ? maxPublishedSeconds : shortest)
     slot.problem = slot.isSuitable ? undefined : `${device.identity} cannot reset the server in time`
   }
 
   #feed(slot: Slot, resetWithinMs: number): void {
-    const [descriptor, seconds] = [open(slot), timeoutSeconds(slot.device, resetWithinMs)]
+    const [descriptor, least] = [open(slot), slot.leastSeconds!]
+    const seconds = slot.device.isSoftware
+      ? least
+      : Math.max(least, Math.floor(resetWithinMs / 1000 / expiries(slot.device)))
     if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
-      this.requestTimeout(descriptor, timeoutSeconds(slot.device, watchdogMs))
+      this.requestTimeout(descriptor, least)
     slot.seconds = seconds
     // After a rollback, the old guard kills this one and feeds only the first device. With "V", the others stop at that kill.
-    writeSync(descriptor, slot.device.isFirst ? '.' : 'V')
+    writeSync(descriptor, slot.device.isFirst || this.#usesGrants ? '.' : 'V')
   }
 }
 

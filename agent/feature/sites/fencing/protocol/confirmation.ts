@@ -1,5 +1,6 @@
 /** How a server earns the right to run its guarded pods. All I/O is passed in, so the simulation runs this code. */
 import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
+import type { Peers } from './exchange.ts'
 import type { Hosts } from './lease.ts'
 import {
   type FencingLog,
@@ -19,6 +20,10 @@ export interface Order {
   hosts?: Hosts | undefined
   /** The address at which each host listens for this server. Without it, a host that replies can still report silence. */
   ownAddresses?: Hosts | undefined
+  /** The guards to challenge and to grant to. It contains keys, so never log an order. */
+  peers?: Peers | undefined
+  /** Grants extend the lease, and ARP does not. */
+  usesGrants?: true | undefined
   /** No agent will confirm the pods again, so they are killed instead of frozen. */
   isFinal?: boolean
   /** See `GuardedServer.ban`. Only the agent reads it. */
@@ -35,6 +40,8 @@ export interface GuardedServer {
   readonly frozen: GuardedPod[]
   /** Undefined while the neighbours are unknown. */
   hosts(): Hosts | undefined
+  /** Undefined below the feature level for grants. `waitMs` is the guard's word that it has switched. */
+  grants?(hosts: Hosts): { isPathProven: boolean; waitMs: number | undefined } | undefined
   kill(pod: GuardedPod): void
   /** Keeps the worker from restarting the pod from an outdated object. */
   ban(pod: GuardedPod): void
@@ -53,7 +60,7 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   const fence = own.records.get<Fence>(fencePrefix + name)
   // A server that was removed and has joined again has lost its fence together with its promise.
   const unvouched = own.records.get(guardPrefix + name) ? [] : server.frozen
-  const suspects = fence?.value.isComplete ? (server.order?.pods ?? []) : unvouched
+  const suspects = fence?.value.isComplete || fence?.value.leaseEnded ? (server.order?.pods ?? []) : unvouched
   // Once the fence is lifted, a pod without records looks like a pod of a newly bound namespace.
   for (const pod of suspects) {
     if (isForgotten(pod, own.records)) server.ban(pod)
@@ -72,20 +79,43 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   const hosts = server.hosts() ?? promise?.value.hosts ?? {}
   // An earlier change may have an unknown outcome. Only a further write rules it out.
   const isChanging = server.order !== undefined && server.order.hosts === undefined
-  if (isChanging || !Bun.deepEquals(hosts, promise?.value.hosts)) {
-    server.instruct({ pods, confirmedMs })
+  const changesHosts = isChanging || !Bun.deepEquals(hosts, promise?.value.hosts)
+  const { usesGrants, waitMs } = protocolOf(server, hosts, promise?.value)
+  if (changesHosts || waitMs !== promise?.value.waitMs) {
+    // Until the commit, the guard must keep the old promise and the new one.
+    server.instruct({
+      pods,
+      confirmedMs,
+      hosts: changesHosts ? undefined : hosts,
+      usesGrants: promise?.value.waitMs ? true : usesGrants,
+    })
     await client.commit([
-      { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts } },
+      { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts, waitMs } },
       { key: fencePrefix + name, version: 0 },
     ])
   }
-  server.instruct({ pods, confirmedMs, hosts })
+  server.instruct({ pods, confirmedMs, hosts, usesGrants })
   if (wasSoleVoter && isSoleVoter(own.status, name) && !own.records.get(fencePrefix + name)) server.exempt()
+}
+
+/** The guard switches to grants first, and the record follows. Only a cluster that is restored to a lower level switches back. */
+function protocolOf(
+  server: GuardedServer,
+  hosts: Hosts,
+  promise: GuardRecord | undefined,
+): Pick<Order, 'usesGrants'> & Pick<GuardRecord, 'waitMs'> {
+  const grants = server.grants?.(hosts)
+  if (!grants) return {}
+  if (server.order?.usesGrants) return { usesGrants: true, waitMs: grants.waitMs ?? promise?.waitMs }
+  return grants.isPathProven || promise?.waitMs ? { usesGrants: true, waitMs: promise?.waitMs } : {}
 }
 
 /** A server without guarded pods needs no lease, and so causes no traffic. */
 export function needsConfirmation(server: GuardedServer, { own: { records } }: FencingLog): boolean {
   const hosts = server.hosts()
   if (server.order?.pods.length || server.pods().length > 0 || records.get(fencePrefix + server.name)) return true
-  return hosts !== undefined && !Bun.deepEquals(hosts, records.get<GuardRecord>(guardPrefix + server.name)?.value.hosts)
+  if (hosts === undefined) return false
+  const promise = records.get<GuardRecord>(guardPrefix + server.name)?.value
+  const { usesGrants, waitMs } = protocolOf(server, hosts, promise)
+  return !Bun.deepEquals(hosts, promise?.hosts) || waitMs !== promise?.waitMs || usesGrants !== server.order?.usesGrants
 }

@@ -1,4 +1,4 @@
-import { freezeAfterMs } from '../../../../control/object/failover-timing.ts'
+import { freezeAfterMs, grantedLeaseMs } from '../../../../control/object/failover-timing.ts'
 /** Whether a server's guarded pods may run. Pure; all times are milliseconds since the host booted. */
 
 /** Addresses by node name: the servers that can fence this one, and whose hosts it asks while it has no quorum. */
@@ -27,12 +27,19 @@ export function withAnswer(lease: Lease, host: string, askedMs: number): Lease {
   return counts(lease, host, askedMs) ? { ...lease, answeredMs: { ...lease.answeredMs, [host]: askedMs } } : lease
 }
 
-/** @param hosts undefined while they are being changed */
-export function mayRun(lease: Lease, hosts: Hosts | undefined, nowMs: number): boolean {
-  if (hosts === undefined) return nowMs - lease.confirmedMs < freezeAfterMs
-  return Object.keys(hosts).filter((host) => counts(lease, host, nowMs)).length >= answersNeeded(hosts)
+/** The lapse is judged after the grant's arrival, because the host may have reported this server while the challenge was under way. */
+export function withGrant(lease: Lease, host: string, askedMs: number, nowMs: number): Lease {
+  return counts(lease, host, nowMs, grantedLeaseMs)
+    ? { ...lease, answeredMs: { ...lease.answeredMs, [host]: askedMs } }
+    : lease
 }
 
-function counts({ confirmedMs, answeredMs }: Lease, host: string, atMs: number): boolean {
-  return atMs - confirmedMs < freezeAfterMs || atMs - (answeredMs[host] ?? confirmedMs) < freezeAfterMs
+/** @param hosts undefined while they are being changed */
+export function mayRun(lease: Lease, hosts: Hosts | undefined, nowMs: number, leaseMs = freezeAfterMs): boolean {
+  if (hosts === undefined) return nowMs - lease.confirmedMs < leaseMs
+  return Object.keys(hosts).filter((host) => counts(lease, host, nowMs, leaseMs)).length >= answersNeeded(hosts)
+}
+
+function counts({ confirmedMs, answeredMs }: Lease, host: string, atMs: number, leaseMs = freezeAfterMs): boolean {
+  return atMs - confirmedMs < leaseMs || atMs - (answeredMs[host] ?? confirmedMs) < leaseMs
 }

@@ -14,13 +14,16 @@ export const guardPrefix = 'guards/'
 /** Under `guards/NODE`: the server's promise to freeze its pods without these hosts. Nobody fences a server that has made none. */
 export interface GuardRecord {
   hosts: Hosts
+  /** Present if only grants and confirmations extend its lease: the silence after which its fence is complete. */
+  waitMs?: number | undefined
 }
 
 export interface FenceRecord extends Fence {
-  /** Distinguishes it from an earlier fence of the same server. */
   id: string
-  /** The servers that have heard nothing of it for `fencedAfterMs` since they saw this fence. */
+  /** The servers that have heard nothing of it for the whole wait. */
   reporters: string[]
+  /** The same for `leaseEndedAfterMs`. */
+  leaseReporters?: string[]
 }
 
 export interface GuardedPod {
@@ -79,3 +82,11 @@ export function removalsOf({ records, status }: OwnSiteLog, isRemoved: (node: st
 
 export const isSoleVoter = ({ voters }: SiteLogStatus, node: string): boolean =>
   voters.length === 1 && voters[0] === node
+
+/** `GuardRecord.waitMs` by node name. Undefined if no server's lease depends on grants. */
+export function fenceWaitsOf(records: OwnSiteLog['records']): Record<string, number> | undefined {
+  const waits = records
+    .list<GuardRecord>(guardPrefix)
+    .flatMap(({ key, value: { waitMs } }) => (waitMs ? [[key.slice(guardPrefix.length), waitMs] as const] : []))
+  return waits.length > 0 ? Object.fromEntries(waits) : undefined
+}

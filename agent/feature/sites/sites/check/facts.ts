@@ -14,8 +14,8 @@ import type {
 import type { EndpointSlice } from '../../../../../api/schema/generated/types/discovery-v1.ts'
 import type { FailoverSettings } from '../../../../control/controller/node/failover-settings.ts'
 import { controllerOf, keyFor, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
-import type { SiteLogStatus } from '../../../../framework/state/site-logs.ts'
 import type { ReportedVolume } from '../../../data/volumes/index.ts'
+import type { CheckedLog } from './peer-rpc.ts'
 import type { Workload } from './prediction.ts'
 
 export interface Storage {
@@ -44,7 +44,7 @@ export interface ClusterFacts {
   services: readonly Service[]
   siteSpecs: ReadonlyMap<string, SiteSpec | undefined>
   /** The site logs that have a quorum. `planned` stands for the voters that a new log would get. */
-  siteLogs: ReadonlyMap<string, Pick<SiteLogStatus, 'voters' | 'leader' | 'arbiter'> | 'planned'>
+  siteLogs: ReadonlyMap<string, Pick<CheckedLog, 'fenceWaitsMs' | 'voters' | 'leader' | 'arbiter'> | 'planned'>
   nowMs: number
   /** Reports only on this namespace. Pods of the others still take up room. */
   onlyNamespace?: string

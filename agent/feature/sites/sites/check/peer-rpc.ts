@@ -1,5 +1,14 @@
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
-import type { SiteLogStatus } from '../../../../framework/state/site-logs.ts'
+import type { OwnSiteLog, SiteLogStatus } from '../../../../framework/state/site-logs.ts'
+import { fenceWaitsOf } from '../../fencing/index.ts'
+
+export interface CheckedLog extends SiteLogStatus {
+  /** For each server whose lease comes from grants, the silence that completes its fence. */
+  fenceWaitsMs?: Record<string, number> | undefined
+}
+
+export const checkedLogOf = (own: OwnSiteLog | undefined): CheckedLog | null =>
+  own ? { ...own.status, fenceWaitsMs: fenceWaitsOf(own.records) } : null
 
 /** Null if the node has no site log. */
-export const siteVotersCall = new PeerCall<object, SiteLogStatus | null>('site-voters', 5000)
+export const siteVotersCall = new PeerCall<object, CheckedLog | null>('site-voters', 5000)

@@ -3,7 +3,7 @@
 import { hasCapability, lackText } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { isAutonomous, verdictAnnotation } from '../../../../../api/object/site.ts'
-import { holdersOf } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
 import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
@@ -15,6 +15,7 @@ import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
+import { grantedRecoveryMs } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -51,7 +52,7 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   if (hasReplicas) return withVolumes(pod, dead, candidates, scenario)
   if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
   return usesSiteLog(namespace, scenario) && !isEdgeNode(dead) && claimNamesOf(pod).length === 0
-    ? { ...recoversAfter(reactionMs + fencedAfterMs), candidates }
+    ? { ...recoversAfter(grantedRecoveryMs(scenario, false) ?? reactionMs + fencedAfterMs), candidates }
     : stops('statefulset', 'its pods are not replaced while their node is unreachable')
 }
 
@@ -89,9 +90,12 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   // An ordinal waits for the fence even if its mirrors do not.
   const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
   const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
+  const waitsOnlyForFence = delayMs === fencedAfterMs && set.every(siteOwnerOf)
+  const hasOnlyMirrors = !set.some(awaitsFence) && set.length === claimNamesOf(pod).length
+  const grantedMs = waitsOnlyForFence ? grantedRecoveryMs(scenario, hasOnlyMirrors) : undefined
   return {
     ...(forecast.isStale && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
-    ...recoversAfter((isFast ? reactionMs : gracePeriodMs) + delayMs),
+    ...recoversAfter(grantedMs ?? (isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],
   }

@@ -9,10 +9,16 @@ import { simulate } from './simulation.ts'
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-/** Each scene in one mode. chain.long.ts runs all modes. */
-const chosen = [...Map.groupBy(scenes.keys(), (name) => name.split('/')[0]).values()].map(
-  (names, seed): [string, number] => [names[seed % names.length]!, seed],
-)
+const ofGrants = ['power-cut', 'arp-proxy', 'port-blocked-later', 'half-switched', 'late-grant', 'no-volumes']
+const quick = scenes
+  .keys()
+  .filter((name) => !name.startsWith('grants-') || ofGrants.some((one) => name.startsWith(`grants-${one}/`)))
+
+/** Each of these scenes in one mode. chain.long.ts runs all scenes in all modes. */
+const chosen = [...Map.groupBy(quick, (name) => name.split('/')[0]).values()].map((names, seed): [string, number] => [
+  names[seed % names.length]!,
+  seed,
+])
 
 test.each(chosen)('%s has its result with seed %d', async (name, seed) => {
   expect((await simulate(seed, scenes.get(name)!)).failure).toBeUndefined()

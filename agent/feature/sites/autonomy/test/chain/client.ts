@@ -53,7 +53,11 @@ export class Client {
         .filter((pod) => appOf(pod) === 'db' && !server.frozen.has(uidOf(pod)))
         .map((pod) => ({ server, pod })),
     )
-    if (running.length > 1 && shop.isGuarded) this.#violated('two pods run')
+    // With grants, the successor on a mirror does not wait for the watchdog.
+    const mayOverlap =
+      shop.shape.mode === 'mirrored' &&
+      running.some(({ server: { guard } }) => guard.isHung && guard.files.order?.usesGrants)
+    if (running.length > 1 && shop.isGuarded && !mayOverlap) this.#violated('two pods run')
     for (const { server, pod } of running) {
       if (shop.isGuarded && shop.isFenced(server)) this.#violated(`${server.name} runs its pod although it is fenced`)
       const startedMs = this.#startedMs.get(pod) ?? nowMs

@@ -29,15 +29,28 @@ export async function startFeatures(
   const node = { ...needsOf(server, parts), neighbours: watchNeighbours(server, parts) }
   const run = ({ runnables = [], stop }: Omit<Started, 'gives'>) =>
     startRunnables(runnables, { follow: async () => {} }, stop)
-  const siteLog = await startSiteLog(node as never, { disk: siteLogDisk.open(), transport: links, guard: guard.files })
+  let isStopping = false
+  const devices = {
+    disk: siteLogDisk.open(),
+    transport: links,
+    guard: guard.files,
+    isMachineStopping: async () => isStopping,
+  }
+  const siteLog = await startSiteLog(node as never, devices)
   const { siteLogs } = siteLog.gives!
   server.follow(siteLogs)
   const stopSiteLog = await run(siteLog)
-  const stopFencing = await run(await startFencing({ ...node, siteLogs } as never, guard.forAgent()))
+  const fencing = await startFencing({ ...node, siteLogs } as never, guard.forAgent())
+  server.fencingWarnings = fencing.warnings
+  fencing.gives!.followGuardRules((rules) => {
+    guard.port.isAdmitted ||= rules.length > 0
+  })
+  const stopFencing = await run(fencing)
   const peers = { tunnels: links as never, members: () => node.cluster.membership.members }
   const holders = serveHolderRoutes(name, peers)
   const stopHolders = await startHolders(server, { ...node, peers, siteLogs, holderReports: holders })
   server.stopFeatures = async (isShutdown) => {
+    isStopping = isShutdown
     await stopHolders(isShutdown)
     await stopFencing()
     await stopSiteLog()
@@ -70,8 +83,9 @@ function needsOf(server: Server, parts: AgentParts) {
     ...parts,
     assignment: { nodeName: name },
     keyring: { operations: { generation: 1 } },
+    liveKeyring: { current: { clusterSeed: '00' } },
     mesh: { links, tunnels: links, membership, consensus, nameOf: (key: string) => key },
-    cluster: { store: parts.store, membership, levels: { has: () => true } },
+    cluster: { store: parts.store, membership, levels: { has: (level: number) => level <= server.featureLevel } },
     witnesses: witnessesOf(name),
   }
 }

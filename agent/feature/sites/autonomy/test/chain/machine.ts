@@ -1,5 +1,5 @@
 /** What fencing sees of a host during one boot: /run, cgroups, the watchdog and systemd. */
-import { guardTickMs, watchdogMs } from '../../../../../control/object/failover-timing.ts'
+import { grantedWatchdogMs, guardTickMs, watchdogMs } from '../../../../../control/object/failover-timing.ts'
 import { isHung, nextStall, type Stall } from '../../../fencing/guard/agent-stall.ts'
 import { GuardFiles, type GuardReport } from '../../../fencing/guard/files.ts'
 import type { Freezer } from '../../../fencing/guard/freezer.ts'
@@ -7,11 +7,13 @@ import { guardPods } from '../../../fencing/guard/guard.ts'
 import { GuardLauncher } from '../../../fencing/guard/launcher.ts'
 import type { Machine } from '../../../fencing/machine.ts'
 import type { Order } from '../../../fencing/protocol/confirmation.ts'
-import { ArpSocket } from './network.ts'
+import { ArpSocket, GuardPort } from './network.ts'
 import { after, Process } from './process.ts'
 import type { Server } from './server.ts'
 
 const [guardStartMs, agentRestartMs, rebootMs] = [300, 5000, 60_000]
+/** A device whose shortest timeout is 15 s, and which resets at its second expiry. */
+const slowResetMs = 30_000
 
 class MemoryFiles extends GuardFiles {
   readonly stored: { order?: Order; report?: GuardReport; isExempt?: boolean; guard?: Process } = {}
@@ -33,12 +35,14 @@ class MemoryFiles extends GuardFiles {
   }
 
   override writeOrder = (order: Order) => void Object.assign(this.stored, { order })
-  override writeReport = (report: GuardReport) => void Object.assign(this.stored, { report })
+  override writeReport = (report: GuardReport) =>
+    void Object.assign(this.stored, { report: JSON.parse(JSON.stringify(report)) })
   override setExempt = (isExempt: boolean) => void Object.assign(this.stored, { isExempt })
 }
 
 export class SimulatedMachine {
   readonly files = new MemoryFiles('/nonexistent', () => this.server.uptimeMs())
+  readonly port: GuardPort
   #canStartGuard = true
   #isStarting = false
   #reset: Timer | undefined
@@ -63,7 +67,13 @@ export class SimulatedMachine {
     },
   }
 
-  constructor(private readonly server: Server) {}
+  constructor(private readonly server: Server) {
+    this.port = new GuardPort(server)
+  }
+
+  get isHung(): boolean {
+    return this.files.stored.guard?.isStalled === true
+  }
 
   /** @param isPermanent no other guard starts either, as when the executable's disk is dead */
   hang(isPermanent = false): void {
@@ -120,9 +130,16 @@ export class SimulatedMachine {
         files,
         freezer: this.#freezer,
         identity: { pid: 0, executable: 0 },
-        watchdog: { set: (withinMs) => this.#setWatchdog(withinMs), problem: undefined },
+        watchdog: {
+          set: (withinMs, usesGrants) => this.#setWatchdog(withinMs, usesGrants),
+          problem: undefined,
+          get resetMs() {
+            return server.watchdog === 'slow' ? slowResetMs : undefined
+          },
+        },
         agent: { killIfHung: this.#watchAgent() },
         openProber: () => new ArpSocket(server),
+        openSocket: (receive) => this.port.open(guard, receive),
         isLeaving: () => false,
       }),
     )
@@ -130,11 +147,12 @@ export class SimulatedMachine {
   }
 
   /** Hardware takes all the time that the guard allows it. */
-  #setWatchdog(withinMs: number | undefined): void {
+  #setWatchdog(withinMs: number | undefined, usesGrants = false): void {
     const { server } = this
     clearTimeout(this.#reset)
     if (withinMs === undefined || server.watchdog === 'none') return
-    this.#reset = after((server.watchdog === 'softdog' ? watchdogMs : withinMs) / server.clockRate, () => {
+    const times = { softdog: usesGrants ? grantedWatchdogMs : watchdogMs, hardware: withinMs, slow: slowResetMs }
+    this.#reset = after(times[server.watchdog] / server.clockRate, () => {
       server.world.note('watchdog reset', server.name)
       server.cutPower()
       this.#startAfter(rebootMs)

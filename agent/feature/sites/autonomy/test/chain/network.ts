@@ -4,6 +4,7 @@ import type { Envelope, Transport } from '../../../../../../mesh/site-log/messag
 import type { VirtualTime } from '../../../../../control/test/virtual-time.ts'
 import { PeerCall } from '../../../../../framework/peer-rpc.ts'
 import type { ProbeResult } from '../../../failover/neighbour-watch.ts'
+import type { GuardSocket, OpenSocket } from '../../../fencing/protocol/exchange.ts'
 import { after, type Process } from './process.ts'
 import type { Server } from './server.ts'
 
@@ -120,7 +121,9 @@ export class ArpSocket {
 
   ask(neighbours: ReadonlyMap<string, string>): void {
     const { server } = this
-    for (const other of server.others.filter((one) => neighbours.size > 0 && server.sendsFramesTo(one)))
+    for (const other of server.others.filter(
+      (one) => neighbours.size > 0 && !server.isArpFiltered && server.sendsFramesTo(one),
+    ))
       for (const socket of other.arpSockets) socket.#requesters.add(server.name)
     this.#asked = server.others
       .filter(({ name }) => neighbours.has(name))
@@ -142,5 +145,38 @@ export class ArpSocket {
 
   close(): void {
     this.server.arpSockets.delete(this)
+  }
+}
+
+/** The UDP port of a host's guard, behind a firewall that the agent must open. */
+export class GuardPort {
+  isAdmitted = false
+  #receive: Parameters<OpenSocket>[0] | undefined
+  readonly #held: (() => void)[] = []
+
+  constructor(private readonly server: Server) {}
+
+  open(process: Process, receive: Parameters<OpenSocket>[0]): GuardSocket {
+    this.#receive = (datagram, from) => process.deliver(() => receive(datagram, from))
+    return {
+      send: (datagram, to) => this.#send(datagram, this.server.world.hosts.get(to) as Server),
+      close: () => {
+        this.#receive = undefined
+      },
+    }
+  }
+
+  /** Delivers the held datagrams. */
+  release(): void {
+    this.server.guardPath = 'open'
+    for (const arrive of this.#held.splice(0)) arrive()
+  }
+
+  #send(datagram: Buffer, to: Server): void {
+    const [{ server }, { port }] = [this, to.guard]
+    if (!server.sendsPacketsTo(to) || !port.isAdmitted || [server.guardPath, to.guardPath].includes('blocked')) return
+    const arrive = () => port.#receive?.(datagram, server.name)
+    if (server.guardPath === 'held') this.#held.push(arrive)
+    else queueMicrotask(arrive)
   }
 }

@@ -1,3 +1,4 @@
+import { checkedLogOf } from '../../../sites/check/peer-rpc.ts'
 import type { Failure, Prediction } from '../../../sites/check/prediction.ts'
 import { checkSite } from '../../../sites/check/report.ts'
 import { readFacts, type Sources, withResponses } from '../../../sites/read-facts.ts'
@@ -13,7 +14,7 @@ export async function predict(
     client: world.api.client('admin'),
     voters: () => [office.name],
     holders,
-    siteLogOn: async (wanted) => servers.find(({ name }) => name === wanted)?.siteLogs?.own?.status ?? null,
+    siteLogOn: async (wanted) => checkedLogOf(servers.find(({ name }) => name === wanted)?.siteLogs?.own),
     nowMs: () => world.clock.nowMs(),
   }
   const facts = await withResponses(sources, (await readFacts(sources, {})).facts, 'shop')

@@ -1,3 +1,4 @@
+import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { bootMs } from '../../../../../control/object/failover-timing.ts'
 import { expectPrediction, predict } from './prediction.ts'
 import type { Server } from './server.ts'
@@ -30,6 +31,24 @@ export const randomHistory: History = {
   },
 }
 
+/** Each server learns of the feature level for grants at its own time, and faults strike at any step of its switch. */
+export const randomSwitch: History = {
+  async run(shop) {
+    const { random } = shop.world
+    await shop.deploy()
+    const raised = shop.servers.map(async (server) => {
+      await shop.wait(0, random.pick([0.1, 0.1, 3, 30]))
+      server.featureLevel = guardGrantsLevel
+    })
+    for (let step = random.integer(1, 3); step > 0; step--) {
+      await shop.wait(0, 7)
+      await anyFault(shop, random.chance(0.6) ? shop.primary : random.pick(shop.servers))
+    }
+    await Promise.all([...raised, shop.wait(20, 70)])
+    await shop.heal()
+  },
+}
+
 function anyFault(shop: Shop, server: Server): unknown {
   const { random } = shop.world
   if (random.chance(0.6)) {
@@ -37,6 +56,11 @@ function anyFault(shop: Shop, server: Server): unknown {
     if (!server.hasCable) return server.setCable(true)
     if (server.process?.isStalled) return server.setStalled(false)
     if (shop.servers.some(({ drops }) => drops.size > 0)) return shop.reconnect()
+  }
+  if (server.featureLevel >= guardGrantsLevel && random.chance(0.15)) {
+    server.guard.port.release()
+    server.guardPath = random.pick(['open', 'blocked', 'held'] as const)
+    return shop.world.note(`guard's path ${server.guardPath}`, server.name)
   }
   const other = random.pick(server.others)
   // With the router as the arbiter, servers that reach it but not each other both continue.

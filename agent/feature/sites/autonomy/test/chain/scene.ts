@@ -7,7 +7,7 @@ import type { History } from './simulation.ts'
 /** What the client sees. The manual defines these. */
 export type Result = 'continues' | 'pauses' | 'moves' | 'fails over' | 'waits' | 'two writers'
 
-export interface Scene extends Pick<History, 'shapes'> {
+export interface Scene extends Pick<History, 'shapes' | 'lease'> {
   /** A mode without a result is not simulated. */
   result: Result | Partial<Record<VolumeMode, Result>>
   /** Time and loss must be within what `skein site check` predicts for the primary's death. */
@@ -48,7 +48,7 @@ export function historyOf(scene: Scene, mode: VolumeMode): History {
     if (client.observed.lostSeconds > 0 && expected !== 'two writers')
       world.fail('a repair loses nothing', `${client.observed.lostSeconds} s`)
   }
-  return { shapes: { ...scene.shapes, mode: [mode] }, run }
+  return { shapes: { ...scene.shapes, mode: [mode] }, lease: scene.lease, run }
 }
 
 function observedResult({ client: { observed, isServed } }: Shop): Result {

@@ -1,7 +1,9 @@
 import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
+import { siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { fencePrefix } from '../../../../../control/object/fencing.ts'
+import type { Started } from '../../../../../framework/feature.ts'
 import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
-import type { FenceRecord } from '../../../fencing/protocol/records.ts'
+import { type FenceRecord, type GuardRecord, guardPrefix } from '../../../fencing/protocol/records.ts'
 import type { AgentParts, BoundFeatures } from '../simulator/agent.ts'
 import { Host } from '../simulator/host.ts'
 import { startFeatures } from './features.ts'
@@ -19,11 +21,17 @@ export class Server extends Host {
   readonly arpSockets = new Set<ArpSocket>()
   /** What this server sends does not arrive there. A firewall drops packets, but passes ARP. */
   readonly drops = new Map<Host, 'frames' | 'packets'>()
+  /** It has permanent neighbour entries, and the switch drops its ARP frames. */
+  isArpFiltered = false
   /** The IDs of the fences that have left this server's copy of the log. */
   readonly liftedFences = new Set<string>()
   override bootedMs = -3_600_000
   clockRate = 1
-  watchdog: 'softdog' | 'hardware' | 'none' = this.world.random.pick(['softdog', 'hardware'] as const)
+  /** The cluster's level, as far as this server knows. */
+  featureLevel = siteLogLevel
+  /** What the network does to its guard's datagrams: `blocked` in both directions, or `held` on their way out. */
+  guardPath: 'open' | 'blocked' | 'held' = 'open'
+  watchdog: 'softdog' | 'hardware' | 'slow' | 'none' = this.world.random.pick(['softdog', 'hardware'] as const)
   /** Its firmware answers ARP while it is off. */
   answersArpWhenOff = false
   /** A bridge between this server and its cable answers ARP for all other devices. */
@@ -33,6 +41,7 @@ export class Server extends Host {
   process: Process | undefined
   links: Links | undefined
   siteLogs: SiteLogs | undefined
+  fencingWarnings: Started['warnings']
   /** Ends the agent's features gracefully. */
   stopFeatures: ((isShutdown: boolean) => Promise<void>) | undefined
   /** When the agent last could hear the cluster's leader, unless it can now. */
@@ -41,6 +50,11 @@ export class Server extends Host {
 
   get others(): Server[] {
     return this.site.hosts.filter((host) => host !== this) as Server[]
+  }
+
+  /** By its record in the site log. */
+  get usesGrants(): boolean {
+    return this.siteLogs?.own?.records.get<GuardRecord>(guardPrefix + this.name)?.value.waitMs !== undefined
   }
 
   readonly uptimeMs = (): number => (this.world.clock.monotonicMs() - this.bootedMs) * this.clockRate
@@ -64,6 +78,7 @@ export class Server extends Host {
 
   getsArpReplyFor(other: Server): boolean {
     if (this.hasArpProxy) return true
+    if (this.isArpFiltered || other.isArpFiltered) return false
     if (!other.hasPower) return other.answersArpWhenOff && other.hasCable && this.hasCable
     return this.sendsFramesTo(other) && other.sendsFramesTo(this)
   }

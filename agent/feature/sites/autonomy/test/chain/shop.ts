@@ -11,8 +11,9 @@ import {
   volumeSupportAnnotation,
 } from '../../../../../../api/object/volume-kind.ts'
 import * as refs from '../../../../../../api/schema/generated/resources.ts'
+import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { clockError } from '../../../../../control/object/failover-timing.ts'
-import { fencePrefix } from '../../../../../control/object/fencing.ts'
+import { fenceMarkOf, fencePrefix } from '../../../../../control/object/fencing.ts'
 import { PodGates } from '../../../../../framework/state/pod-gates.ts'
 import { builtInClasses } from '../../../../data/volumes/control/classes.ts'
 import { volumeCrd } from '../../../../data/volumes/control/crd.ts'
@@ -33,6 +34,8 @@ export interface Shape {
   /** `none` is a site of one server. */
   thirdVote: 'cluster' | 'witness' | 'router' | 'third server' | 'none'
   hasClockErrors?: boolean
+  /** With `grants`, the cluster has that feature level from the start. */
+  lease?: 'arp' | 'grants' | undefined
 }
 
 const sizes = { none: 1, cluster: 2, witness: 2, router: 2, 'third server': 3 }
@@ -53,6 +56,7 @@ export class Shop {
     this.office = world.addSite('office', 1, 0, Server).hosts[0] as Server
     this.site = world.addSite('shop', sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
+    if (shape.lease === 'grants') for (const server of this.servers) server.featureLevel = guardGrantsLevel
     if (shape.hasClockErrors)
       for (const server of this.servers) server.clockRate += random.pick([-clockError, 0, clockError])
   }
@@ -79,10 +83,10 @@ export class Shop {
   }
 
   /** Another server's copy of the log may still have a fence that this server has lifted. */
-  isFenced({ name, others, liftedFences }: Server): boolean {
+  isFenced({ name, others, liftedFences, guard }: Server): boolean {
     return others.some(({ siteLogs }) => {
       const fence = siteLogs?.own?.records.get<FenceRecord>(fencePrefix + name)?.value
-      return fence?.isComplete && !liftedFences.has(fence.id)
+      return (fence?.isComplete || (fence?.leaseEnded && !guard.isHung)) && !liftedFences.has(fence.id)
     })
   }
 
@@ -103,6 +107,8 @@ export class Shop {
   reconnect(): void {
     for (const server of this.servers) {
       server.drops.clear()
+      server.guard.port.release()
+      server.isArpFiltered = false
       server.hasCable = true
     }
     this.world.changed('network repaired', this.site.name)
@@ -223,6 +229,9 @@ export class Shop {
       )
     )
       return 'a server has no vote'
+    if (servers.some((server) => server.featureLevel >= guardGrantsLevel && !server.usesGrants))
+      return 'a lease still relies on ARP'
+    if (onMain(this.world, refs.nodes).some(fenceMarkOf)) return 'a Node is marked as fenced'
     return this.world.containers.unrest()
   }
 

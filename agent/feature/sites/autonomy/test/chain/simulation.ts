@@ -13,13 +13,15 @@ import { enableWitness } from './witness.ts'
 export interface History {
   /** The seed chooses among these, and among all values of the other properties. */
   shapes?: { [Key in keyof Shape]?: readonly Shape[Key][] } | undefined
+  /** Default `arp`. */
+  lease?: Shape['lease']
   run(shop: Shop): Promise<void>
 }
 
 /** The same seed gives the same history. */
 export async function simulate(
   seed: number,
-  { shapes, run }: History,
+  { shapes, lease, run }: History,
   print?: (line: string) => void,
 ): Promise<Outcome> {
   const time = new VirtualTime(seed)
@@ -30,6 +32,7 @@ export async function simulate(
     kind: random.pick(shapes?.kind ?? ['StatefulSet', 'Deployment']),
     thirdVote: random.pick(shapes?.thirdVote ?? ['cluster', 'witness', 'router', 'third server']),
     hasClockErrors: random.pick(shapes?.hasClockErrors ?? [false, true]),
+    lease,
   }
   const shop = new Shop(world, shape)
   enableProcesses(time)

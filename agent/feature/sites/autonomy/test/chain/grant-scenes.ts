@@ -1,0 +1,201 @@
+/** The scenes for leases from grants. Their names begin with `grants-`. */
+import { guardGrantsLevel, siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
+import { fencedWorkloads } from './fenced-workloads.ts'
+import { races } from './races.ts'
+import type { Scene } from './scene.ts'
+import type { Server } from './server.ts'
+import type { Shop } from './shop.ts'
+import { situations } from './situations.ts'
+
+const pair = { thirdVote: ['cluster'], hasClockErrors: [false] } as const
+const guardedPair = { ...pair, kind: ['StatefulSet'] } as const
+
+function raiseLevel({ servers }: Shop): void {
+  for (const server of servers) server.featureLevel = guardGrantsLevel
+}
+
+async function expectWarning({ world, process, fencingWarnings }: Server): Promise<void> {
+  await world.wait(75_000)
+  const warnings = await process!.run(() => fencingWarnings!())
+  if (!warnings.some(({ code }) => code === 'fencing-guard-unreachable')) world.fail('a warning', 'the blocked port')
+}
+
+/** Where the table of failures differs from that for ARP. */
+const changed: Partial<Record<keyof typeof situations, Partial<Scene>>> = {
+  'firmware-arp': { result: 'fails over', shapes: { thirdVote: ['cluster', 'witness', 'third server'] } },
+  'no-data-disk': { result: 'fails over', shapes: { thirdVote: ['cluster', 'witness', 'third server'] } },
+  'arp-proxy': { result: 'fails over', mayOverlap: false },
+  'standby-dies-with-vote': { result: { copied: 'continues', mirrored: 'pauses' }, shapes: pair },
+  'blackout-both-boot': { result: { copied: 'pauses', mirrored: 'moves' } },
+}
+
+const own: Record<string, Scene> = {
+  'router-firmware-arp': { ...situations['firmware-arp'], shapes: { thirdVote: ['router'] } },
+  'router-arp-proxy': {
+    ...situations['arp-proxy'],
+    result: { copied: 'fails over' },
+    mayOverlap: false,
+    shapes: { thirdVote: ['router'] },
+  },
+  /** Only the guards show that the primary is alive. */
+  'router-without-arp': {
+    result: { copied: 'continues' },
+    shapes: { thirdVote: ['router'] },
+    async act({ shop, primary, standby }) {
+      primary.isArpFiltered = true
+      primary.killAgent()
+      await shop.wait(90)
+      if (standby.siteLogs!.own!.status.fork > 0) shop.world.fail('one site log', 'the standby has forked it')
+    },
+  },
+  'firmware-arp-during-cut': {
+    result: 'fails over',
+    shapes: { thirdVote: ['witness', 'third server'] },
+    async act({ shop, primary }) {
+      shop.setLine(false)
+      await shop.wait(70, 90)
+      primary.answersArpWhenOff = true
+      primary.cutPower()
+    },
+  },
+  'port-blocked-before': {
+    result: { copied: 'continues' },
+    lease: 'arp',
+    async act({ shop, primary }) {
+      primary.guardPath = 'blocked'
+      raiseLevel(shop)
+      await expectWarning(primary)
+      primary.killAgent()
+    },
+  },
+  /** Confirmations renew the lease long after the last grant. */
+  'port-blocked-later': {
+    result: { copied: 'fails over' },
+    shapes: pair,
+    async act({ primary }) {
+      primary.guardPath = 'blocked'
+      await expectWarning(primary)
+      primary.setCable(false)
+    },
+  },
+  /** The standby's new guard does not know the grants of its predecessor, and an old fence is still open. */
+  'forgotten-grants': {
+    result: { copied: 'continues' },
+    shapes: pair,
+    async act({ shop, primary, standby }) {
+      primary.killAgent()
+      await shop.wait(70)
+      primary.guardPath = 'blocked'
+      await shop.wait(5)
+      primary.guardPath = 'open'
+      await shop.wait(30)
+      primary.guardPath = 'blocked'
+      standby.guard.files.stored.guard!.isAlive = false
+      await shop.wait(4)
+      primary.guardPath = 'open'
+    },
+  },
+  'late-grant': {
+    result: { mirrored: 'moves' },
+    shapes: guardedPair,
+    async act({ shop, primary }) {
+      primary.killAgent()
+      await shop.wait(65)
+      primary.guardPath = 'held'
+      await shop.wait(9.4)
+      primary.guardPath = 'blocked'
+      for (let step = 0; step < 200 && !shop.isFenced(primary); step++) await shop.wait(0.1)
+      primary.guard.port.release()
+      await shop.wait(2)
+      primary.cutPower()
+    },
+  },
+  /** The primary's challenges arrive, but the grants do not. */
+  'deaf-primary': {
+    result: { copied: 'fails over' },
+    shapes: pair,
+    act({ primary, standby }) {
+      primary.killAgent()
+      standby.drop('packets', [primary])
+    },
+  },
+  'slow-watchdog': {
+    result: 'fails over',
+    shapes: guardedPair,
+    async act({ shop, primary }) {
+      primary.watchdog = 'slow'
+      await shop.wait(4)
+      primary.setCable(false)
+      await shop.wait(8)
+      primary.guard.hang(true)
+    },
+  },
+  /** The standby takes the only vote in the end, and its guard keeps granting. */
+  'agent-stays-down': {
+    result: { copied: 'continues' },
+    shapes: pair,
+    async act({ shop, primary, standby }) {
+      await primary.stopAgent()
+      await shop.wait(70)
+      if (!standby.siteLogs!.own!.status.leader) shop.world.fail('the standby claims the vote', 'it still waits')
+    },
+  },
+  'slow-restart': {
+    result: { mirrored: 'pauses' },
+    shapes: pair,
+    async act({ shop, primary, standby }) {
+      await primary.stopAgent()
+      await shop.wait(15, 45)
+      standby.cutPower()
+      primary.start()
+    },
+  },
+  /** The guard relies on grants, while its record still lets the standby fence it by ARP. */
+  'half-switched': {
+    result: { copied: 'continues' },
+    shapes: pair,
+    lease: 'arp',
+    async act({ shop, primary }) {
+      raiseLevel(shop)
+      while (!primary.guard.files.order?.usesGrants) await shop.wait(0.1)
+      primary.killAgent()
+      primary.isArpFiltered = true
+    },
+  },
+  /** Below the level, the primary may return to a release that keeps its record but knows no grants. */
+  rollback: {
+    result: { copied: 'continues' },
+    shapes: pair,
+    lease: 'arp',
+    act({ primary }) {
+      const { files } = primary.guard
+      primary.killAgent()
+      files.writeOrder({ ...files.order!, peers: undefined, usesGrants: undefined })
+    },
+  },
+  'restored-to-lower-level': {
+    result: { copied: 'continues' },
+    async act({ shop, primary }) {
+      for (const server of shop.servers) server.featureLevel = siteLogLevel
+      await shop.wait(5)
+      primary.killAgent()
+    },
+  },
+}
+
+/** The other races depend on the times for ARP. */
+const { 'old-silence': _, 'stalled-fencer': __, firewall, ...commonRaces } = races
+const all: Record<string, Scene> = {
+  ...situations,
+  ...commonRaces,
+  firewall: { ...firewall, result: { copied: 'waits' } },
+  ...own,
+  ...fencedWorkloads,
+}
+
+export const grantScenes: Record<string, Scene> = Object.fromEntries(
+  Object.entries(all).map(([name, scene]) => [
+    `grants-${name}`,
+    { lease: 'grants', ...scene, ...changed[name as keyof typeof changed] },
+  ]),
+)

@@ -1,0 +1,29 @@
+/** What the agent concludes from its guard's report. */
+import { suspectAfterMs } from '../../../../control/object/failover-timing.ts'
+import type { GuardFiles, GuardReport } from '../guard/files.ts'
+import type { GrantEvidence } from '../protocol/fencer.ts'
+
+/** For how long, up to its report, the guard has had no challenge from the node. Undefined if it has never had one. */
+export function unchallengedMs(report: GuardReport | undefined, node: string): number | undefined {
+  const grantedMs = report?.contacts?.grantedMs[node]
+  return grantedMs === undefined ? undefined : report!.atMs - grantedMs
+}
+
+/** Whether that node's guard has just challenged this one, so that its pods may be running. */
+export function hearsGuardOf(files: GuardFiles, node: string): boolean {
+  return files.nowMs() - (files.report?.contacts?.grantedMs[node] ?? -Infinity) < suspectAfterMs
+}
+
+/** Undefined if the guard grants nothing. The periods are by `performance.now()`. */
+export function grantEvidence(files: GuardFiles, hasLevel: boolean): GrantEvidence | undefined {
+  const { order, report } = files
+  const contacts = report?.contacts
+  if (!order?.peers && !contacts) return undefined
+  // In this order, a pause between the two readings only makes a silence end earlier.
+  const offsetMs = performance.now() - files.nowMs()
+  return {
+    hasLevel,
+    silenceOf: (node) =>
+      contacts && { fromMs: (contacts.grantedMs[node] ?? contacts.sinceMs) + offsetMs, toMs: report.atMs + offsetMs },
+  }
+}

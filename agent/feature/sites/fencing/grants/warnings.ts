@@ -1,0 +1,16 @@
+import { defineWarning } from '../../../../framework/warning.ts'
+
+export const guardUnreachable = defineWarning(
+  {
+    code: 'fencing-guard-unreachable',
+    severity: 'warning',
+    scope: 'node',
+    summary:
+      "From feature level 10: the guard of another server in the site does not respond, although that server's agent does.",
+    remedy: "Allow the guards' UDP port between the site's servers, and check that no other program uses it.",
+  },
+  (nodes: string[], port: number, usesGrants: boolean) => ({
+    text: `the guard on ${nodes.join(', ')} does not respond, so ${usesGrants ? 'a restart of an agent can freeze protected pods' : 'failover is slower and relies on ARP'}`,
+    remedy: `allow UDP port ${port} between the site's servers, and check that no other program uses it`,
+  }),
+)
