@@ -37,6 +37,12 @@ const own: Record<string, Scene> = {
     mayOverlap: false,
     shapes: { thirdVote: ['router'] },
   },
+  /** The early ARP probes bring the router's vote just before the lease ends. */
+  'router-standby-dies': {
+    ...situations['standby-dies'],
+    result: { copied: 'continues' },
+    shapes: { thirdVote: ['router'] },
+  },
   /** Only the guards show that the primary is alive. */
   'router-without-arp': {
     result: { copied: 'continues' },

@@ -85,6 +85,8 @@ export const mutations: Mutation[] = [
     file: `${siteLog}/primary-vote.ts`, from: 'hearsGuardOf(guard, partner)', to: 'false' },
   { name: 'the only voter stops granting', scene: 'grants-agent-stays-down/copied', violates: 'the documented result',
     file: `${fencing}/start.ts`, from: 'server.setPeers(', to: 'server.setPeers(current?.own.status.voters.length === 1 ? undefined : ' },
+  { name: 'the probes for the router wait until the link fails', scene: 'grants-router-standby-dies/copied', violates: 'the documented result',
+    file: `${fencing}/grants/guard-paths.ts`, from: 'linked.filter(isMissed)', to: '[]' },
   { name: 'a frozen guard keeps challenging', scene: 'grants-deaf-primary/copied', violates: 'the documented result',
     file: tick, from: 'challenges: stopped.length === 0', to: 'challenges: true' },
   { name: "a fence by ARP ignores this server's grants", scene: 'grants-half-switched/copied', violates: 'one writer',
