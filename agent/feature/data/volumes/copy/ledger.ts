@@ -5,11 +5,12 @@ import { writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import { namesOf, type Version, versionPrefix } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import type { CopyRecord } from './decisions.ts'
+import { deferMs, mayDefer } from './deferral.ts'
 import type { Freshness } from './lag.ts'
 
 /** Stored inside the image's filesystem, so that a mirror has it too and a full resend replaces it with the snapshots. */
 export interface Ledger {
-  /** Oldest first. A snapshot is listed only once it is whole and on disk, and deleted only once it is no longer listed. */
+  /** Oldest first. A snapshot is listed only once it is whole and on disk. Reading leaves out those that were deleted. */
   versions: Version[]
   /** Of a primary: the version from which `data` descends. Its snapshot may have been dropped. */
   head?: Version
@@ -30,15 +31,20 @@ export const snapshotPath = (image: Image, name: string): string => join(dirname
 export const snapshotNames = (image: Image): Promise<string[]> => readdir(snapshotPath(image, ''))
 const fileOf = (image: Image): string => join(dirname(image.dataPath), 'copies.json')
 
-export async function readLedger(image: Image): Promise<Ledger> {
-  const text = await readFile(fileOf(image), 'utf8').catch((error: NodeJS.ErrnoException) => {
+function readText(image: Image): Promise<string> {
+  return readFile(fileOf(image), 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
     return '{"versions":[]}'
   })
-  // This fails if the file was absent only because the image is not mounted.
-  const present = await snapshotNames(image)
-  const ledger: Ledger = JSON.parse(text)
+}
+
+function withVersions(ledger: Ledger, present: string[]): Ledger {
   return { ...ledger, versions: ledger.versions.filter(({ name }) => present.includes(name)) }
+}
+
+/** Without deferred changes. Fails if the image is not mounted. */
+export async function readLedger(image: Image): Promise<Ledger> {
+  return withVersions(JSON.parse(await readText(image)), await snapshotNames(image))
 }
 
 export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
@@ -47,31 +53,38 @@ export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
 
 /** Serializes the changes to one volume's versions. */
 export class LedgerStore {
-  /** As last read or written. Reports use it, because a frozen mirror blocks reads. */
+  /** As last read or changed. Reports use it, because a frozen mirror blocks reads. */
   cached: Readonly<Ledger> = { versions: [] }
   /** Until then, `cached` says nothing. */
   isLoaded = false
   readonly #image: () => Image
   readonly #mutex = new Semaphore(1)
+  /** Valid only for this image, and while its file has this text. */
+  #deferred: { image: Image; text: string; ledger: Ledger } | undefined
+  #timer: ReturnType<typeof setTimeout> | undefined
 
   constructor(image: () => Image) {
     this.#image = image
   }
 
-  /** Stores what `change` did to the ledger, unless it throws, and then deletes the snapshots of unlisted versions. */
+  /**
+   * Applies what `change` did to the ledger, unless it throws, and then deletes the snapshots of unlisted versions. The change is on
+   * disk when the promise resolves, unless `mayDefer` allows otherwise.
+   */
   edit<T>(change: (ledger: Ledger, image: Image) => T | Promise<T>): Promise<T> {
     return this.#mutex.run(async () => {
       const image = this.#image()
-      this.cached = await readLedger(image)
+      const { text, current } = await this.#read(image)
+      this.cached = current
       this.isLoaded = true
-      const ledger: Ledger = structuredClone(this.cached)
+      const ledger: Ledger = structuredClone(current)
       try {
         const result = await change(ledger, image)
-        if (!Bun.deepEquals(ledger, this.cached)) await writeLedger(image, ledger)
+        if (!Bun.deepEquals(ledger, current)) await this.#store(image, text, ledger)
         this.cached = ledger
         return result
       } finally {
-        await deleteUnlisted(image)
+        await this.#deleteUnlisted(image)
       }
     })
   }
@@ -79,12 +92,50 @@ export class LedgerStore {
   load(): Promise<Readonly<Ledger>> {
     return this.edit((ledger) => ledger)
   }
-}
 
-/** Reads the ledger again, because a failed write may or may not have replaced it. */
-async function deleteUnlisted(image: Image): Promise<void> {
-  const listed = namesOf((await readLedger(image)).versions)
-  for (const name of await snapshotNames(image)) {
-    if (name.startsWith(versionPrefix) && !listed.includes(name)) await image.deleteSnapshot(name)
+  /** Tries to write the deferred changes. */
+  async flush(): Promise<void> {
+    this.#stopTimer()
+    if (!this.#deferred) return
+    const write = async (): Promise<void> => {
+      const image = this.#image()
+      const { current } = await this.#read(image)
+      if (this.#deferred) await writeLedger(image, current)
+      this.#deferred = undefined
+    }
+    await this.#mutex.run(write).catch(() => {
+      // Nothing depends on these changes, and the next edit that must be written reports the fault.
+    })
+  }
+
+  async #read(image: Image): Promise<{ text: string; current: Ledger }> {
+    const text = await readText(image)
+    if (this.#deferred?.image !== image || this.#deferred.text !== text) this.#deferred = undefined
+    return { text, current: withVersions(this.#deferred?.ledger ?? JSON.parse(text), await snapshotNames(image)) }
+  }
+
+  async #store(image: Image, text: string, ledger: Ledger): Promise<void> {
+    // A mirror may be frozen by the time of the flush.
+    if (!image.record.isLayered && mayDefer(JSON.parse(text), ledger)) {
+      this.#deferred = { image, text, ledger }
+      this.#timer ??= setTimeout(() => void this.flush(), deferMs).unref()
+      return
+    }
+    await writeLedger(image, ledger)
+    this.#deferred = undefined
+    this.#stopTimer()
+  }
+
+  #stopTimer(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+  }
+
+  /** Reads the ledger again, because a failed write may or may not have replaced it. */
+  async #deleteUnlisted(image: Image): Promise<void> {
+    const listed = namesOf((await this.#read(image)).current.versions)
+    for (const name of await snapshotNames(image)) {
+      if (name.startsWith(versionPrefix) && !listed.includes(name)) await image.discardVersion(name)
+    }
   }
 }

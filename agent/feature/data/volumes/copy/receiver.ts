@@ -100,7 +100,7 @@ export class Receiver {
     const accept = async (ledger: Ledger, image: Image) => {
       signal.throwIfAborted()
       this.assertAccepted(from, epoch)
-      await image.acceptIncoming(name)
+      await (version ? image.acceptVersion(name) : image.acceptIncoming(name))
       if (version) ledger.versions = [...ledger.versions.filter((other) => other.name !== name), version]
       noteLag(ledger)
     }

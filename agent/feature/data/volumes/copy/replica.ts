@@ -77,8 +77,10 @@ export class Replica {
 
   /** Returns the snapshot from which `data` is to be created. */
   async promote(): Promise<string | undefined> {
-    const { store } = this.#context
+    const { held, store } = this.#context
     await this.receiver.abort()
+    // What a power cut has left there would hold on to overwritten data.
+    await held.image.clearIncoming()
     await this.receiver.spool.clear()
     await store.load()
     await this.#settleSet()

@@ -6,7 +6,7 @@ import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import type { Image, ImageUsage, Snapshot } from './image.ts'
 import { ImageFile } from './image-file.ts'
 import { succeeds } from './program.ts'
-import { type Btrfs, limitSize } from './size-limit.ts'
+import { type Btrfs, limitSize, type Qgroup } from './size-limit.ts'
 import {
   checkedName,
   listArguments,
@@ -19,6 +19,8 @@ import {
 const subvolumeInode = 256
 /** Older kernels keep the qgroup of a deleted snapshot. */
 const deletionsPerCleanUp = 50
+/** The deletion then reaches the disk with the next transaction, within 30 s. */
+const withoutCommit: string[] = []
 
 const has = async (directory: string, name: string): Promise<boolean> => (await readdir(directory)).includes(name)
 
@@ -30,7 +32,9 @@ export class BtrfsImage extends ImageFile implements Image {
   #known = new Map<string, Snapshot>()
   #hasData = false
   #deletions = 0
-  #countedBytes: (() => Promise<number | undefined>) | undefined
+  #qgroup: Qgroup | undefined
+  /** With the qgroup's reservations just after it was taken, which need not be 0: some kernels leak them. */
+  #lastVersion: { name: string; reservedBytes: number } | undefined
 
   readonly #btrfs: Btrfs = async (...args) => {
     const { btrfs } = await this.programs()
@@ -50,7 +54,7 @@ export class BtrfsImage extends ImageFile implements Image {
     const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
     if (sectors * 512 < imageBytesFor(sizeBytes)) return false
     await this.#btrfs('filesystem', 'resize', 'max', this.top)
-    if (this.#hasData) this.#countedBytes = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
+    if (this.#hasData) this.#qgroup = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
     await this.#sync()
     return true
   }
@@ -102,18 +106,33 @@ export class BtrfsImage extends ImageFile implements Image {
     return [...found.values()]
   }
 
-  snapshot(name: string): Promise<Snapshot> {
-    return this.#snapshotOf(this.dataPath, name)
+  async snapshot(name: string): Promise<Snapshot> {
+    if (!(await has(this.#snapshotsPath, name))) await this.#snapshotOf(this.dataPath, name)
+    const snapshot = (await this.snapshots()).find((one) => one.name === name)
+    if (!snapshot) throw new Error(`snapshot ${name} was deleted while it was being taken`)
+    return snapshot
   }
 
-  async deleteSnapshot(name: string): Promise<void> {
-    await this.#delete(this.#snapshotsPath, checkedName(name))
+  async takeVersion(name: string): Promise<void> {
+    await this.#snapshotOf(this.dataPath, name)
+    this.#lastVersion = this.#qgroup && { name, reservedBytes: await this.#qgroup.reservedBytes() }
+  }
+
+  discardVersion(name: string): Promise<void> {
+    return this.deleteSnapshot(name, withoutCommit)
+  }
+
+  async deleteSnapshot(name: string, flags?: string[]): Promise<void> {
+    await this.#delete(this.#snapshotsPath, checkedName(name), flags)
     if (this.#hasData && ++this.#deletions % deletionsPerCleanUp === 0) {
       await succeeds(this.#btrfs('qgroup', 'clear-stale', this.top))
     }
   }
 
   async hasChangedSince(name: string): Promise<boolean> {
+    const last = this.#lastVersion
+    // This spares a busy volume the commit below.
+    if (last?.name === name && (await this.#qgroup!.reservedBytes()) > last.reservedBytes) return true
     const differs = async () => {
       const all = await this.#list()
       const [data, snapshot] = ['data', `snapshots/${name}`].map((wanted) => all.find(({ path }) => path === wanted))
@@ -125,17 +144,26 @@ export class BtrfsImage extends ImageFile implements Image {
     return differs()
   }
 
-  async acceptIncoming(name: string): Promise<Snapshot> {
-    const received = (await this.#list('-r')).find(({ path }) => path === `incoming/${name}`)
-    if (!received?.receivedUuid) throw new Error(`snapshot ${name} was not received completely`)
+  async acceptIncoming(name: string): Promise<void> {
     await this.#sync()
+    await this.acceptVersion(name)
+    await this.#sync()
+  }
+
+  async acceptVersion(name: string): Promise<void> {
+    const all = await this.#list('-r')
+    const [received, existing] = ['incoming', 'snapshots'].map((folder) =>
+      all.find(({ path }) => path === `${folder}/${name}`),
+    )
+    if (!received?.receivedUuid) throw new Error(`snapshot ${name} was not received completely`)
     // A read-only subvolume cannot move to another directory. A read-only snapshot of it keeps the received UUID.
-    const snapshot = await this.#snapshotOf(join(this.incomingPath, name), name)
-    if (![snapshot.receivedUuid, snapshot.uuid].includes(received.receivedUuid)) {
+    if (!(await has(this.#snapshotsPath, name))) await this.#snapshotOf(join(this.incomingPath, name), name)
+    else if (![existing?.receivedUuid, existing?.uuid].includes(received.receivedUuid)) {
       throw new Error(`this node already has a different snapshot named ${name}`)
     }
-    await this.#delete(this.incomingPath, name)
-    return snapshot
+    // Taking the snapshot has written and committed the data, but only this reports a write error.
+    await this.#sync()
+    await this.#delete(this.incomingPath, name, withoutCommit)
   }
 
   async clearIncoming(): Promise<void> {
@@ -144,22 +172,18 @@ export class BtrfsImage extends ImageFile implements Image {
 
   async usage(): Promise<ImageUsage> {
     const { blocks, bfree, bavail, bsize } = await statfs(this.incomingPath)
-    const counted = await this.#countedBytes?.()
+    const counted = await this.#qgroup?.countedBytes()
     return { usedBytes: counted ?? (blocks - bfree) * bsize, freeBytes: bavail * bsize }
   }
 
-  async #snapshotOf(source: string, name: string): Promise<Snapshot> {
-    const path = this.#pathOf(name)
-    if (!(await has(this.#snapshotsPath, name))) await this.#btrfs('subvolume', 'snapshot', '-r', source, path)
-    const snapshot = (await this.snapshots()).find((one) => one.name === name)
-    if (!snapshot) throw new Error(`snapshot ${name} was deleted while it was being taken`)
-    return snapshot
+  async #snapshotOf(source: string, name: string): Promise<void> {
+    await this.#btrfs('subvolume', 'snapshot', '-r', source, this.#pathOf(name))
   }
 
-  async #delete(directory: string, name: string): Promise<void> {
+  async #delete(directory: string, name: string, flags: string[] = ['--commit-after']): Promise<void> {
     if (!(await has(directory, name))) return
     const path = join(directory, name)
-    if ((await lstat(path)).ino === subvolumeInode) await this.#btrfs('subvolume', 'delete', '--commit-after', path)
+    if ((await lstat(path)).ino === subvolumeInode) await this.#btrfs('subvolume', 'delete', ...flags, path)
     else await new OwnDirectory(directory).remove(path)
   }
 

@@ -57,7 +57,7 @@ export interface ImageUsage {
   freeBytes: number
 }
 
-/** Everything from `hasData` on needs the image to be mounted. Changes are on disk when their promises resolve. */
+/** Everything from `hasData` on needs the image to be mounted. Changes are on disk when their promises resolve, except where noted. */
 export interface Image {
   readonly record: Readonly<ImageRecord>
   /** On the host's filesystem, and deleted with the image. Plug-ins may keep files here. */
@@ -95,9 +95,18 @@ export interface Image {
   /** Whether `data` may differ from a snapshot that was taken of it, or from which it was created. Writes nothing if idle. */
   hasChangedSince(name: string): Promise<boolean>
   /** Moves a completely received subvolume from `incoming/` to `snapshots/`. Rejects an incomplete one. */
-  acceptIncoming(name: string): Promise<Snapshot>
+  acceptIncoming(name: string): Promise<void>
   clearIncoming(): Promise<void>
   usage(): Promise<ImageUsage>
+
+  // Cheaper variants for versions, which count only while a ledger lists them.
+
+  /** Like `snapshot`, for a name that is not taken. */
+  takeVersion(name: string): Promise<void>
+  /** Like `acceptIncoming`, but a failure may leave a damaged snapshot, and a power cut may leave the subvolume in `incoming/` too. */
+  acceptVersion(name: string): Promise<void>
+  /** Like `deleteSnapshot`, but a power cut may undo it. */
+  discardVersion(name: string): Promise<void>
 }
 
 export type NewImage = Pick<ImageRecord, 'volume' | 'mode' | 'claim' | 'sizeBytes' | 'epoch' | 'isLayered'>

@@ -15,25 +15,32 @@ function qgroupFile(device: string, name: string): string {
   return `${folder ?? '/sys/fs/btrfs'}/qgroups/${name}`
 }
 
-/** Returns a function that reads the subvolume's size as of the last transaction. */
-export async function limitSize(
-  btrfs: Btrfs,
-  device: string,
-  subvolume: string,
-  sizeBytes: number,
-): Promise<() => Promise<number | undefined>> {
+export interface Qgroup {
+  /** The subvolume's size as of the last transaction. */
+  countedBytes(): Promise<number | undefined>
+  /** Reserved for changes that no transaction has committed yet. 0 if the kernel does not say. */
+  reservedBytes(): Promise<number>
+}
+
+export async function limitSize(btrfs: Btrfs, device: string, subvolume: string, sizeBytes: number): Promise<Qgroup> {
   await btrfs('quota', 'enable', subvolume)
   // Newer kernels stop counting when a large snapshot is deleted, unless this is at its maximum. Older ones lack the file.
   await succeeds(writeFile(qgroupFile(device, 'drop_subtree_threshold'), '8'))
   await btrfs('qgroup', 'limit', String(sizeBytes + slackBytes), subvolume)
   const id = Number(await btrfs('inspect-internal', 'rootid', subvolume))
-  const files = ['inconsistent', `0_${id}/referenced`].map((name) => qgroupFile(device, name))
-  return async () => {
-    const [inconsistent, referenced] = await Promise.all(
-      files.map((file) => readFile(file, 'utf8').then(Number, () => undefined)),
-    )
-    // The kernel has stopped counting. The command fails if a recount is running already.
-    if (inconsistent) await succeeds(btrfs('quota', 'rescan', subvolume))
-    return referenced
+  const folder = qgroupFile(device, '')
+  const read = (name: string): Promise<number | undefined> =>
+    readFile(folder + name, 'utf8').then(Number, () => undefined)
+  return {
+    async countedBytes() {
+      const [inconsistent, referenced] = await Promise.all(['inconsistent', `0_${id}/referenced`].map(read))
+      // The kernel has stopped counting. The command fails if a recount is running already.
+      if (inconsistent) await succeeds(btrfs('quota', 'rescan', subvolume))
+      return referenced
+    },
+    async reservedBytes() {
+      const [data = 0, metadata = 0] = await Promise.all([`0_${id}/rsv_data`, `0_${id}/rsv_meta_pertrans`].map(read))
+      return data + metadata
+    },
   }
 }

@@ -48,7 +48,8 @@ test('detects unflushed changes, and accepts only whole snapshots', async () => 
     const { path, uuid } = await primary.snapshot(name)
     await runDiskProgram(['btrfs', 'send', '-f', stream, ...parent, path])
     await runDiskProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
-    expect(await copy.acceptIncoming(name)).toMatchObject({ receivedUuid: uuid })
+    await copy.acceptIncoming(name)
+    expect((await copy.snapshots()).at(-1)).toMatchObject({ receivedUuid: uuid })
     expect(read(primary)).toBe(name)
     expect(await primary.hasChangedSince(name)).toBe(false)
     parent = ['-p', path]

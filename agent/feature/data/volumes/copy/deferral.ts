@@ -1,0 +1,29 @@
+/** Which changes to a ledger need no write of their own. DESIGN.md lists what a power cut then leaves. Pure. */
+import { namesOf } from '../decision/lineage.ts'
+import { lagSeconds } from './lag.ts'
+import type { Ledger } from './ledger.ts'
+
+/** A deferred change is written with the next other change, or after this time. Longer than the interval of `skein-protected`. */
+export const deferMs = 15_000
+
+/** Leaves out the fields that `mayDefer` examines. A change to any other field is written at once. */
+function essentials({ versions, head, settled, freshness, primary, ...rest }: Ledger): unknown[] {
+  // The other volumes of a set rely on this volume's progress.
+  const isInSet = versions.some(({ set }) => set)
+  return [rest, freshness?.epoch, primary?.epoch, primary?.copies, (isInSet || !primary) && head, isInSet && settled]
+}
+
+export function mayDefer(stored: Ledger, next: Ledger): boolean {
+  if (!Bun.deepEquals(essentials(stored), essentials(next))) return false
+  // A version is stored before it is sent, because it becomes `pending` in `copies`.
+  if (next.primary) return true
+  const newest = next.versions.at(-1)
+  const listed = namesOf(stored.versions)
+  if (!newest || newest.name !== listed.at(-1) || next.versions.some(({ name }) => !listed.includes(name))) return false
+  const { freshness } = next
+  // A running transfer notes its lag without a current version.
+  if (!freshness?.current) return false
+  if (freshness.current === newest.name) return true
+  // After a restart, a copy must not believe that it is current, or forget that it is far behind.
+  return stored.freshness?.current !== newest.name && lagSeconds(freshness, newest) * 1000 <= deferMs
+}
