@@ -1,6 +1,7 @@
 /**
  * What a `copied` volume writes to the disks of its two servers, with one synced append of 200 bytes a second. Each server has
- * its own ext4 device. EVERY sets the interval in seconds, and DURATION the length of the measurement.
+ * its own ext4 device. EVERY replaces the pace of `skein-protected` with a fixed interval, and DURATION sets the length of the
+ * measurement, both in seconds.
  */
 import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -43,18 +44,21 @@ try {
   const flags = ['-E', 'lazy_itable_init=0,lazy_journal_init=0']
   for (const { directory } of nodes) disks.push(await SmallDisk.mount(directory, 2500, flags))
   await scene.start()
-  await scene.create('v', { sizeBytes: 2 ** 28, policy: { everySeconds } })
+  await scene.create('v', { sizeBytes: 2 ** 28, policy: { everySeconds, failover: 'auto' } })
+  await primary.copyNow(copy.name)
+  if (!process.env.EVERY) scene.bind()
   await append(25)
   const before = await sample()
   await append(seconds)
   const after = await sample()
-  console.log(`${after.sequence - before.sequence} copies in ${seconds} s`)
+  const figures = [`copies ${after.sequence - before.sequence}`]
   for (const [index, role] of ['primary', 'copy'].entries()) {
     const [first, last] = [before.disks[index]!, after.disks[index]!]
     const gigabytes = (((last.bytes - first.bytes) / seconds) * 86_400) / 1e9
     const flushes = ((last.flushes - first.flushes) / seconds) * 60
-    console.log(`${role}: ${gigabytes.toFixed(1)} GB a day, ${flushes.toFixed(0)} flushes a minute`)
+    figures.push(`${role} GB/day ${gigabytes.toFixed(1)}`, `${role} flushes/minute ${flushes.toFixed(0)}`)
   }
+  console.log(`copy-writes: ${figures.join(', ')}`)
 } finally {
   for (const node of nodes) await node.stop().then(() => releaseImages(node.directory))
   for (const disk of disks) await disk.detach()

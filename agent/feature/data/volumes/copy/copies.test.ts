@@ -2,7 +2,6 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { withOwner } from '../../../../control/volume-state/ownership.ts'
 import { readLedger } from './ledger.ts'
 import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
@@ -66,9 +65,7 @@ test('a broken transfer to another site resumes', async () => {
 
 test('the copy of an idle bound volume learns of each check, and stores nothing for it', async () => {
   await scene.create()
-  const latest = { ...scene.volumes.get('v')!, metadata: { name: 'v', resourceVersion: String(++scene.revision) } }
-  scene.volumes.set('v', withOwner(latest, { site: 'shop', generation: 1, version: 1 }))
-  for (const node of scene.nodes) node.catchUp()
+  scene.bind()
   const untilCheckedAfter = (ms: number) =>
     scene.until(
       'a later check is known',

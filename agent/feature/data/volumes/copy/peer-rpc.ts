@@ -34,6 +34,8 @@ export interface Inventory {
   /** The versions from which it may be promoted, oldest first. */
   candidates: Version[]
   spooled?: SpooledPart
+  /** Its disk tolerates more copies than the interval asks for. Release 0.4, which writes more for each, never says so. */
+  takesEarlyCopies?: boolean
 }
 
 export interface StreamHeader extends StreamId {

@@ -72,7 +72,12 @@ export class Replica {
     await this.#settleSet()
     const spooled = await this.receiver.spool.part()
     if (this.receiver.needsSecondImage) return { snapshots: [], candidates: [], spooled }
-    return { snapshots: await snapshotNames(held.image), candidates, spooled }
+    return {
+      snapshots: await snapshotNames(held.image),
+      candidates,
+      spooled,
+      takesEarlyCopies: !held.image.isOnMemoryCard,
+    }
   }
 
   /** Returns the snapshot from which `data` is to be created. */

@@ -33,6 +33,8 @@ export class Sender {
   progress: Progress | undefined
   /** The seal under which the copy was last seen to lack nothing. */
   confirmedSeal: string | undefined
+  /** When the copy last answered an offer, by `performance.now()`. */
+  answeredAtMs = 0
   readonly #node: string
   readonly #context: VolumeContext
   readonly #primary: Sending
@@ -58,6 +60,10 @@ export class Sender {
   /** The last offer got no answer, so no stream is running. */
   get isAbsent(): boolean {
     return this.error !== undefined && this.#contactBackoff.failures > 0
+  }
+
+  get takesEarlyCopies(): boolean {
+    return this.#reportsIdle && this.error === undefined && this.#inventory?.takesEarlyCopies === true
   }
 
   wake(): void {
@@ -141,6 +147,7 @@ export class Sender {
     this.#contactBackoff.reset()
     if ((inventory.spooled?.sizeBytes ?? 0) > (this.#inventory?.spooled?.sizeBytes ?? 0)) this.#streamBackoff.reset()
     this.#inventory = inventory
+    this.answeredAtMs = performance.now()
     return store.edit(async (ledger) => {
       const copy = ledger.primary!.copies[this.#node]!
       copy.newest = inventory.candidates.at(-1)

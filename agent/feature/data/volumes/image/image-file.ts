@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, readFile, stat } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
@@ -8,6 +8,7 @@ import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
+import { isMemoryCard } from './memory-card.ts'
 import { writeRecord } from './record.ts'
 
 /** Every fsync writes several tree nodes, so they are small and stored once. Redundancy comes from the volume's copies. */
@@ -19,6 +20,7 @@ export const imageFileIn = (directory: string): string => join(directory, 'image
 
 /** The outside of an image: its record, file, loop device and mount. `Image` documents the methods. */
 export class ImageFile {
+  isOnMemoryCard = true
   protected readonly top: string
   /** Set once this process has mounted the filesystem, or adopted its mount. */
   protected device: string | undefined
@@ -35,6 +37,12 @@ export class ImageFile {
 
   get isMounted(): boolean {
     return mountsBelow([this.directory]).includes(this.top)
+  }
+
+  async writtenBytes(): Promise<number> {
+    const counters = await readFile(`/sys/class/block/${basename(this.device!)}/stat`, 'utf8')
+    // The seventh field counts written sectors.
+    return Number(counters.trim().split(/\s+/)[6]) * 512
   }
 
   fault(): string | undefined {
@@ -91,6 +99,7 @@ export class ImageFile {
       await mkdir(this.top, { recursive: true, mode: 0o700 })
       if (!this.isMounted) await runDiskProgram(['mount', '-t', 'btrfs', '-o', mountOptions, device, this.top])
       await prepare()
+      this.isOnMemoryCard = isMemoryCard((await stat(this.directory, { bigint: true })).dev)
       this.device = device
     })
   }

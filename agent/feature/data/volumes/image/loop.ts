@@ -62,6 +62,10 @@ export function loopsBelow(directory: string): string[] {
     .map((name) => `/dev/${name}`)
 }
 
+/** `st_dev` as MAJOR:MINOR. */
+export const deviceNumber = (dev: bigint): string =>
+  `${(dev >> 8n) & 0xfffn}:${(dev & 0xffn) | ((dev >> 12n) & 0xfff00n)}`
+
 /** A deleted file has no inode to compare, and counts if it was on the directory's filesystem. */
 function isBackedBy(device: string, path: string, directory: string): boolean {
   const command = ['losetup', '--noheadings', '--output', 'BACK-MAJ:MIN,BACK-INO', device]
@@ -70,8 +74,7 @@ function isBackedBy(device: string, path: string, directory: string): boolean {
   const isDeleted = path.endsWith(' (deleted)')
   const own = statSync(isDeleted ? directory : path, { bigint: true, throwIfNoEntry: false })
   if (!own) return false
-  const [major, minor] = [(own.dev >> 8n) & 0xfffn, (own.dev & 0xffn) | ((own.dev >> 12n) & 0xfff00n)]
-  return filesystem === `${major}:${minor}` && (isDeleted || inode === String(own.ino))
+  return filesystem === deviceNumber(own.dev) && (isDeleted || inode === String(own.ino))
 }
 
 /** The kernel detaches a device that is still in use when its last user closes it. */

@@ -5,6 +5,7 @@ import type { CopyPolicy, ReplicatedVolume, VolumeState } from '../../../../../.
 import { type Logger, silentLogger } from '../../../../../../mesh/logger/logger.ts'
 import type { Tunnels } from '../../../../../../mesh/tunnel/tunnels.ts'
 import { until } from '../../../../../../test/lab/until.ts'
+import { withOwner } from '../../../../../control/volume-state/ownership.ts'
 import type { Peers } from '../../../../../framework/peer-rpc.ts'
 import { linkedPeers } from '../../../../../framework/test/peers.ts'
 import { TrafficAttribution } from '../../../../../framework/traffic-attribution.ts'
@@ -52,6 +53,13 @@ export class CopyScene {
     } as const
     this.store({ metadata: { name }, spec, status: { epoch: 1, primary: 's1', copies } })
     await this.until('the volume is populated', () => this.state(name).populated === true)
+  }
+
+  /** Makes the volume one of a bound namespace, until its next change. */
+  bind(name = 'v'): void {
+    const latest = { ...this.volumes.get(name)!, metadata: { name, resourceVersion: String(++this.revision) } }
+    this.volumes.set(name, withOwner(latest, { site: 'shop', generation: 1, version: 1 }))
+    for (const node of this.nodes) node.catchUp()
   }
 
   state(name = 'v'): VolumeState {
