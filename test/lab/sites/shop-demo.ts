@@ -36,7 +36,7 @@ async function joinFromPackedExecutable(shop: Shop, report: Report): Promise<voi
 function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
   const age = `${copyAgeSeconds.toFixed(1)} s`
   return [
-    `Why: this volume is copied to the other server every 10 s. The last copy was ${age} old at the power cut,`,
+    `Why: this volume is copied to the other server every 3 to 10 s. The last copy was ${age} old at the power cut,`,
     missing > 0
       ? `and the missing orders were confirmed in that time. They are only on ${victim.name}, which keeps them as a diverged version\n` +
         'of the volume and shows a warning. docs/tasks/volume-failover.md explains how to recover them.'
