@@ -72,7 +72,8 @@ export class Bank implements Disposable {
     const start = `${postgresShell(`${this.#run}/data`, this.#run)} set -e; : >log; INITDB=--wal-segsize=1; serve ${settings}`
     const isolated = 'unshare --ipc --pid --fork setpriv --reuid 65534 --regid 65534 --clear-groups'
     // Only root may enter the folders above an image.
-    const enter = `cd ${this.#run} && mount --bind "$0" data && trap 'umount data' EXIT && ${isolated} sh -c "$1"`
+    // A mount namespace that was created meanwhile keeps the image busy until the mount's directory is removed.
+    const enter = `cd ${this.#run} && mount --bind "$0" data && trap 'umount data && rmdir data && mkdir data' EXIT && ${isolated} sh -c "$1"`
     return ['sh', '-c', enter, folder, `${start}\n${script}`]
   }
 }
