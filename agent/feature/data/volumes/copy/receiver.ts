@@ -46,7 +46,7 @@ export class Receiver {
   assertAccepted(node: string, epoch: number): void {
     const { holder, held } = this.#context
     const { image, volume } = held
-    if (!image.isMounted) throw new Error(`${holder.nodeName} has not yet mounted its image`)
+    if (!image.isOpen) throw new Error(`${holder.nodeName} has not yet mounted its image`)
     const view = {
       node: holder.nodeName,
       state: volume.status,

@@ -175,7 +175,7 @@ export class Replica {
   async #announce(): Promise<void> {
     const { held, store, network } = this.#context
     const { epoch, primary } = held.volume.status
-    const isReplica = () => ['copy', 'retiring'].includes(held.role) && held.image.isMounted && !held.image.hasData()
+    const isReplica = () => ['copy', 'retiring'].includes(held.role) && held.image.isOpen && !held.image.hasData()
     const situation = [epoch, held.role, store.cached.isDamaged].join()
     if (!isReplica() || situation === this.#announced) return
     // A copy that is in order tries once, which only shortens the primary's back-off.

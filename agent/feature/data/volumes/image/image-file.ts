@@ -39,6 +39,10 @@ export class ImageFile {
     return mountsBelow([this.directory]).includes(this.top)
   }
 
+  get isOpen(): boolean {
+    return this.device !== undefined && this.isMounted
+  }
+
   async writtenBytes(): Promise<number> {
     const counters = await readFile(`/sys/class/block/${basename(this.device!)}/stat`, 'utf8')
     // The seventh field counts written sectors.

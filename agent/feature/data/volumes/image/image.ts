@@ -66,6 +66,8 @@ export interface Image {
   /** For subvolumes that are being received or filled. */
   readonly incomingPath: string
   readonly isMounted: boolean
+  /** `mount` has finished in this process. Until then `hasData` is false, even if the kernel lists the mount. */
+  readonly isOpen: boolean
   /** Why a mounted image no longer stores writes. Does not touch the image's filesystem, which may be frozen. */
   fault(): string | undefined
   /** Merges `notes` by key. Rejects a lower epoch. */

@@ -70,6 +70,7 @@ test('a restart adopts the mount and drops an unfinished replacement; a finished
   write(first, 'unsent')
   await new Promise((filling) => images.store.replace('a', () => new Promise(filling)))
   const store = await images.reopen()
+  expect([store.get('a')!.isMounted, store.get('a')!.isOpen]).toEqual([true, false])
   await store.get('a')!.mount()
   expect(readdirSync(images.directory)).toEqual(['a.1'])
   expect(loopsBelow(first.directory)).toHaveLength(1)
