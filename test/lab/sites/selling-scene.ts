@@ -40,7 +40,7 @@ export async function playSellingScene(till: Till, { report, whileCut, afterTill
   const soldBeforeCut = till.sold.size
   await whileCut?.()
   await till.untilSold(40)
-  // The volume is copied every 10 s, and the power may fail at any point of that interval.
+  // The volume is copied at least every 10 s, and the power may fail at any point of that interval.
   await Bun.sleep(Math.random() * 10_000)
   report(`${till.sold.size - soldBeforeCut} orders later, ${primary.name} loses power; it runs the database`)
   const [offMs, offAtMs] = [performance.now(), Date.now()]
