@@ -42,6 +42,8 @@ test.each<[string, Ledger, Partial<Ledger>]>([
   ['the removal of the newest version', received, { versions: [one], freshness: offer(one) }],
   ['a complete set', { ...copy, versions: [one, twoOfSet] }, { settled: two.name, freshness: offer(two) }],
   ['that a copy is no longer current', { ...copy, freshness: offer(one) }, { freshness: offer(two) }],
+  ['an offer to a current copy', { ...copy, freshness: offer(one) }, { freshness: offer(one, 9000) }],
+  ['the end of a long transfer', { ...received, freshness: offer(undefined, 6e5) }, { freshness: offer(two, 6e5) }],
   ['that a copy is far behind', copy, { freshness: offer(two, 60_000) }],
   ['the lag during a transfer', copy, { freshness: offer(undefined, 13_000) }],
   ['a new epoch', copy, { freshness: { ...offer(one), epoch: 2 } }],

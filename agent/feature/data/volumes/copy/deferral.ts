@@ -23,7 +23,8 @@ export function mayDefer(stored: Ledger, next: Ledger): boolean {
   const { freshness } = next
   // A running transfer notes its lag without a current version.
   if (!freshness?.current) return false
-  if (freshness.current === newest.name) return true
-  // After a restart, a copy must not believe that it is current, or forget that it is far behind.
-  return stored.freshness?.current !== newest.name && lagSeconds(freshness, newest) * 1000 <= deferMs
+  // After a restart, a copy must not wrongly believe that it is current. The write also tests the disk before an idle volume's handover.
+  if (!stored.freshness || stored.freshness.current === newest.name) return false
+  // A long lag can prevent a failover, so its start and its end are both stored.
+  return [stored.freshness, freshness].every((known) => lagSeconds(known, newest) * 1000 <= deferMs)
 }
