@@ -63,6 +63,16 @@ test('a broken transfer to another site resumes', async () => {
   expect(s1.sentBytes).toBeWithin(2e6, 2.9e6)
 })
 
+test('a slow transfer does not report that an earlier offer failed', async () => {
+  s2.cut()
+  await scene.create('v', { policy: { rateBytesPerSecond: 20_000 } })
+  writeFileSync(s1.path('bulk'), randomBytes(2e6))
+  await scene.until('an offer has failed', async () => (await s1.report()).copies?.[0]?.error !== undefined)
+  s2.heal()
+  await scene.until('the transfer runs', async () => (await s1.report()).transfers?.length === 1)
+  expect((await s1.report()).copies).toMatchObject([{ error: undefined }])
+})
+
 test('the copy of an idle bound volume learns of each check, and stores nothing for it', async () => {
   await scene.create()
   scene.bind()

@@ -92,7 +92,8 @@ export class Sender {
       for (;;) {
         const { seal } = held
         const next = await this.#offer()
-        if (!next) this.error = undefined
+        // A failed stream stays reported until another gets further. A failed offer says nothing about the next stream.
+        if (!next || this.#streamBackoff.failures === 0) this.error = undefined
         this.confirmedSeal = next ? undefined : seal
         this.#primary.progressed()
         if (!next) return

@@ -232,7 +232,7 @@ export class SceneNode {
   #tunnels(): Tunnels {
     const { tunnels } = this.peers
     return {
-      open: (peer, request) => tunnels.open(peer, request, 200),
+      open: (peer, request) => tunnels.open(peer, request, this.scene.nodes.some((node) => node.#isCut) ? 200 : 5000),
       accept: (purpose, take) => {
         if (!this.#handlers.has(purpose)) tunnels.accept(purpose, (...args) => this.#handlers.get(purpose)!(...args))
         this.#handlers.set(purpose, take)
