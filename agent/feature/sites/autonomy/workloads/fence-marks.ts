@@ -1,5 +1,7 @@
 /** Copies the stages of the site's fences to the Nodes in the store that this node follows. Pure. */
 
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import {
   type Fence,
@@ -12,11 +14,12 @@ import { withMetadata } from '../../../../control/object/meta.ts'
 import { guardPrefix } from '../../fencing/index.ts'
 import { type Facts, find, type Step } from './facts.ts'
 
-export function* fenceMarkSteps({ node, records, store, nowMs }: Facts): Generator<Step> {
+export function* fenceMarkSteps({ node, site, records, store, nowMs }: Facts): Generator<Step> {
   for (const { key } of records.list(guardPrefix)) {
     const name = key.slice(guardPrefix.length)
     const before = find(store, nodes, '', name)
-    if (!before) continue
+    // A node that is no longer a server of this site never lifts its fence here.
+    if (!before || siteOf(before) !== site || isEdgeNode(before)) continue
     const { id = '', leaseEnded, isComplete = false } = records.get<Fence>(fencePrefix + name)?.value ?? {}
     const mark = fenceMarkOf(before)
     const wanted = leaseEnded
