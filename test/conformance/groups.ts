@@ -28,12 +28,12 @@ export const groups: Omit<TestChoice, 'focus'>[] = [
 /** By a pattern over their names: tests that cannot pass in the lab, and why. */
 export const excused: Record<string, string> = {
   'guaranteed qos.* (cpu|mem) restart':
-    'they look at oom_score_adj, which a machine without CAP_SYS_RESOURCE cannot lower (machine.long.ts)',
-  'PrivilegedPod.*privileged commands': 'it needs the kernel module dummy (machine.long.ts)',
+    'they look at oom_score_adj, which a machine without CAP_SYS_RESOURCE cannot lower (cluster/hardware.long.ts)',
+  'PrivilegedPod.*privileged commands': 'it needs the kernel module dummy (cluster/hardware.long.ts)',
   'Driver: (nfs|iscsi)|PersistentVolumes NFS': "they need the kernel's client (storage/nfs.long.ts)",
   'Mount propagation': 'it looks for a process called kubelet (cluster/hardware.long.ts)',
   'Driver: local|PersistentVolumes-(local|expansion)|map unused volumes':
-    "they run commands beside the machine's first process, which is none of the lab's servers (machine.long.ts)",
+    "they run commands beside the machine's first process, which is none of the lab's servers (cluster/volumes.test.ts)",
   'external dynamic provisioner': 'the image of its NFS server is not built here',
   'RuntimeClass with scheduling with taints': 'it wants a runtime that has a handler test-handler',
   'AttachRequired changes from true to false': "the lab's driver refuses to detach a volume that is staged",
@@ -45,20 +45,3 @@ export const excused: Record<string, string> = {
 
 /** What `TestChoice.skip` has to hold in the lab. */
 export const excusedPattern = Object.keys(excused).join('|')
-
-/** What runs in the virtual machine. It emulates its processors, so that all of these take hours. */
-export const onMachine: TestChoice[] = [
-  {
-    name: 'kernel',
-    labels: 'sig-node && !Disruptive',
-    processes: 2,
-    focus: 'Pod Level Resources|AppArmor|PrivilegedPod',
-  },
-  { name: 'resize', focus: 'PLR Pod InPlace Resize|guaranteed qos.* (cpu|mem) restart', processes: 3 },
-  {
-    name: 'local',
-    labels: `${usual} && ${ordinary}`,
-    processes: 3,
-    focus: 'Driver: local|PersistentVolumes-(local|expansion)',
-  },
-]

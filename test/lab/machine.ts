@@ -206,7 +206,7 @@ export class Machine {
   }
 
   get #host(): Host | undefined {
-    return this.#options.qemu?.network?.host ?? this.#options.lan?.router ?? this.#ownHost
+    return this.#options.lan?.router ?? this.#ownHost
   }
 
   get #console(): string {

@@ -57,7 +57,6 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/devices': 45,
   'test/conformance/groups': byGroup(45, 'ordinary', 'node', 'node-serial', 'volumes'),
   'test/conformance/kubectl-scripts': 45,
-  'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
   // One seed for each topology.
   'test/drill/drill': ['41', '82', '19', '58', '1037', '1375', '1167', '1183', '100057'].map((seed) => ({
     minutes: 45,

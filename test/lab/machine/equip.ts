@@ -75,12 +75,9 @@ ip link set lo up
 lab-setup && serve-commands
 `
 
-function networkScript({ lan, qemu, configuresNetwork }: MachineOptions): string {
-  if (configuresNetwork || !(lan || qemu?.network)) return ''
-  // The second pair is that of QEMU's own network, which ends in its process.
-  const [address, gateway] = lan
-    ? [lan.last, 1].map((last) => `192.168.${lan.number}.${last}`)
-    : ['10.0.2.15', '10.0.2.2']
+function networkScript({ lan, configuresNetwork }: MachineOptions): string {
+  if (configuresNetwork || !lan) return ''
+  const [address, gateway] = [lan.last, 1].map((last) => `192.168.${lan.number}.${last}`)
   return `ip address add ${address}/24 dev eth0; ip link set eth0 up; ip route add default via ${gateway}`
 }
 

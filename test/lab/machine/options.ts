@@ -33,8 +33,6 @@ export interface MachineOptions {
 export interface QemuOptions {
   /** More arguments of QEMU, such as a USB controller or NUMA nodes. */
   hardware?: readonly string[]
-  /** Instead of `lan`: it reaches what this host reaches, and these ports of the host's loopback lead to it. */
-  network?: { host: Host; ports: readonly number[] }
   /** 1 by default. A single processor is emulated faster, because it needs no memory barriers. */
   processors?: number
 }

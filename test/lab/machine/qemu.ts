@@ -27,11 +27,7 @@ const tapCard = (tap: string, mac: string): string[] => [
   `tap,model=virtio-net-pci,ifname=${tap},script=no,downscript=no,mac=${mac}`,
 ]
 
-function networkCard({ qemu, lan }: MachineOptions): string[] {
-  if (lan) return tapCard(`host${lan.last}`, macAddress(lan))
-  const forwarded = qemu?.network?.ports.map((port) => `,hostfwd=tcp:127.0.0.1:${port}-:${port}`).join('')
-  return qemu?.network ? ['-nic', `user,model=virtio-net-pci,ipv6=off${forwarded}`] : []
-}
+const networkCard = ({ lan }: MachineOptions): string[] => (lan ? tapCard(`host${lan.last}`, macAddress(lan)) : [])
 
 export const qemu: Engine = {
   packages: ['linux-image-amd64', 'initramfs-tools'],
