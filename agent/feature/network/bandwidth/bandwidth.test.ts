@@ -73,16 +73,16 @@ test.each([
 })
 
 /** Ten minutes on a line of 1 MB/s whose queue holds 2 s. */
-function simulate(otherDelayMs: number) {
+function simulate(otherDelayMs: number, { everySeconds = 1, firstBytes = Infinity } = {}) {
   const control = new CongestionControl()
   let [queued, total, slowSeconds] = [0, 0, 0]
   for (let second = 0; second < 600; second++) {
-    const sent = Math.min(control.rate, 3e6 - queued)
+    const sent = Math.min(control.rate, second === 0 ? firstBytes : Infinity, 3e6 - queued)
     const delivered = Math.min(1e6, queued + sent)
     queued += sent - delivered
     total += delivered
     if (queued > 250e3) slowSeconds++
-    control.sample(Math.min(sent, delivered), otherDelayMs + queued / 1000)
+    control.sample(Math.min(sent, delivered), (second % everySeconds === 0 ? otherDelayMs : 0) + queued / 1000)
   }
   return { utilization: total / 600e6, slowSeconds }
 }
@@ -95,4 +95,8 @@ test('without a limit, a transfer uses most of the line and keeps its queue shor
 
 test('a delay of another cause does not starve a transfer', () => {
   expect(simulate(500).utilization).toBeGreaterThan(0.45)
+})
+
+test.each([2, 5, 15])('a delay every %d s does not starve a transfer that began slowly', (everySeconds) => {
+  expect(simulate(500, { everySeconds, firstBytes: 30e3 }).utilization).toBeGreaterThan(0.4)
 })

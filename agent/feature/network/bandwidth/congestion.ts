@@ -4,7 +4,10 @@ import { minRate } from './settings.ts'
 export const targetDelayMs = 100
 /** Buffers make the throughput of a single second meaningless. */
 const averagedSamples = 3
-const maxCongestedSamples = 60
+/** It takes this many samples without delay, in a row, to make up for one slowdown. */
+const recoverySamples = 20
+/** Without a recovery for this long, slowing down has not helped, and the line's capacity is measured again. */
+const maxSamplesWithoutRecovery = 60
 
 /**
  * Finds a rate that keeps the uplink's queue short, from one sample a second. The rate stays above half of the throughput that the
@@ -15,20 +18,21 @@ export class CongestionControl {
   rate = Number.POSITIVE_INFINITY
   #capacity = Number.POSITIVE_INFINITY
   #throughputs: number[] = []
-  #congestedSamples = 0
+  #samplesWithoutRecovery = 0
   #clearSamples = 0
 
   sample(throughput: number, delayMs: number): void {
     this.#throughputs = [...this.#throughputs, throughput].slice(-averagedSamples)
     const average = this.#throughputs.reduce((sum, one) => sum + one) / this.#throughputs.length
+    this.#samplesWithoutRecovery++
     if (delayMs > targetDelayMs) this.#slowDown(average)
     else this.#speedUp(average)
   }
 
   #slowDown(average: number): void {
     this.#clearSamples = 0
-    if (++this.#congestedSamples > maxCongestedSamples) {
-      this.#congestedSamples = 0
+    if (this.#samplesWithoutRecovery > maxSamplesWithoutRecovery) {
+      this.#samplesWithoutRecovery = 0
       this.rate = Number.POSITIVE_INFINITY
       this.#throughputs = []
       return
@@ -39,8 +43,7 @@ export class CongestionControl {
   }
 
   #speedUp(average: number): void {
-    this.#congestedSamples = 0
-    this.#clearSamples++
+    if (++this.#clearSamples >= recoverySamples) this.#samplesWithoutRecovery = 0
     // The longer the queue stays short, the more likely it is that the line has become faster.
     this.rate *= 1 + 0.002 * this.#clearSamples
     if (this.rate > 4 * Math.max(average, this.#capacity)) this.rate = Number.POSITIVE_INFINITY
