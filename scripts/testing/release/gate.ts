@@ -54,10 +54,10 @@ export const longGate: readonly GatePart[] = [
     width: 2,
     steps: [conformance('parallel', 25), conformance('serial', 25)],
   },
-  { name: 'drill', allowedMinutes: 50, width: 3, steps: Object.entries(drillRounds).map(drill) },
+  { name: 'drill', allowedMinutes: 55, width: 3, steps: Object.entries(drillRounds).map(drill) },
   {
     name: 'real-hosts',
-    allowedMinutes: 60,
+    allowedMinutes: 55,
     width: 1,
     steps: [
       test('test/storage/mirrored-shop', 8),
@@ -75,28 +75,28 @@ export const longGate: readonly GatePart[] = [
   },
   {
     name: 'upgrade',
-    allowedMinutes: 15,
+    allowedMinutes: 12,
     width: 1,
     steps: [test('agent/feature/operations/upgrade/rollout/last-release', 8)],
   },
   {
     name: 'recovery',
-    allowedMinutes: 20,
+    allowedMinutes: 18,
     width: 2,
     steps: [test('test/outside/recovery', 15), test('test/fault/restore', 5), test('test/storage/restored-cluster', 3)],
   },
   {
     name: 'simulators',
-    allowedMinutes: 10,
+    allowedMinutes: 13,
     width: 2,
     steps: [
-      simulator('mesh/raft/test/simulator/simulator', 2, { SEEDS: '1000' }),
+      simulator('mesh/raft/test/simulator/simulator', 4, { SEEDS: '1000' }),
       simulator('mesh/branch/test/simulation', 1, { SEEDS: '1000' }),
       simulator('mesh/site-log/test/simulation', 2, { SEEDS: '500' }),
       simulator('agent/control/test/chaos', 1, { SKEIN_SEEDS: '30' }),
       simulator('agent/feature/data/volumes/test/simulator/simulator', 1, { SEEDS: '1000' }),
       simulator('agent/feature/sites/autonomy/test/simulator/simulator', 1, { SEEDS: '200' }),
-      simulator('agent/feature/sites/autonomy/test/chain/chain', 2, { SEEDS: '100' }),
+      simulator('agent/feature/sites/autonomy/test/chain/chain', 7, { SEEDS: '100' }),
     ],
   },
 ]
@@ -108,7 +108,7 @@ export function gateParts(isCheck: (file: string) => boolean): GatePart[] {
     { name: 'ci:checks', minutes: 4, files: files.filter(isCheck) },
     { name: 'ci:tests', minutes: 28, files: files.filter((file) => !isCheck(file)) },
   ]
-  return [{ name: 'ci', allowedMinutes: 45, width: 1, steps }, ...longGate]
+  return [{ name: 'ci', allowedMinutes: 47, width: 1, steps }, ...longGate]
 }
 
 /** The parts and steps with these names, or all of them. Throws on a name that matches none. */
