@@ -1,5 +1,5 @@
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
-import type { LedgerStore } from './ledger.ts'
+import type { LedgerStore } from './ledger-store.ts'
 import type { CopyNetwork } from './network.ts'
 
 /** What the parts of this plug-in share for one volume. */
