@@ -1,4 +1,3 @@
-import { guardGrantsLevel, knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { nodesIn } from '../../test/checks/syntax.ts'
 import { table } from './markdown.ts'
 import { type PortEntry, portCatalogue } from './port-catalogue.ts'
@@ -11,7 +10,7 @@ const conditions: Record<PortEntry['when'], string> = {
   ingress: 'an Ingress or Gateway exists',
   dashboard: 'after `skein dashboard`',
   mirrors: 'with a mirrored volume',
-  guards: knownFeatureLevel >= guardGrantsLevel ? 'in a site with a bound namespace and several servers' : '',
+  guards: 'in a site with a bound namespace and several servers',
   bgp: 'with a BGP peer',
   autonomy: 'with an autonomous namespace',
   publishing: 'with `--allow-publish`',

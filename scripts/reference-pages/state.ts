@@ -1,5 +1,4 @@
 import type { DeclaredState } from '../../agent/framework/state/declaration.ts'
-import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { code, sentence, table } from './markdown.ts'
 
 const readers = { all: 'All', ingress: 'Those that serve ingress' }
@@ -10,9 +9,7 @@ export function statePage({ objects, crds, storeKeys, levels, edgeConfigMaps }: 
     edge: [...edgeConfigMaps].map(([key, edge]) => [code(key), readers[edge]]),
     crds: crds.map((one) => [one.resources.map(({ kind }) => kind).join(', '), one.installedBy ?? 'The leader']),
     keys: storeKeys.map(({ prefix, about }) => [code(prefix), about]),
-    levels: levels
-      .filter(({ level }) => level <= knownFeatureLevel)
-      .map(({ level, what }) => [String(level), sentence(what)]),
+    levels: levels.map(({ level, what }) => [String(level), sentence(what)]),
   }
   return [
     '# Stored state',

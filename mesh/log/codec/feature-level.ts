@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 9
+export const knownFeatureLevel = 10
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -38,7 +38,7 @@ export const siteLogLevel = 9
 
 /**
  * From this level on the guards of a site grant each other's leases. An earlier build would renew its lease by ARP, while its record
- * promises otherwise. No cluster reaches this level while `knownFeatureLevel` is below it.
+ * promises otherwise.
  */
 export const guardGrantsLevel = 10
 

@@ -4,7 +4,6 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import { knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -90,10 +89,9 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     async reconcile() {
       const { role, leader } = mesh.consensus.leadership
       const raises = role === 'leader' && boundSites(node).size > 0
+      // The higher level comes first, so that one snapshot covers both. Its obstacle needs no warning: fencing then works by ARP.
+      if (raises) await cluster.levels.tryRaise(guardGrantsUse)
       obstacle = raises ? await cluster.levels.tryRaise(siteLogUse) : undefined
-      // Fencing works by ARP until then, so an obstacle needs no warning.
-      if (raises && !obstacle && knownFeatureLevel >= guardGrantsUse.level)
-        await cluster.levels.tryRaise(guardGrantsUse)
       const isLost = (site: string): boolean => isGivenUp(node, site)
       if (role === 'leader')
         for (const site of known.keys())
