@@ -68,9 +68,9 @@ route add default via 192.168.${number}.1\n`,
   }
 
   /** Switches it on unless it is on, and waits until it takes commands. */
-  boot(): Promise<void> {
+  boot(kernelParameters = ''): Promise<void> {
     if (this.#booted) return this.#booted
-    const booted: Promise<void> = this.machine.boot().then(() => {
+    const booted: Promise<void> = this.machine.boot(undefined, kernelParameters).then(() => {
       this.#followJournal()
       // An unhandled rejection would end the drill before it removes its lab.
       this.#bootAfterReset(booted).catch(console.error)

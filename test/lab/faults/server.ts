@@ -1,0 +1,59 @@
+/** Faults of one server, which may be a network namespace or a real host. */
+import { GuardFiles } from '../../../agent/feature/sites/fencing/guard/files.ts'
+import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
+import { output } from '../command.ts'
+import { installedData, RealServer } from '../real-server.ts'
+import type { Server } from '../server.ts'
+import { passOnlyArp, type Repair, type SwitchPort } from './lan.ts'
+
+/** Runs a bash script where the server's files and process IDs are valid. */
+export function shellOn(server: Server, script: string): Promise<string> {
+  return server instanceof RealServer ? server.machine.output(script) : output(['bash', '-c', script])
+}
+
+export function guardDirectoryOf(server: Server): string {
+  return GuardFiles.of(dataDirectoryAt(server instanceof RealServer ? installedData : server.dataDirectory)).directory
+}
+
+/** The repair does nothing if the process has been killed, or its host is off. */
+async function hang(server: Server, pid: number): Promise<Repair> {
+  if (!(pid > 1)) throw new Error(`${server.name} does not run the process that is to hang`)
+  const startTime = `cut -d' ' -f22 /proc/${pid}/stat`
+  const started = (await shellOn(server, `kill -STOP ${pid} && ${startTime}`)).trim()
+  return () => shellOn(server, `[ "$(${startTime})" = ${started} ] && kill -CONT ${pid}`).catch(() => undefined)
+}
+
+export async function hangAgent(server: Server): Promise<Repair> {
+  return hang(server, (await server.status())!.pid)
+}
+
+/** The agent replaces a hung guard, unless it `isUnkillable`, like a process that is stuck in the kernel. */
+export async function hangGuard(server: Server, { isUnkillable = false } = {}): Promise<Repair> {
+  const report = `${guardDirectoryOf(server)}/report.json`
+  const { pid } = JSON.parse(await shellOn(server, `cat ${report}`))
+  const repair = await hang(server, pid)
+  // A successor finds no process to kill, and waits for the hung guard's lock.
+  if (isUnkillable) await shellOn(server, `sed -i 's/"pid":${pid}/"pid":0/' ${report}`)
+  return repair
+}
+
+/**
+ * The server's address answers ARP and nothing else, as with Intel AMT or Wake-on-LAN offload. Cut the power right after this, and
+ * leave the cable plugged in. Repair it before the server boots.
+ */
+export async function answerOnlyArp(server: Server, port: SwitchPort, address: string): Promise<Repair> {
+  const pass = await passOnlyArp(port)
+  // A namespace's kernel survives the power cut.
+  if (!(server instanceof RealServer)) return pass
+  await server.host.output(['ip', 'address', 'add', `${address}/32`, 'dev', 'lan'])
+  return async () => {
+    await server.host.output(['ip', 'address', 'delete', `${address}/32`, 'dev', 'lan'])
+    await pass()
+  }
+}
+
+/** For a server that is off and plugged in. Its kernel runs, but systemd does not start Skein. The repair leaves it off. */
+export async function bootWithoutDataDisk(server: Server): Promise<Repair> {
+  if (server instanceof RealServer) await server.boot('systemd.mask=skein.service')
+  return () => server.powerOff()
+}
