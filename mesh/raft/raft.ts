@@ -261,6 +261,12 @@ export class Raft {
     return { base: log.base, logBytes: log.sizeBytes }
   }
 
+  /** Much cheaper than `status`. */
+  get summary(): Pick<RaftStatus, 'leader' | 'configuration'> {
+    const { leader, membership } = this.parts.state
+    return { leader, configuration: membership.current }
+  }
+
   get status(): RaftStatus {
     const { state, changes, transfer } = this.parts
     const { log, membership } = state

@@ -51,7 +51,7 @@ export class SiteLog {
 
   get status(): SiteLogStatus {
     const { site, generation, fork, base } = this.#stored
-    const { leader, configuration } = this.#open.replica.raft.status
+    const { leader, configuration } = this.#open.replica.raft.summary
     return {
       site,
       generation,
