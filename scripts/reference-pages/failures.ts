@@ -1,5 +1,6 @@
 import type { Result } from '../../agent/feature/sites/autonomy/test/chain/scene.ts'
-import { type Situation, situations } from '../../agent/feature/sites/autonomy/test/chain/situations.ts'
+import type { Situation } from '../../agent/feature/sites/autonomy/test/chain/scenes/situation.ts'
+import { situations } from '../../agent/feature/sites/autonomy/test/chain/scenes/situations.ts'
 import { table } from './markdown.ts'
 
 const meanings: Record<Result, string> = {

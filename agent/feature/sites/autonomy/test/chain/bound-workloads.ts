@@ -1,7 +1,7 @@
 /** A StatefulSet and a CronJob in a bound namespace. ../../workloads/test has a faster model with harsher faults. */
 
 import { cronjobs, jobs, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
-import { fencedAfterMs } from '../../../../../control/object/failover-timing.ts'
+import { fenceWaitMs } from '../../../../../control/object/failover-timing.ts'
 import { controllerOf, uidOf } from '../../../../../control/object/meta.ts'
 import { guardPrefix } from '../../../fencing/protocol/records.ts'
 import { personClient } from '../../merge/test/person.ts'
@@ -65,7 +65,7 @@ export async function boundWorkloads(bound: Shop): Promise<void> {
       world.clock.nowMs() % 60_000 < 40_000 || world.clock.nowMs() % 60_000 > 45_000 ? 'early' : undefined,
     )
     dead.cutPower()
-    await world.wait(fencedAfterMs)
+    await world.wait(fenceWaitMs())
     if (containers.running('db')[0]) world.fail('a successor waits for the fence', dead.name)
     await untilDatabase()
   }

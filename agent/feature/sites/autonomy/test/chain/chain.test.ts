@@ -4,15 +4,27 @@ import { root } from '../../../../../../test/checks/source-files.ts'
 import { scenes } from './histories.ts'
 import { mutations } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
+import { arpScenes } from './scenes/arp-scenes.ts'
+import { fencedWorkloads } from './scenes/fenced-workloads.ts'
+import { grantScenes } from './scenes/grant-scenes.ts'
 import { simulate } from './simulation.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-const ofGrants = ['power-cut', 'arp-proxy', 'port-blocked-later', 'half-switched', 'late-grant', 'no-volumes']
-const quick = scenes
-  .keys()
-  .filter((name) => !name.startsWith('grants-') || ofGrants.some((one) => name.startsWith(`grants-${one}/`)))
+const rare = new Set(Object.keys({ ...arpScenes, ...grantScenes, ...fencedWorkloads })).difference(
+  new Set([
+    'level-9-pulled-cable',
+    'level-9-agent-fails',
+    'level-9-old-silence',
+    'level-9-stalled-fencer',
+    'port-blocked-later',
+    'half-switched',
+    'late-grant',
+    'no-volumes',
+  ]),
+)
+const quick = scenes.keys().filter((name) => !rare.has(name.split('/')[0]!))
 
 /** Each of these scenes in one mode. chain.long.ts runs all scenes in all modes. */
 const chosen = [...Map.groupBy(quick, (name) => name.split('/')[0]).values()].map((names, seed): [string, number] => [

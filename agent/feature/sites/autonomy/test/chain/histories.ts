@@ -1,24 +1,27 @@
 import type { VolumeMode } from '../../../../../../api/object/volume-kind.ts'
-import { grantScenes } from './grant-scenes.ts'
-import { races } from './races.ts'
 import { randomHistory, randomSwitch } from './random-history.ts'
 import { historyOf, resultsOf, type Scene } from './scene.ts'
+import { arpScenes } from './scenes/arp-scenes.ts'
+import { fencedWorkloads } from './scenes/fenced-workloads.ts'
+import { grantScenes } from './scenes/grant-scenes.ts'
+import { races } from './scenes/races.ts'
+import { situations } from './scenes/situations.ts'
 import type { History } from './simulation.ts'
-import { situations } from './situations.ts'
 
 /** By `NAME/MODE`. */
 export const scenes = new Map(
-  Object.entries<Scene>({ ...situations, ...races, ...grantScenes }).flatMap(([name, scene]) =>
-    Object.keys(resultsOf(scene)).map((mode): [string, History] => [
-      `${name}/${mode}`,
-      historyOf(scene, mode as VolumeMode),
-    ]),
+  Object.entries<Scene>({ ...situations, ...races, ...grantScenes, ...fencedWorkloads, ...arpScenes }).flatMap(
+    ([name, scene]) =>
+      Object.keys(resultsOf(scene)).map((mode): [string, History] => [
+        `${name}/${mode}`,
+        historyOf(scene, mode as VolumeMode),
+      ]),
   ),
 )
 
 export const histories = new Map<string, History>([
   ...scenes,
   ['random', randomHistory],
-  ['random-grants', { ...randomHistory, lease: 'grants' }],
+  ['random-level-9', { ...randomHistory, lease: 'arp' }],
   ['random-switch', randomSwitch],
 ])

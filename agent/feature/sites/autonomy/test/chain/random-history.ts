@@ -33,9 +33,11 @@ export const randomHistory: History = {
 
 /** Each server learns of the feature level for grants at its own time, and faults strike at any step of its switch. */
 export const randomSwitch: History = {
+  lease: 'arp',
   async run(shop) {
     const { random } = shop.world
     await shop.deploy()
+    shop.office.featureLevel = guardGrantsLevel
     const raised = shop.servers.map(async (server) => {
       await shop.wait(0, random.pick([0.1, 0.1, 3, 30]))
       server.featureLevel = guardGrantsLevel

@@ -1,5 +1,5 @@
 import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
-import { siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
+import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { fencePrefix } from '../../../../../control/object/fencing.ts'
 import type { Started } from '../../../../../framework/feature.ts'
 import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
@@ -28,7 +28,7 @@ export class Server extends Host {
   override bootedMs = -3_600_000
   clockRate = 1
   /** The cluster's level, as far as this server knows. */
-  featureLevel = siteLogLevel
+  featureLevel = guardGrantsLevel
   /** What the network does to its guard's datagrams: `blocked` in both directions, or `held` on their way out. */
   guardPath: 'open' | 'blocked' | 'held' = 'open'
   watchdog: 'softdog' | 'hardware' | 'slow' | 'none' = this.world.random.pick(['softdog', 'hardware'] as const)

@@ -11,7 +11,7 @@ import {
   volumeSupportAnnotation,
 } from '../../../../../../api/object/volume-kind.ts'
 import * as refs from '../../../../../../api/schema/generated/resources.ts'
-import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
+import { guardGrantsLevel, siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { clockError } from '../../../../../control/object/failover-timing.ts'
 import { fenceMarkOf, fencePrefix } from '../../../../../control/object/fencing.ts'
 import { PodGates } from '../../../../../framework/state/pod-gates.ts'
@@ -34,8 +34,8 @@ export interface Shape {
   /** `none` is a site of one server. */
   thirdVote: 'cluster' | 'witness' | 'router' | 'third server' | 'none'
   hasClockErrors?: boolean
-  /** With `grants`, the cluster has that feature level from the start. */
-  lease?: 'arp' | 'grants' | undefined
+  /** The cluster starts below the feature level for grants. */
+  lease?: 'arp' | undefined
 }
 
 const sizes = { none: 1, cluster: 2, witness: 2, router: 2, 'third server': 3 }
@@ -56,7 +56,7 @@ export class Shop {
     this.office = world.addSite('office', 1, 0, Server).hosts[0] as Server
     this.site = world.addSite('shop', sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
-    if (shape.lease === 'grants') for (const server of this.servers) server.featureLevel = guardGrantsLevel
+    if (shape.lease === 'arp') for (const server of [this.office, ...this.servers]) server.featureLevel = siteLogLevel
     if (shape.hasClockErrors)
       for (const server of this.servers) server.clockRate += random.pick([-clockError, 0, clockError])
   }

@@ -13,7 +13,6 @@ import { enableWitness } from './witness.ts'
 export interface History {
   /** The seed chooses among these, and among all values of the other properties. */
   shapes?: { [Key in keyof Shape]?: readonly Shape[Key][] } | undefined
-  /** Default `arp`. */
   lease?: Shape['lease']
   run(shop: Shop): Promise<void>
 }

@@ -1,22 +1,15 @@
 /** The manual's table of failures. `scripts/reference` generates it from this list, and the simulator asserts each result. */
-import type { Scene } from './scene.ts'
-import type { Server } from './server.ts'
-
-export interface Situation extends Scene {
-  situation: string
-  remark?: string
-}
-
-const withArbiter = { thirdVote: ['cluster', 'witness'] } as const
-const withRouter = { thirdVote: ['router'] } as const
-const guarded = { kind: ['StatefulSet'] } as const
-const takeover = 'See `skein site takeover`.'
-
-async function blackout(first: Server): Promise<void> {
-  for (const server of [first, ...first.others]) server.cutPower()
-  await first.world.wait(10_000, 60_000)
-  first.start()
-}
+import { plannedStops } from './planned-stops.ts'
+import {
+  blackout,
+  guarded,
+  pair,
+  type Situation,
+  takeover,
+  withArbiter,
+  withoutRouter,
+  withRouter,
+} from './situation.ts'
 
 export const situations = {
   'power-cut': {
@@ -28,8 +21,9 @@ export const situations = {
   },
   'firmware-arp': {
     situation: 'The primary is dead, but its firmware answers ARP',
-    result: 'waits',
-    remark: 'Unplug its network cable. The same holds with `tieBreaker: router`.',
+    result: 'fails over',
+    remark: 'With `tieBreaker: router`, it waits until you unplug its network cable.',
+    shapes: withoutRouter,
     act({ primary }) {
       primary.answersArpWhenOff = true
       primary.cutPower()
@@ -37,8 +31,9 @@ export const situations = {
   },
   'no-data-disk': {
     situation: 'The primary reboots at once, but without its data disk',
-    result: 'waits',
-    remark: 'Its kernel answers ARP. Switch it off.',
+    result: 'fails over',
+    remark: 'With `tieBreaker: router`, it waits until you switch it off.',
+    shapes: withoutRouter,
     act({ primary }) {
       primary.cutPower()
       primary.hasPower = true
@@ -53,11 +48,12 @@ export const situations = {
   'isolated-guard-hangs': {
     situation: "The primary's cable is pulled, and its guard hangs",
     result: 'fails over',
-    remark: 'The watchdog resets the primary first.',
+    remark:
+      'The watchdog resets the primary. On a mirror, the former pod may run until then, but cannot write to the volume.',
     shapes: guarded,
     async act({ shop, primary }) {
       primary.setCable(false)
-      await shop.wait(10, 13)
+      await shop.wait(6, 9)
       primary.guard.hang(true)
     },
   },
@@ -76,9 +72,8 @@ export const situations = {
   },
   'arp-proxy': {
     situation: 'The primary is isolated behind a bridge that answers ARP for other hosts',
-    result: { copied: 'two writers', mirrored: 'fails over' },
-    remark: 'Some Wi-Fi repeaters do this. Connect the servers to one switch.',
-    mayOverlap: true,
+    result: 'fails over',
+    remark: 'Some Wi-Fi repeaters do this.',
     act({ primary }) {
       primary.hasArpProxy = true
       primary.setCable(false)
@@ -107,7 +102,7 @@ export const situations = {
     situation: 'The standby loses power',
     result: { copied: 'continues', mirrored: 'pauses' },
     remark: 'With `tieBreaker: router`, the pod may be frozen for a few seconds.',
-    shapes: { thirdVote: ['cluster', 'witness', 'third server'] },
+    shapes: withoutRouter,
     act: ({ standby }) => standby.cutPower(),
   },
   'standby-and-arbiter': {
@@ -123,9 +118,9 @@ export const situations = {
   },
   'standby-dies-with-vote': {
     situation: "The standby loses power while the primary's agent restarts",
-    result: 'waits',
-    remark: `The standby had the only vote. ${takeover}`,
-    shapes: withArbiter,
+    result: { copied: 'continues', mirrored: 'pauses' },
+    remark: 'If the agent takes more than a few seconds to start, the pod is frozen until then.',
+    shapes: pair,
     async act({ primary, standby }) {
       await primary.stopAgent()
       standby.cutPower()
@@ -177,8 +172,8 @@ export const situations = {
     },
   },
   'blackout-both-boot': {
-    situation: 'Both servers lose power, and boot within two minutes of each other',
-    result: 'pauses',
+    situation: 'Both servers lose power, and boot within two minutes of each other, the standby first',
+    result: { copied: 'pauses', mirrored: 'moves' },
     shapes: withArbiter,
     async act({ shop, primary, standby }) {
       await blackout(standby)
@@ -210,53 +205,7 @@ export const situations = {
       return blackout(shop.world.random.pick(shop.servers))
     },
   },
-  shutdown: {
-    situation: 'The primary is rebooted or shut down',
-    result: 'moves',
-    act: ({ primary }) => primary.shutDown(),
-  },
-  'night-primary-boots': {
-    situation: 'Both are shut down together, and only the primary boots',
-    result: 'pauses',
-    shapes: withArbiter,
-    async act({ primary, standby }) {
-      await Promise.all([primary.shutDown(), standby.shutDown()])
-      await blackout(primary)
-    },
-  },
-  'night-standby-boots': {
-    situation: 'Both are shut down together, and only the standby boots',
-    result: 'waits',
-    remark: `The primary has the only vote. ${takeover}`,
-    shapes: withArbiter,
-    async act({ primary, standby }) {
-      await Promise.all([primary.shutDown(), standby.shutDown()])
-      await blackout(standby)
-    },
-  },
-  'last-boots': {
-    situation: 'The primary is shut down before the standby, and only the standby boots',
-    result: 'moves',
-    shapes: withArbiter,
-    async act({ shop, primary, standby }) {
-      await primary.shutDown()
-      await shop.wait(20)
-      await standby.shutDown()
-      await blackout(standby)
-    },
-  },
-  'first-boots': {
-    situation: 'The same, and only the former primary boots',
-    result: 'waits',
-    remark: 'The server that stopped last has newer data.',
-    shapes: withArbiter,
-    async act({ shop, primary, standby }) {
-      await primary.shutDown()
-      await shop.wait(20)
-      await standby.shutDown()
-      await blackout(primary)
-    },
-  },
+  ...plannedStops,
   'only-the-router': {
     situation: 'With `tieBreaker: router`, both servers reach the router but not each other',
     result: 'two writers',

@@ -1,32 +1,17 @@
 /** Scenes that only a safeguard gets right. mutations.ts removes each safeguard. */
-import { fencePrefix } from '../../../../../control/object/fencing.ts'
-import type { Scene } from './scene.ts'
-import type { Server } from './server.ts'
 
-const pair = { thirdVote: ['cluster'], hasClockErrors: [false] } as const
-const three = { thirdVote: ['third server'], hasClockErrors: [false] } as const
+import type { Scene } from '../scene.ts'
+import type { Server } from '../server.ts'
+import { pair } from './situation.ts'
 
-function separate(one: Server, other: Server, what: 'frames' | 'packets' = 'frames'): void {
+export const three = { thirdVote: ['third server'], hasClockErrors: [false] } as const
+
+export function separate(one: Server, other: Server, what: 'frames' | 'packets' = 'frames'): void {
   one.drop(what, [other])
   other.drop(what, [one])
 }
 
 export const races = {
-  /** Confirmations through the third server renew the lease, long after one neighbour has last heard the primary. */
-  'old-silence': {
-    result: { copied: 'continues' },
-    shapes: three,
-    async act({ shop, primary }) {
-      const first = primary.others.find(({ name }) => name !== primary.siteLogs!.own!.status.leader)!
-      separate(primary, first)
-      await shop.until(60, () => primary.liftedFences.size > 0)
-      await shop.wait(26)
-      primary.killAgent()
-      await shop.wait(9)
-      shop.reconnect()
-      separate(primary, first.others.find((one) => one !== primary)!)
-    },
-  },
   /** The primary gets the verdict `dead`, but a majority of hosts still renews its lease. */
   'one-report': {
     result: { copied: 'continues' },
@@ -56,20 +41,6 @@ export const races = {
       primary.drop('frames', [standby])
     },
   },
-  'stalled-fencer': {
-    result: { copied: 'continues' },
-    shapes: pair,
-    async act({ shop, primary, standby }) {
-      primary.killAgent()
-      await shop.wait(10)
-      primary.setCable(false)
-      await shop.until(12, () => standby.siteLogs!.own!.records.get(fencePrefix + primary.name))
-      standby.setStalled(true)
-      primary.setCable(true)
-      await shop.wait(35)
-      standby.setStalled(false)
-    },
-  },
   'shared-vote': {
     result: { copied: 'fails over' },
     shapes: pair,
@@ -95,7 +66,7 @@ export const races = {
   },
   /** Both servers reach the router, and only ARP shows that the other is alive. */
   firewall: {
-    result: { copied: 'continues' },
+    result: { copied: 'waits' },
     shapes: { thirdVote: ['router'] },
     act: ({ primary, standby }) => separate(primary, standby, 'packets'),
   },

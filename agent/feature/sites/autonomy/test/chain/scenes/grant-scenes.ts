@@ -1,17 +1,15 @@
-/** The scenes for leases from grants. Their names begin with `grants-`. */
-import { guardGrantsLevel, siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
-import { fencedWorkloads } from './fenced-workloads.ts'
-import { races } from './races.ts'
-import type { Scene } from './scene.ts'
-import type { Server } from './server.ts'
-import type { Shop } from './shop.ts'
+/** Faults of the guards' heartbeats, and the switch from ARP. */
+import { guardGrantsLevel, siteLogLevel } from '../../../../../../../mesh/log/codec/feature-level.ts'
+import type { Scene } from '../scene.ts'
+import type { Server } from '../server.ts'
+import type { Shop } from '../shop.ts'
+import { pair } from './situation.ts'
 import { situations } from './situations.ts'
 
-const pair = { thirdVote: ['cluster'], hasClockErrors: [false] } as const
 const guardedPair = { ...pair, kind: ['StatefulSet'] } as const
 
-function raiseLevel({ servers }: Shop): void {
-  for (const server of servers) server.featureLevel = guardGrantsLevel
+function raiseLevel({ office, servers }: Shop): void {
+  for (const server of [office, ...servers]) server.featureLevel = guardGrantsLevel
 }
 
 async function expectWarning({ world, process, fencingWarnings }: Server): Promise<void> {
@@ -20,21 +18,11 @@ async function expectWarning({ world, process, fencingWarnings }: Server): Promi
   if (!warnings.some(({ code }) => code === 'fencing-guard-unreachable')) world.fail('a warning', 'the blocked port')
 }
 
-/** Where the table of failures differs from that for ARP. */
-const changed: Partial<Record<keyof typeof situations, Partial<Scene>>> = {
-  'firmware-arp': { result: 'fails over', shapes: { thirdVote: ['cluster', 'witness', 'third server'] } },
-  'no-data-disk': { result: 'fails over', shapes: { thirdVote: ['cluster', 'witness', 'third server'] } },
-  'arp-proxy': { result: 'fails over', mayOverlap: false },
-  'standby-dies-with-vote': { result: { copied: 'continues', mirrored: 'pauses' }, shapes: pair },
-  'blackout-both-boot': { result: { copied: 'pauses', mirrored: 'moves' } },
-}
-
-const own: Record<string, Scene> = {
-  'router-firmware-arp': { ...situations['firmware-arp'], shapes: { thirdVote: ['router'] } },
+export const grantScenes: Record<string, Scene> = {
+  'router-firmware-arp': { ...situations['firmware-arp'], result: 'waits', shapes: { thirdVote: ['router'] } },
   'router-arp-proxy': {
     ...situations['arp-proxy'],
     result: { copied: 'fails over' },
-    mayOverlap: false,
     shapes: { thirdVote: ['router'] },
   },
   /** The early ARP probes bring the router's vote just before the lease ends. */
@@ -182,26 +170,9 @@ const own: Record<string, Scene> = {
   'restored-to-lower-level': {
     result: { copied: 'continues' },
     async act({ shop, primary }) {
-      for (const server of shop.servers) server.featureLevel = siteLogLevel
+      for (const server of [shop.office, ...shop.servers]) server.featureLevel = siteLogLevel
       await shop.wait(5)
       primary.killAgent()
     },
   },
 }
-
-/** The other races depend on the times for ARP. */
-const { 'old-silence': _, 'stalled-fencer': __, firewall, ...commonRaces } = races
-const all: Record<string, Scene> = {
-  ...situations,
-  ...commonRaces,
-  firewall: { ...firewall, result: { copied: 'waits' } },
-  ...own,
-  ...fencedWorkloads,
-}
-
-export const grantScenes: Record<string, Scene> = Object.fromEntries(
-  Object.entries(all).map(([name, scene]) => [
-    `grants-${name}`,
-    { lease: 'grants', ...scene, ...changed[name as keyof typeof changed] },
-  ]),
-)

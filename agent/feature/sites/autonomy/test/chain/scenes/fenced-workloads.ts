@@ -1,13 +1,19 @@
 /** What the stages of a fence do to workloads other than the protected database. */
 
-import { boundSiteLabel, siteLabel, verdictOf } from '../../../../../../api/object/site.ts'
-import { deployments, namespaces, nodes, pods, statefulsets } from '../../../../../../api/schema/generated/resources.ts'
-import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
-import { fenceMarkOf } from '../../../../../control/object/fencing.ts'
-import { isReady } from '../../../../../control/object/pod.ts'
-import { deploymentOf, namespace, onMain } from '../simulator/objects.ts'
-import type { Scene } from './scene.ts'
-import type { Shop } from './shop.ts'
+import { boundSiteLabel, siteLabel, verdictOf } from '../../../../../../../api/object/site.ts'
+import {
+  deployments,
+  namespaces,
+  nodes,
+  pods,
+  statefulsets,
+} from '../../../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../../../api/schema/generated/types/core-v1.ts'
+import { fenceMarkOf } from '../../../../../../control/object/fencing.ts'
+import { isReady } from '../../../../../../control/object/pod.ts'
+import { deploymentOf, namespace, onMain } from '../../simulator/objects.ts'
+import type { Scene } from '../scene.ts'
+import type { Shop } from '../shop.ts'
 
 const pair = { thirdVote: ['witness'], hasClockErrors: [false] } as const
 

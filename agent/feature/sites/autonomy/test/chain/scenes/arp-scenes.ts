@@ -1,0 +1,67 @@
+/** Leases from ARP, which a cluster uses until its upgrade is confirmed. */
+import { fencePrefix } from '../../../../../../control/object/fencing.ts'
+import type { Scene } from '../scene.ts'
+import { races, separate, three } from './races.ts'
+import { pair } from './situation.ts'
+import { situations } from './situations.ts'
+
+const common: Record<string, Scene> = { ...situations, ...races }
+const unchanged = [
+  'power-cut',
+  'pulled-cable',
+  'agent-fails',
+  'standby-dies',
+  'switch-off',
+  'shutdown',
+  'one-report',
+  'late-reply',
+  'mute-primary',
+  'disarmed-guard',
+]
+
+const scenes: Record<string, Scene> = {
+  ...Object.fromEntries(unchanged.map((name) => [name, common[name]!])),
+  'blackout-both-boot': { ...situations['blackout-both-boot'], result: 'pauses' },
+  firewall: { ...races.firewall, result: { copied: 'continues' } },
+  'isolated-guard-hangs': {
+    ...situations['isolated-guard-hangs'],
+    async act({ shop, primary }) {
+      primary.setCable(false)
+      await shop.wait(10, 13)
+      primary.guard.hang(true)
+    },
+  },
+  /** Confirmations through the third server renew the lease, long after one neighbour has last heard the primary. */
+  'old-silence': {
+    result: { copied: 'continues' },
+    shapes: three,
+    async act({ shop, primary }) {
+      const first = primary.others.find(({ name }) => name !== primary.siteLogs!.own!.status.leader)!
+      separate(primary, first)
+      await shop.until(60, () => primary.liftedFences.size > 0)
+      await shop.wait(26)
+      primary.killAgent()
+      await shop.wait(9)
+      shop.reconnect()
+      separate(primary, first.others.find((one) => one !== primary)!)
+    },
+  },
+  'stalled-fencer': {
+    result: { copied: 'continues' },
+    shapes: pair,
+    async act({ shop, primary, standby }) {
+      primary.killAgent()
+      await shop.wait(10)
+      primary.setCable(false)
+      await shop.until(12, () => standby.siteLogs!.own!.records.get(fencePrefix + primary.name))
+      standby.setStalled(true)
+      primary.setCable(true)
+      await shop.wait(35)
+      standby.setStalled(false)
+    },
+  },
+}
+
+export const arpScenes: Record<string, Scene> = Object.fromEntries(
+  Object.entries(scenes).map(([name, scene]) => [`level-9-${name}`, { ...scene, lease: 'arp' }]),
+)
