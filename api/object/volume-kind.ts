@@ -31,7 +31,14 @@ export type VolumeSource =
   | { kind: 'backup'; volume: string; backup?: string }
 
 export interface VolumeSpec {
+  /** Never changes. `modeOf` gives the mode in effect. */
   mode: VolumeMode
+  /** Of a `copied` volume: a mirror takes the place of its first copy whenever the servers allow it. Needs feature level 10. */
+  prefersMirror?: boolean
+  /** A new value lets the primary restart the volume's pods once, if it needs that to add DRBD. */
+  mirrorRequest?: string
+  /** Reserves the `Mirror.slot` of such a volume. Main sees the status in a site's log too late to keep slots unique. */
+  mirrorSlot?: number
   sizeBytes: number
   claim: { namespace: string; name: string; uid: string }
   /** What an undelete needs once the PVC and the PersistentVolume are gone. */
@@ -58,6 +65,9 @@ export interface Mirror {
   /** Unique in the cluster. It gives the DRBD minor and port. */
   slot: number
 }
+
+/** Whether a holder that has DRBD could be one half of a mirror now. */
+export type MirrorReadiness = 'ready' | 'in-use' | 'no-room' | 'has-snapshots' | 'failed'
 
 /** The data of a VolumeSnapshot. A holder deletes its snapshots that are no longer listed. */
 export interface UserSnapshot {
@@ -100,6 +110,10 @@ export interface VolumeState {
   /** Copies to which the primary cannot send its changes, and the time from which they may lack writes. */
   behindSince?: Record<string, string>
   mirror?: Mirror
+  /** Written by each holder for itself, while a volume that prefers a mirror has none. */
+  mirrorReadiness?: Record<string, MirrorReadiness>
+  /** The last `spec.mirrorRequest` that a primary has acted on. */
+  observedMirrorRequest?: string
   handover?: Handover
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
@@ -177,6 +191,16 @@ export interface VolumeSupport {
   modes: VolumeMode[]
   /** Room for further images. Rounded down coarsely, so that an idle node does not rewrite it. */
   freeBytes: number
+}
+
+/** The mode in effect. A `copied` volume is `mirrored` for as long as its status names a mirror. */
+export function modeOf({ spec, status }: { spec: Pick<VolumeSpec, 'mode'>; status: VolumeState }): VolumeMode {
+  return status.mirror ? 'mirrored' : spec.mode
+}
+
+/** The number of asynchronous copies that the volume shall have now. */
+export function wantedCopies({ spec, status }: Pick<ReplicatedVolume, 'spec' | 'status'>): number {
+  return spec.mode === 'copied' && status.mirror ? Math.max(0, spec.policy.copies - 1) : spec.policy.copies
 }
 
 export function holdersOf({ primary, mirror, copies }: VolumeState): string[] {
