@@ -77,7 +77,8 @@ export class UpgradeService {
           // A node that is still starting does not serve the call either.
           (error) => error instanceof UnknownPurposeError && !cluster.levels.has(levelOfRelease02 + 1),
         ),
-      standbyObstacle: () => standbyObstacle(this.context.self, this.context.view, node.running.admin),
+      standbyObstacle: (ignoresWorkloads) =>
+        standbyObstacle(this.context.self, this.context.view, node.running.admin, ignoresWorkloads),
       health: () => node.running.status(),
       nowMs: () => mesh.consensus.clock.nowMs(),
       log: node.log.child('upgrade'),

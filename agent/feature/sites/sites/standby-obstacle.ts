@@ -6,11 +6,15 @@ import { namespacesBoundTo } from './bindings.ts'
 import { serverCount } from './check/readiness.ts'
 import { checkSitesCall } from './rpc.ts'
 
-/** Why this server should not stop now. Undefined if its standby can serve, or if there is no standby to wait for. */
+/**
+ * Why this server should not stop now. Undefined if its standby can serve, or if there is no standby to wait for.
+ * @param ignoresWorkloads Only a missing server or vote counts, which no tenant can cause.
+ */
 export async function standbyObstacle(
   self: string,
   view: StoredObjects,
   admin: RunningNode['admin'],
+  ignoresWorkloads = false,
 ): Promise<string | undefined> {
   const site = siteOf(view.get(nodes, '', self)?.object)
   if (!site || namespacesBoundTo(site, view.list(namespaces)).length === 0) return undefined
@@ -18,7 +22,10 @@ export async function standbyObstacle(
   try {
     const [report] = (await admin.call(checkSitesCall, { name: site })) ?? []
     if (!report) return 'the standby cannot be checked, because the feature sites is not running'
-    const gap = report.standby?.find(({ node, isPermanent }) => node === self && !isPermanent)
+    const gap = report.standby?.find(
+      ({ node, subject, isPermanent }) =>
+        node === self && !isPermanent && (!ignoresWorkloads || subject === `site ${site}`),
+    )
     return gap && `the standby is not ready (${gap.subject}: ${gap.text})`
   } catch (error) {
     return `the standby cannot be checked: ${(error as Error).message}`

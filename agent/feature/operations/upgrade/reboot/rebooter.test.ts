@@ -183,3 +183,15 @@ test('a server waits for its standby without a drain, and then until its volumes
   await run(1, first)
   expect(rebooted).toEqual([0])
 })
+
+test('a workload that the standby cannot run delays a reboot for only three days', async () => {
+  const first = server(0)
+  const { nowMs } = first.context
+  let days = 0
+  first.context.nowMs = () => nowMs() + days * 24 * 3600_000
+  first.context.standbyObstacle = async (ignoresWorkloads) => (ignoresWorkloads ? undefined : 'no room')
+  for (; days < 3; days++) await run(3, first)
+  expect(rebooted).toEqual([])
+  await run(3, first)
+  expect(rebooted).toEqual([0])
+})

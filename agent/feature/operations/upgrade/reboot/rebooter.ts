@@ -29,6 +29,8 @@ const [idleMs, busyMs, settleMs] = [5 * 60_000, 5000, 60_000]
 const retry = { firstMs: 10 * 60_000, maxMs: 24 * 3600_000 }
 /** An ordinary update ends sooner, and causes no warning. */
 const longBlockMs = 3600_000
+/** A tenant's workload must not keep security updates from the host. An administrator has a weekend to react to the warning. */
+const workloadWaitMs = 3 * 24 * 3600_000
 
 export class Rebooter {
   readonly #context: Context
@@ -38,6 +40,8 @@ export class Rebooter {
   /** A reboot is due, but the encrypted data directory could stay locked after it. */
   #needsUnlocking: Warning | undefined
   #blocked: { reason: string; sinceMs: number } | undefined
+  /** When the standby first delayed the reboot that is due. A gap that comes and goes does not reset it. */
+  #standbyWaitSinceMs: number | undefined
   /** The host's response to the latest attempt. */
   #refusal: { reason: string; atMs: number; pauseMs: number } | undefined
 
@@ -92,15 +96,21 @@ export class Rebooter {
     this.#needsUnlocking = isAtRisk ? rebootNeedsUnlocking(working!.length > 0) : undefined
     const nowMs = this.#context.nowMs()
     const reason =
-      isDue && !isAtRisk ? ((await this.#host.blocker()) ?? (await this.#context.standbyObstacle?.())) : undefined
+      isDue && !isAtRisk ? ((await this.#host.blocker()) ?? (await this.#standbyObstacle(nowMs))) : undefined
     if (reason && reason !== this.#blocked?.reason) this.#context.log.info('the reboot waits', { reason })
     this.#blocked = reason ? { reason, sinceMs: this.#blocked?.sinceMs ?? nowMs } : undefined
-    if (!isDue) this.#refusal = undefined
+    if (!isDue) this.#refusal = this.#standbyWaitSinceMs = undefined
     const isPaused = this.#refusal && nowMs < this.#refusal.atMs + this.#refusal.pauseMs
     if (!isDue || isAtRisk || reason || isPaused) return false
     const all = nodeFacts(this.#context)
     const own = all.find(({ name }) => name === this.#context.self)
     return own?.isOnline === true && openSites(this.#context)(own.site) && mayRestart(own, all)
+  }
+
+  async #standbyObstacle(nowMs: number): Promise<string | undefined> {
+    const reason = await this.#context.standbyObstacle?.(nowMs - (this.#standbyWaitSinceMs ?? nowMs) >= workloadWaitMs)
+    if (reason) this.#standbyWaitSinceMs ??= nowMs
+    return reason
   }
 
   async #acquire(): Promise<void> {

@@ -27,7 +27,7 @@ export interface Context {
   /** Asks whether the node's release lacks this feature. False if the node does not respond. */
   isTooOld?(name: string): Promise<boolean>
   /** Why the site's other servers could not take over from this one now. Absent on an edge node. */
-  standbyObstacle?(): Promise<string | undefined>
+  standbyObstacle?(ignoresWorkloads?: boolean): Promise<string | undefined>
   health(): Promise<Health>
   nowMs(): number
   log: Logger
