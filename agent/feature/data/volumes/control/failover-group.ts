@@ -12,9 +12,10 @@ import { type Watch, watch } from '../../../../control/controller-runtime/contro
 import { isDeleting, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { awaitsFence, type FailoverOptions } from '../decision/failover.ts'
+import { awaitsFence, type FailoverOptions, type Member } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { startObstacle } from '../decision/pod-start.ts'
+import { lossOf } from '../decision/promote.ts'
 import { claimKeysOf, type VolumeView } from './volume-view.ts'
 
 /** Volumes that share pods and have the same primary. They go to the same node. */
@@ -76,6 +77,10 @@ export function startableSets(view: VolumeView, group: PodSet[]): PodSet[] {
   })
   return startable.length > 0 ? startable : group
 }
+
+/** Whether one of the volumes has no complete copy on any holder that responded. Without a response, that is unknown. */
+export const lacksFirstCopy = (members: readonly Member[]): boolean =>
+  members.some(({ status, reports }) => reports.length > 0 && reports.every((report) => !lossOf(status, report)))
 
 /** A change of one set may release the others, or make another volume the first of the group. */
 export const groupWatches = (view: VolumeView): Watch[] => [

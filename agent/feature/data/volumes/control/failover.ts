@@ -12,9 +12,17 @@ import { updateTogether } from '../../../../control/volume-state/client.ts'
 import { awaitsFence, failOver, failoverDueInMs, type Member } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
-import type { Wait } from '../decision/loss.ts'
+import { deadForMs, type Wait } from '../decision/loss.ts'
 import { describeLoss } from '../decision/promote.ts'
-import { groupOf, isInService, mayRunOn, obstaclesFor, type PodSet, startableSets } from './failover-group.ts'
+import {
+  groupOf,
+  isInService,
+  lacksFirstCopy,
+  mayRunOn,
+  obstaclesFor,
+  type PodSet,
+  startableSets,
+} from './failover-group.ts'
 import { askNodes, isPrimaryFenced } from './node-view.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
@@ -115,6 +123,12 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
     const about = group.length > 1 ? `the namespace's volumes wait for the PVC ${volumes[0]!.spec.claim.name}: ` : ''
     const members = asked[index]
     if (!members) return `${about}no ready node both has a usable copy and may run the pod`
+    if (lacksFirstCopy(members) && asked.some((set) => set && !lacksFirstCopy(set))) {
+      // Not even a person can promote this set, so the others wait only for as long as a reboot may take.
+      const ms = rebootWaitMs - deadForMs(view.nodesFor(volumes).get(from)!)
+      if (ms > 0) waits.push({ ms, reason: `the PVC ${volumes[0]!.spec.claim.name} has no complete copy yet` })
+      continue
+    }
     const others = asked.flatMap((set) => (set !== members && set) || [])
     const options = { to: begun, others, obstacleOn: obstaclesFor(view, users) }
     // The nodes are read again, because the primary may have returned meanwhile.

@@ -219,6 +219,16 @@ test('a namespace waits for a copy beyond maxLoss, and for a node that can run i
   expect(primaries()).toBe('node-1,node-1')
 })
 
+test('a volume without a first copy delays its namespace for five minutes, and then stays behind', async () => {
+  await killWithUploads({ newest: undefined })
+  await scene.pass(40)
+  expect(await scene.events()).toMatch(/FailoverDelayed: .*uploads has no complete copy/)
+  scene.copyReports.data = { currentAgoMs: 303_000, primaryQuietMs: 300_000 }
+  await scene.pass(270)
+  expect(primaries()).toBe('node-1,node-0')
+  expect(await scene.events()).toMatch(/FailoverBlocked: .*node-1 has no complete copy/)
+})
+
 test('a pod that is tied to the dead server does not hold its namespace back', async () => {
   await killWithUploads({}, { nodeSelector: { 'kubernetes.io/hostname': 'node-0' } })
   await scene.pass(36)
