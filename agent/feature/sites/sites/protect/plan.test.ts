@@ -218,3 +218,13 @@ test('foreign storage and a waiting local-path PVC stay unprotected', () => {
   }
   expect([unprotected('nfs', {}), unprotected('local-path'), unprotected('skein-protected')]).toEqual([1, 1, 0])
 })
+
+test('a standby check that keeps failing becomes a warning, until a check succeeds', () => {
+  const history = new GapHistory()
+  history.observeFailure('no response', 0)
+  expect(history.warnings).toEqual([])
+  history.observeFailure('no response', 300_000)
+  expect(history.warnings).toMatchObject([{ code: 'standby-unknown' }])
+  history.observe([], 360_000)
+  expect(history.warnings).toEqual([])
+})

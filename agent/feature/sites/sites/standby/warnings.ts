@@ -16,3 +16,14 @@ export const standbyNotReady = defineWarning(
     remedy,
   }),
 )
+
+export const standbyUnknown = defineWarning(
+  {
+    code: 'standby-unknown',
+    severity: 'warning',
+    scope: 'node',
+    summary: "For five minutes, this server has failed to check whether the site's other servers could take over.",
+    remedy: 'Run skein site check on this server, and correct the error that it reports.',
+  },
+  (error: string) => ({ text: `the standby cannot be checked, so a failover may not work: ${error}` }),
+)

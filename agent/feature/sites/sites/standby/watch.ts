@@ -26,7 +26,10 @@ export function watchStandby(
       history.observe(await gapsIn(site), performance.now())
       return checkMs
     },
-    failed: ({ message }) => log.warn('the standby was not checked; trying again', { error: message }),
+    failed({ message }) {
+      history?.observeFailure(message, performance.now())
+      log.warn('the standby was not checked; trying again', { error: message })
+    },
     retry: checkMs,
   })
   const wake = (): void => siteLogs.own && reconciler.wakeAfter(checkMs)
