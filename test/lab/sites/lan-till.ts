@@ -54,7 +54,7 @@ export class LanTill extends Till {
     const isCurrent = async (): Promise<boolean> => {
       await Bun.sleep(1000)
       const { items } = JSON.parse(await this.shop.office.kubectl(['get', 'volumes', '-o', 'json']))
-      state = (items as ReplicatedVolume[]).find(({ spec }) => spec.mode === 'mirrored')!.status
+      state = (items as ReplicatedVolume[]).find(({ status }) => status.mirror)!.status
       if (state.mirror?.state !== 'current') return false
       for (const { name, machine } of this.servers)
         await machine.output(
