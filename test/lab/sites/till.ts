@@ -18,7 +18,7 @@ if [ ! -e $PGDATA ]; then
   sync -f /data; mv /data/new $PGDATA; sync -f /data
 fi
 rm -f $PGDATA/postmaster.pid
-exec postgres -k /tmp -h '*' -c recovery_init_sync_method=syncfs`
+exec postgres -k /tmp -h '*' -c recovery_init_sync_method=syncfs -c cluster_name=$NODE`
 
 const till = `mkdir -p /tmp/cgi-bin; cd /tmp; echo open >index.html
 cat >cgi-bin/sql <<'END'
@@ -34,6 +34,7 @@ function template(app: string, script: string, container: object = {}, spec: obj
       name,
       value,
     })),
+    { name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
     { name: 'JOB', valueFrom: { fieldRef: { fieldPath: "metadata.labels['job-name']" } } },
   ]
   const containers = [
