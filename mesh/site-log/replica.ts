@@ -21,6 +21,8 @@ interface ReplicaOptions {
   failed(error: Error): void
 }
 
+/** A leader whose disk hangs must fall silent, or its heartbeats would keep its partner from taking over. */
+const hungWriteMs = 15_000
 const heartbeatTicks = siteHeartbeatMs / raftTickMs
 const limits = { slowVoterTicks: heartbeatTicks, slowLearnerTicks: heartbeatTicks, maxUncommittedEntries: 1024 }
 const paths = { takesSlowHeartbeats: () => true, roundTripTicks: () => undefined, isLocal: () => true }
@@ -128,11 +130,17 @@ export class Replica {
     }
     if (!effects.persist && !effects.leadership && effects.send.length + effects.apply.length === 0) return
     this.#writing = this.#writing
-      .then(() => (this.#isStopped ? undefined : this.#write(effects, snapshotRecords)))
-      .catch((error: Error) => {
-        void this.stop()
-        this.#options.failed(error)
+      .then(async () => {
+        if (this.#isStopped) return
+        const timer = setTimeout(() => this.#fail(new Error('the disk does not respond')), hungWriteMs)
+        await this.#write(effects, snapshotRecords).finally(() => clearTimeout(timer))
       })
+      .catch((error: Error) => this.#fail(error))
+  }
+
+  #fail(error: Error): void {
+    void this.stop()
+    this.#options.failed(error)
   }
 
   async #write({ sequence, persist, send, apply }: Effects, records: string | undefined): Promise<void> {

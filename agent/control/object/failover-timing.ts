@@ -68,3 +68,12 @@ export const leaseEndedAfterMs = outlasting(grantedLeaseMs + challengeEveryMs)
 export const fenceWaitMs = (resetMs: number = grantedWatchdogMs): number => outlasting(grantedLeaseMs + resetMs)
 /** Replaces `reactionMs` in a pair with an arbiter, whose fence counts from the failure itself. */
 export const pairReactionMs = 10_000
+
+/** Between the guard's probes of the data disk, and between the agent's checks for faults. */
+export const faultCheckMs = 5000
+/** A server asks to yield when its data disk has failed, or completed no request, for this long. */
+export const diskFaultAfterMs = 30_000
+/** The same when an error of the node has kept a protected pod down for this long. */
+export const nodeFaultAfterMs = 60_000
+/** The least time between two yields in a site. */
+export const yieldEveryMs = 600_000

@@ -10,7 +10,13 @@ import type { RecordChange, SiteRecord } from '../../framework/state/site-logs.t
 
 export const fencePrefix = 'fences/'
 
-/** The value under `fences/NODE`. Only the feature `fencing` writes it. */
+/** Why a server that is alive cannot run its pods. */
+export interface Fault {
+  kind: 'disk' | 'node'
+  reason: string
+}
+
+/** The value under `fences/NODE`. Only the features `fencing` and `yield` write it. */
 export interface Fence {
   /** Distinguishes it from an earlier fence of the same server. */
   id?: string
@@ -18,6 +24,8 @@ export interface Fence {
   isComplete: boolean
   /** The first stage, for a lease from grants only: the pods are frozen unless the guard hangs. */
   leaseEnded?: boolean
+  /** The server has asked for this fence, and keeps it while it has a fault. */
+  yielded?: Fault
 }
 
 /**
@@ -32,7 +40,7 @@ export function fencedPrecondition(fences: readonly SiteRecord<Fence>[], node: s
 }
 
 /**
- * On a Node whose lease has ended, as `STAGE,TIME,ID`. The site's servers copy it from their log, so that controllers need not poll.
+ * On a Node whose lease has ended, as `STAGE,TIME,ID[,disk-failed]`. The site's servers copy it from their log, so that controllers need not poll.
  * It starts a failover in bound namespaces, but proves nothing.
  */
 export const fenceAnnotation = 'skein.local/fence'
@@ -42,18 +50,26 @@ export interface FenceMark {
   isComplete: boolean
   /** When this store first got the mark, in milliseconds since the epoch. */
   atMs: number
+  hasFailedDisk?: boolean
 }
 
-export const formatFenceMark = ({ id, isComplete, atMs }: FenceMark): string =>
-  [isComplete ? 'complete' : 'lease-ended', new Date(atMs).toISOString(), id].join()
+export const formatFenceMark = ({ id, isComplete, atMs, hasFailedDisk }: FenceMark): string =>
+  [
+    isComplete ? 'complete' : 'lease-ended',
+    new Date(atMs).toISOString(),
+    id,
+    ...(hasFailedDisk ? ['disk-failed'] : []),
+  ].join()
 
 /** Undefined if the annotation is absent or malformed. */
 export function fenceMarkOf(node: KubernetesObject | undefined): FenceMark | undefined {
   const text = node?.metadata?.annotations?.[fenceAnnotation]
   if (text === undefined) return undefined
-  const [stage, time = '', id = ''] = text.split(',')
+  const [stage, time = '', id = '', cause] = text.split(',')
   const atMs = Date.parse(time)
-  return Number.isNaN(atMs) ? undefined : { id, isComplete: stage === 'complete', atMs }
+  return Number.isNaN(atMs)
+    ? undefined
+    : { id, isComplete: stage === 'complete', atMs, ...(cause === 'disk-failed' && { hasFailedDisk: true }) }
 }
 
 export const isSameFence = (one: KubernetesObject, other: KubernetesObject): boolean =>

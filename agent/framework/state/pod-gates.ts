@@ -28,6 +28,8 @@ export interface LocalPod {
   isRunning: boolean
   /** The last object that the worker saw. Absent if it has seen none since the agent started, or if the pod was removed. */
   pod?: Pod
+  /** Why the runtime or the pod network has failed to create its sandbox, until an attempt succeeds. */
+  sandboxError?: string | undefined
 }
 
 export interface GatedWorker {

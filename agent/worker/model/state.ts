@@ -104,7 +104,13 @@ export interface PodWorkerState {
     | { state: 'none' }
     | { state: 'ready' }
     | { state: 'failed'; message: string; retryAtMs: number; delayMs: number }
-  sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
+  sandboxFailure?: {
+    message: string
+    retryAtMs: number
+    delayMs: number
+    isForHardware?: boolean
+    isOfRuntime?: boolean
+  }
   /** Why the pod is terminated permanently or was rejected, for its status. */
   podFailure?: PodFailure
   /** The containers must stop by this time for a shutdown, but the pod does not fail. */

@@ -174,9 +174,10 @@ export class PodExecutor {
         return
       }
       const delayMs = nextBackoffMs({ firstMs: firstRetryMs, maxMs: maxRetryMs }, memory.sandboxFailure?.delayMs)
-      if (!(error instanceof RejectionError || error instanceof HardwareUnavailableError)) countFailedStart(pod)
+      const isOfRuntime = !(error instanceof RejectionError || error instanceof HardwareUnavailableError)
+      if (isOfRuntime) countFailedStart(pod)
       const isForHardware = error instanceof HardwareUnavailableError
-      memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware }
+      memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware, isOfRuntime }
       if (isForHardware) return this.#context.event('Warning', error.reason, message)
       const reason = error instanceof RejectionError ? error.reason : 'FailedCreatePodSandBox'
       this.#context.event('Warning', reason, `Failed to create pod sandbox: ${message}`)

@@ -104,9 +104,10 @@ export class PodWorkers implements GatedWorker {
   localPods(): LocalPod[] | undefined {
     if (!this.#scanned || this.#stopped) return undefined
     const local = new Map<string, LocalPod>(this.#scanned)
-    for (const { uid, pod, isGone, isRunning = local.get(uid)?.isRunning ?? false } of this.all()) {
+    for (const { uid, pod, memory, isGone, isRunning = local.get(uid)?.isRunning ?? false } of this.all()) {
       const { namespace = '', name = '' } = pod.metadata!
-      local.set(uid, { uid, namespace, name, isRunning, pod: isGone ? undefined : pod })
+      const sandboxError = memory.sandboxFailure?.isOfRuntime ? memory.sandboxFailure.message : undefined
+      local.set(uid, { uid, namespace, name, isRunning, pod: isGone ? undefined : pod, sandboxError })
     }
     return [...local.values()]
   }

@@ -41,6 +41,10 @@ export class OwnServer implements GuardedServer {
     return [...new Map([...kept, ...this.#options.found()].map((pod) => [pod.uid, pod])).values()]
   }
 
+  get hasFault(): boolean {
+    return this.#options.files.report?.fault !== undefined
+  }
+
   get guarded(): GuardedPod[] {
     return this.order?.pods ?? []
   }

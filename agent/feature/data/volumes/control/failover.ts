@@ -7,6 +7,7 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { creationTimeMs, failureTimeMs, isDeadOrFenced, verdictTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs, reactionMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
+import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { updateTogether } from '../../../../control/volume-state/client.ts'
 import { awaitsFence, failOver, failoverDueInMs, type Member } from '../decision/failover.ts'
@@ -37,9 +38,11 @@ export function isLeftBehind({ spec, status }: Pod, { primary, promotion }: Volu
 
 /** `podsDeleted` may have been set for another store. A pod that is newer than the verdict has chosen the dead node itself. */
 function isStranded({ context }: VolumeView, volume: ReplicatedVolume, pod: Pod): boolean {
-  const from = volume.status.promotion?.from
-  const node = from && from === pod.spec?.nodeName && siteOwnerOf(volume) && context.informers.of(nodesRef).get(from)
-  return node ? isDeadOrFenced(node) && creationTimeMs(pod) < (failureTimeMs(node) ?? 0) : false
+  const [{ primary, promotion }, name] = [volume.status, pod.spec?.nodeName]
+  const node = name && name !== primary && siteOwnerOf(volume) && context.informers.of(nodesRef).get(name)
+  // A server that yields may have handed the volume over, without a runtime that could remove the pod.
+  if (!node || (name !== promotion?.from && !fenceMarkOf(node))) return false
+  return isDeadOrFenced(node) && creationTimeMs(pod) < (failureTimeMs(node) ?? 0)
 }
 
 export async function reconcileFailover(

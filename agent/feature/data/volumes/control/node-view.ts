@@ -40,7 +40,14 @@ export function boundFactsOf(node: Node, nowMs: number): NodeFacts {
   const [facts, mark] = [factsOf(node, nowMs), fenceMarkOf(node)]
   if (!mark || facts.health === 'out-of-service') return facts
   const forMs = Math.max(deadForMs(facts), Math.max(0, nowMs - mark.atMs) + leaseEndedAfterMs)
-  return { ...facts, health: 'dead', forMs, deadForMs: forMs, fence: mark.isComplete ? 'complete' : 'lease-ended' }
+  return {
+    ...facts,
+    health: 'dead',
+    forMs,
+    deadForMs: forMs,
+    hasFailedDisk: mark.hasFailedDisk,
+    fence: mark.isComplete ? 'complete' : 'lease-ended',
+  }
 }
 
 function absenceOf(node: Node): NodeFacts['health'] {

@@ -1,8 +1,12 @@
+import { within } from '../../../../../mesh/clock/deadline.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { namesOf, versionPrefix } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import { deferMs, mayDefer } from './deferral.ts'
 import { type Ledger, readText, snapshotNames, withVersions, writeLedger } from './ledger.ts'
+
+/** A hung disk must not keep the volume's holder from stopping. */
+const flushPatienceMs = 2000
 
 /** Serializes the changes to one volume's versions. */
 export class LedgerStore {
@@ -56,7 +60,7 @@ export class LedgerStore {
       if (this.#deferred) await writeLedger(image, current)
       this.#deferred = undefined
     }
-    await this.#mutex.run(write).catch(() => {
+    await within(flushPatienceMs, this.#mutex.run(write), () => new Error('the disk does not respond')).catch(() => {
       // Nothing depends on these changes, and the next edit that must be written reports the fault.
     })
   }

@@ -118,7 +118,7 @@ export function waitsFor(
   lossSeconds: number,
   doubt?: string,
 ): Wait[] {
-  if (!siteOwnerOf(volume) || primary.health === 'out-of-service') return []
+  if (!siteOwnerOf(volume) || primary.health === 'out-of-service' || primary.hasFailedDisk) return []
   const ms = rebootWaitMs - stoppedForMs(copy, primary)
   const waits: Wait[] = [{ ms: copy.bootWaitMs ?? 0, reason: `${copy.node} has just booted` }]
   if (isStale(volume, lossSeconds))

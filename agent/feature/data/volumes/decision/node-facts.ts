@@ -15,6 +15,8 @@ export interface NodeFacts {
   deadForMs?: number | undefined
   /** The stage of its fence. Only the facts for a bound volume have it, and then `deadForMs` includes the fence's silence. */
   fence?: 'lease-ended' | 'complete'
+  /** It has asked for that fence because of its disk, so its data will not return with a reboot. */
+  hasFailedDisk?: boolean | undefined
   /** The feature volume-holder does not run there, although the node may be ready. */
   isHolderDown?: boolean
   isCordoned: boolean

@@ -11,7 +11,7 @@ import { type ShutdownSteps, until } from './sequence.ts'
 type Steps = Pick<ShutdownSteps, 'announce' | 'untilFlushed' | 'complete' | 'deletePods'>
 type Change = (volume: ReplicatedVolume) => VolumeState | undefined
 
-export function siteHandover(context: HolderContext, bootId: string): Steps {
+export function siteHandover(context: HolderContext, bootId: string, occasion = 'before a shutdown'): Steps {
   const { siteLogs, replicatedUsers: users } = context.node
   const current = ({ volumes }: Group): ReplicatedVolume[] =>
     volumes.map((planned) => {
@@ -53,7 +53,7 @@ export function siteHandover(context: HolderContext, bootId: string): Steps {
       await until(() => commit(group, ({ status: { requested: _, ...state } }) => completeHandover(state)), signal)
       for (const volume of group.volumes.map(nameOf)) {
         context.log.info('a volume was handed over', { volume, to })
-        const message = `Moved the volume from ${context.nodeName} to ${to} with all its data, before a shutdown`
+        const message = `Moved the volume from ${context.nodeName} to ${to} with all its data, ${occasion}`
         context.held(volume)?.event('Normal', 'HandedOver', message)
       }
     },

@@ -23,6 +23,7 @@ import { type StopState, stopStateCall } from './peer-rpc.ts'
 import { delaysShutdown, type Group, planShutdown, usesAny } from './plan.ts'
 import { runShutdown, type ShutdownSteps, type ShutdownTime } from './sequence.ts'
 import { siteHandover } from './site-handover.ts'
+import { YieldHandover } from './yield-handover.ts'
 
 /** If logind has not announced the shutdown. The unit gives the whole agent 30 s, and an upgrade does not rewrite it. */
 const unannounced: ShutdownTime = { totalMs: 14_000, podsMs: 7000 }
@@ -38,6 +39,7 @@ const thisMachine = {
 export class VolumeShutdown {
   #phase: StopState['phase'] = 'running'
   #primariesBefore = 0
+  readonly #yield: YieldHandover
   #sequence: Promise<void> | undefined
 
   constructor(
@@ -45,11 +47,13 @@ export class VolumeShutdown {
     private readonly holders: ReadonlyMap<string, VolumeHolder>,
     private readonly machine = thisMachine,
   ) {
+    const resume = (): void => void (this.#phase === 'running' && this.resume())
+    this.#yield = new YieldHandover(context, { bootId: machine.bootId, plan: () => this.#plan(), resume })
     stopStateCall.serve(context.peers.tunnels, async () => this.#state())
   }
 
   get isShuttingDown(): boolean {
-    return this.#sequence !== undefined
+    return this.#sequence !== undefined || this.#yield.isActive
   }
 
   /** See `VolumeProvider.shutDown`. */
@@ -73,9 +77,10 @@ export class VolumeShutdown {
 
   /** Rejects if it runs out of time. Unless the machine is stopping, pods keep running and no volume moves. */
   async beforeAgentStops(): Promise<void> {
+    this.#yield.stop()
     const late = (): Error => new Error('the last writes were not copied in time')
     const isStopping =
-      this.#volumes().some(delaysShutdown) && (this.isShuttingDown || (await this.machine.isStopping()))
+      this.#volumes().some(delaysShutdown) && (this.#sequence !== undefined || (await this.machine.isStopping()))
     if (!isStopping) this.#phase = 'leaving'
     const others = this.#primaries().filter((volume) => !isStopping || !delaysShutdown(volume))
     const copied = within(lastCopyMs, this.#copy(others, AbortSignal.timeout(lastCopyMs)), late)

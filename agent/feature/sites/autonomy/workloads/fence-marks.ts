@@ -20,10 +20,15 @@ export function* fenceMarkSteps({ node, site, records, store, nowMs }: Facts): G
     const before = find(store, nodes, '', name)
     // A node that is no longer a server of this site never lifts its fence here.
     if (!before || siteOf(before) !== site || isEdgeNode(before)) continue
-    const { id = '', leaseEnded, isComplete = false } = records.get<Fence>(fencePrefix + name)?.value ?? {}
+    const { id = '', leaseEnded, isComplete = false, yielded } = records.get<Fence>(fencePrefix + name)?.value ?? {}
     const mark = fenceMarkOf(before)
     const wanted = leaseEnded
-      ? formatFenceMark({ id, isComplete, atMs: mark?.id === id ? mark.atMs : nowMs })
+      ? formatFenceMark({
+          id,
+          isComplete,
+          atMs: mark?.id === id ? mark.atMs : nowMs,
+          hasFailedDisk: yielded?.kind === 'disk',
+        })
       : undefined
     const { [fenceAnnotation]: present, ...annotations } = before.metadata?.annotations ?? {}
     // A node that can read its own fence is about to lift it.

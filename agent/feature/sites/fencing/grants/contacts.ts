@@ -1,6 +1,8 @@
 /** What the agent concludes from its guard's report. */
+
 import { suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { GuardFiles, GuardReport } from '../guard/files.ts'
+import { reportedFault } from '../protocol/exchange.ts'
 import type { GrantEvidence } from '../protocol/fencer.ts'
 
 /** For how long, up to its report, the guard has had no challenge from the node. Undefined if it has never had one. */
@@ -26,4 +28,9 @@ export function grantEvidence(files: GuardFiles, hasLevel: boolean): GrantEviden
     silenceOf: (node) =>
       contacts && { fromMs: (contacts.grantedMs[node] ?? contacts.sinceMs) + offsetMs, toMs: report.atMs + offsetMs },
   }
+}
+
+/** Whether that node's guard reports that its data disk has failed. */
+export function hasFailedDisk(files: GuardFiles, node: string): boolean {
+  return reportedFault(files.report?.contacts, node, files.nowMs())?.kind === 'disk'
 }

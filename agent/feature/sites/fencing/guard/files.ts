@@ -1,10 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
+import type { Fault } from '../../../../control/object/fencing.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
 import type { Order } from '../protocol/confirmation.ts'
 import type { Contacts } from '../protocol/exchange.ts'
+import type { YieldOrder } from '../protocol/fault.ts'
 import { type GuardState, mayShareVote } from './tick.ts'
 
 /** What the guard tells the agent, and the guard that replaces it. Add only optional fields. */
@@ -22,6 +24,8 @@ export interface GuardReport extends GuardState {
   contacts?: Contacts | undefined
   /** Present once the lease depends on grants and the watchdog is set for that. See `GuardRecord.waitMs`. */
   fenceWaitMs?: number | undefined
+  /** Present while this server asks to yield. */
+  fault?: Fault | undefined
 }
 
 /** The last agent that the guard has killed. */
@@ -65,6 +69,14 @@ export class GuardFiles {
 
   writeReport(report: GuardReport): void {
     writeAtomicallySync(join(this.directory, 'report.json'), JSON.stringify(report), { sync: 'none' })
+  }
+
+  get yieldOrder(): YieldOrder | undefined {
+    return this.#read('yield.json')
+  }
+
+  writeYieldOrder(order: YieldOrder): void {
+    writeAtomicallySync(join(this.directory, 'yield.json'), JSON.stringify(order), { sync: 'none' })
   }
 
   setExempt(isExempt: boolean): void {

@@ -10,6 +10,8 @@ import type { Order } from '../protocol/confirmation.ts'
 import { Exchange, type OpenSocket } from '../protocol/exchange.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import type { GuardedPod } from '../protocol/records.ts'
+import { DiskProbe } from './disk-probe.ts'
+import { FaultWatch } from './fault-watch.ts'
 import { GuardFiles, type GuardReport, uptimeMs } from './files.ts'
 import * as freezer from './freezer.ts'
 import { HeartbeatWatch } from './heartbeat.ts'
@@ -28,6 +30,7 @@ interface GuardMachine {
   identity: Pick<GuardReport, 'pid' | 'executable'>
   watchdog: Pick<Watchdog, 'set' | 'problem' | 'resetMs'>
   agent: Pick<HeartbeatWatch, 'killIfHung'>
+  disk: Pick<DiskProbe, 'sample'>
   openProber(): Probes
   openSocket: OpenSocket
   isLeaving(order: Order | undefined, atMs: number): boolean
@@ -48,6 +51,7 @@ export async function runGuard(directory: string, deviceRoot?: string): Promise<
     identity: { pid: process.pid, executable: statSync('/proc/self/exe').ino },
     watchdog: new Watchdog(deviceRoot),
     agent: new HeartbeatWatch(files),
+    disk: new DiskProbe(),
     openProber: () => new Prober(),
     openSocket: openGuardSocket,
     isLeaving: (order, atMs) => leaveMs !== undefined && (atMs >= leaveMs || !order?.pods.some(hasProcesses)),
@@ -58,6 +62,7 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
   const { files, identity, watchdog, agent } = machine
   const { freezePod, killPod, thawPod } = machine.freezer
   const probes = new HostProbes(machine.openProber)
+  const faults = new FaultWatch(files, machine.disk)
   let state: GuardState = files.report ?? { lease: expiredLease, frozen: [] }
   let exchange: Exchange | undefined
   for (; ; await Bun.sleep(exchange ? challengeEveryMs : guardTickMs)) {
@@ -101,6 +106,7 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
         guarded: next.guarded,
         hasWatchdog: !watchdogProblem,
         watchdogProblem,
+        fault: faults.check(exchange, atMs),
         contacts: exchange?.contacts,
         fenceWaitMs: order?.usesGrants && !freezes ? fenceWaitMs(watchdog.resetMs) : undefined,
       })

@@ -42,6 +42,8 @@ export interface GuardedServer {
   hosts(): Hosts | undefined
   /** Undefined below the feature level for grants. `waitMs` is the guard's word that it has switched. */
   grants?(hosts: Hosts): { isPathProven: boolean; waitMs: number | undefined } | undefined
+  /** Its guard asks to yield. */
+  readonly hasFault?: boolean
   kill(pod: GuardedPod): void
   /** Keeps the worker from restarting the pod from an outdated object. */
   ban(pod: GuardedPod): void
@@ -66,6 +68,12 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
     if (isForgotten(pod, own.records)) server.ban(pod)
     else if (!isReplaced(pod, name, own.records)) continue
     server.kill(pod)
+  }
+  // The only voter has nobody to yield to.
+  if (fence?.value.yielded && server.hasFault && !wasSoleVoter) {
+    const { order } = server
+    // The lease is not renewed. A replaced pod must thaw to exit.
+    return order && server.instruct({ ...order, pods: order.pods.filter((pod) => !isReplaced(pod, name, own.records)) })
   }
   if (fence) {
     const keys = [...new Set(suspects.flatMap(recordKeysOf))]

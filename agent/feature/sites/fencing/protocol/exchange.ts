@@ -1,5 +1,7 @@
 /** The challenges and grants between the guards of a site. DESIGN.md has the format. */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import { suspectAfterMs } from '../../../../control/object/failover-timing.ts'
+import type { Fault } from '../../../../control/object/fencing.ts'
 
 export interface Peers {
   self: string
@@ -15,6 +17,14 @@ export interface Contacts {
   grantedMs: Record<string, number>
   /** When the last challenge that the peer has answered was sent. */
   answeredMs: Record<string, number>
+  /** The peer's last fault, and when the challenge that it answered with it was sent. */
+  faults?: Record<string, { fault: Fault; askedMs: number }>
+}
+
+/** The fault that the peer has now. */
+export function reportedFault(contacts: Contacts | undefined, peer: string, nowMs: number): Fault | undefined {
+  const reported = contacts?.faults?.[peer]
+  return reported && nowMs - reported.askedMs < suspectAfterMs ? reported.fault : undefined
 }
 
 /** A datagram may be lost without an error. */
@@ -35,6 +45,10 @@ const macOf = (key: string, body: Buffer): Buffer => createHmac('sha256', key).u
 
 export class Exchange {
   readonly contacts: Contacts
+  /** This server's fault. Grants carry it, so that it cannot be replayed. */
+  fault: Fault | undefined
+  /** See `YieldOrder.accepted`. */
+  yielded: readonly string[] = []
   readonly #socket: GuardSocket
   #open: { nonce: Buffer; askedMs: number }[] = []
 
@@ -58,12 +72,13 @@ export class Exchange {
   }
 
   #send(type: number, nonce: Buffer, key: string, address: string): void {
-    const body = Buffer.concat([Buffer.of(type), nonce, Buffer.from(this.peers.self)])
+    const fault = type === grant && this.fault ? `\n${JSON.stringify(this.fault)}` : ''
+    const body = Buffer.concat([Buffer.of(type), nonce, Buffer.from(this.peers.self + fault)])
     this.#socket.send(Buffer.concat([macOf(key, body), body]), address)
   }
 
   #receive(datagram: Buffer, address: string): void {
-    const name = datagram.toString('latin1', headerBytes)
+    const [name = '', fault] = datagram.toString('utf8', headerBytes).split('\n')
     if (!Object.hasOwn(this.peers.others, name)) return
     const [mac, body] = [datagram.subarray(0, macBytes), datagram.subarray(macBytes)]
     const key = this.peers.others[name]!.keys.find((one) => timingSafeEqual(mac, macOf(one, body)))
@@ -71,11 +86,14 @@ export class Exchange {
     const nonce = body.subarray(1, 1 + nonceBytes)
     const { grantedMs, answeredMs } = this.contacts
     if (body[0] === challenge) {
+      if (this.yielded.includes(name) && reportedFault(this.contacts, name, this.nowMs())) return
       grantedMs[name] = this.nowMs()
       this.#send(grant, nonce, key, address)
     } else if (body[0] === grant) {
       const asked = this.#open.find((one) => one.nonce.equals(nonce))
       if (asked) answeredMs[name] = Math.max(asked.askedMs, answeredMs[name] ?? 0)
+      if (asked && fault)
+        this.contacts.faults = { ...this.contacts.faults, [name]: { fault: JSON.parse(fault), askedMs: asked.askedMs } }
     }
   }
 }

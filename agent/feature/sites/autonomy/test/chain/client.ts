@@ -68,7 +68,7 @@ export class Client {
 
   #writeOn(server: Server, startedMs: number): void {
     const [image] = server.images.list()
-    if (!image?.isMounted) return
+    if (!image?.isMounted || server.faults.isDiskDown) return
     this.#next <<= 1n
     if (!image.record.isLayered) {
       image.data! |= this.#next

@@ -1,4 +1,5 @@
 /** What fencing sees of a host during one boot: /run, cgroups, the watchdog and systemd. */
+
 import { grantedWatchdogMs, guardTickMs, watchdogMs } from '../../../../../control/object/failover-timing.ts'
 import { isHung, nextStall, type Stall } from '../../../fencing/guard/agent-stall.ts'
 import { GuardFiles, type GuardReport } from '../../../fencing/guard/files.ts'
@@ -7,6 +8,7 @@ import { guardPods } from '../../../fencing/guard/guard.ts'
 import { GuardLauncher } from '../../../fencing/guard/launcher.ts'
 import type { Machine } from '../../../fencing/machine.ts'
 import type { Order } from '../../../fencing/protocol/confirmation.ts'
+import type { YieldOrder } from '../../../fencing/protocol/fault.ts'
 import { ArpSocket, GuardPort } from './network.ts'
 import { after, Process } from './process.ts'
 import type { Server } from './server.ts'
@@ -16,10 +18,20 @@ const [guardStartMs, agentRestartMs, rebootMs] = [300, 5000, 60_000]
 const slowResetMs = 30_000
 
 class MemoryFiles extends GuardFiles {
-  readonly stored: { order?: Order; report?: GuardReport; isExempt?: boolean; guard?: Process } = {}
+  readonly stored: {
+    order?: Order
+    yieldOrder?: YieldOrder
+    report?: GuardReport
+    isExempt?: boolean
+    guard?: Process
+  } = {}
 
   override get order() {
     return this.stored.order
+  }
+
+  override get yieldOrder() {
+    return this.stored.yieldOrder
   }
 
   override get report() {
@@ -35,6 +47,7 @@ class MemoryFiles extends GuardFiles {
   }
 
   override writeOrder = (order: Order) => void Object.assign(this.stored, { order })
+  override writeYieldOrder = (yieldOrder: YieldOrder) => void Object.assign(this.stored, { yieldOrder })
   override writeReport = (report: GuardReport) =>
     void Object.assign(this.stored, { report: JSON.parse(JSON.stringify(report)) })
   override setExempt = (isExempt: boolean) => void Object.assign(this.stored, { isExempt })
@@ -85,6 +98,7 @@ export class SimulatedMachine {
 
   repair(): void {
     this.#canStartGuard = true
+    this.server.faults.repair()
   }
 
   powerOff(): void {
@@ -138,6 +152,7 @@ export class SimulatedMachine {
           },
         },
         agent: { killIfHung: this.#watchAgent() },
+        disk: server.faults,
         openProber: () => new ArpSocket(server),
         openSocket: (receive) => this.port.open(guard, receive),
         isLeaving: () => false,

@@ -10,11 +10,13 @@ import { startFeatures } from './features.ts'
 import { MemoryImages } from './images.ts'
 import { SimulatedMachine } from './machine.ts'
 import { type ArpSocket, Links } from './network.ts'
+import { NodeFaults } from './node-faults.ts'
 import { outsideProcess, Process } from './process.ts'
 
 /** A host whose agent runs the features of bound namespaces. */
 export class Server extends Host {
   readonly siteLogDisk = new MemoryDisk(this.world.random.next)
+  readonly faults = new NodeFaults(this)
   readonly images = new MemoryImages()
   /** The uids of the frozen pods. */
   readonly frozen = new Set<string>()
