@@ -1,10 +1,10 @@
 import { expect, test } from 'bun:test'
 import { startTestServer } from '../../test/kubectl/test-server.ts'
-import { siteLabel } from '../object/site.ts'
+import { classDefaultedAnnotation, siteLabel } from '../object/site.ts'
 import { volumeDriver } from '../object/volume-kind.ts'
-import { namespaces, nodes, persistentvolumeclaims, storageclasses } from '../schema/generated/resources.ts'
+import { namespaces, persistentvolumeclaims, storageclasses } from '../schema/generated/resources.ts'
 
-test('protected replaces local-path as the default in a bound namespace with two full peers', async () => {
+test('protected replaces local-path as the default in a bound namespace, even before its site has a server', async () => {
   const server = await startTestServer()
   await using _ = { [Symbol.asyncDispose]: () => server.stop() }
   const { client } = server
@@ -16,14 +16,15 @@ test('protected replaces local-path as the default in a bound namespace with two
     const claim = { metadata: { generateName: 'data-', ...metadata }, spec }
     return (await client.resource(persistentvolumeclaims, namespace).create(claim)).spec?.storageClassName
   }
+  await client.resource(namespaces).create({ metadata: { name: 'till', labels } })
+  expect(await classOf({}, { name: 'early' })).toBeUndefined()
   await classes.create({ metadata: { name: 'local-path', annotations }, provisioner: 'skein/local-path' })
   await classes.create({ metadata: { name: 'skein-protected' }, provisioner: volumeDriver })
-  await client.resource(nodes).create({ metadata: { name: 'a', labels } })
-  await client.resource(nodes).create({ metadata: { name: 'office' } })
-  await client.resource(namespaces).create({ metadata: { name: 'till', labels } })
-  expect(await classOf()).toBe('local-path')
-
-  await client.resource(nodes).create({ metadata: { name: 'b', labels } })
+  const early = await client
+    .resource(persistentvolumeclaims, 'till')
+    .patch('early', { spec: { storageClassName: 'local-path' } }, { type: 'merge' })
+  expect(early.spec?.storageClassName).toBe('skein-protected')
+  expect(early.metadata?.annotations).toEqual({ [classDefaultedAnnotation]: 'true' })
   expect(await classOf()).toBe('skein-protected')
   expect(await classOf({ accessModes: ['ReadWriteMany'] })).toBe('skein-protected')
   expect(await classOf({}, {}, 'default')).toBe('local-path')

@@ -1,11 +1,10 @@
-import { isEdgeNode } from '../object/edge-node.ts'
 import type { ApiObject } from '../object/object.ts'
-import { boundSiteOf, classChosenAnnotation, siteOf } from '../object/site.ts'
+import { boundSiteOf, classChosenAnnotation, classDefaultedAnnotation } from '../object/site.ts'
 import { qualifiedResource } from '../object/status.ts'
 import { protectedClassName, volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
-import { ingressclasses, namespaces, nodes, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
+import { ingressclasses, namespaces, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
 
 interface Defaulted {
@@ -38,9 +37,12 @@ const defaulted: Record<string, Defaulted | undefined> = {
  */
 export const defaultClass: AdmissionPlugin = {
   name: 'DefaultClass',
-  mutate({ operation, definition, subresource, object, view, isReinvoked }) {
+  mutate({ operation, definition, subresource, object, current, context, view, isReinvoked }) {
     const rule = defaulted[qualifiedResource(definition)]
-    if (!rule || operation !== 'CREATE' || subresource !== '' || !object) return
+    if (!rule || subresource !== '' || !object) return
+    // The binder gives the default to a PVC that is older than the StorageClass, as in a new cluster.
+    if (operation === 'UPDATE' && context.isTrusted && current?.spec?.[rule.field] === undefined) protect(view, object)
+    if (operation !== 'CREATE') return
     const isNamed =
       object.spec?.[rule.field] !== undefined || object.metadata.annotations?.[rule.annotation] !== undefined
     const { metadata, spec } = object
@@ -53,20 +55,25 @@ export const defaultClass: AdmissionPlugin = {
       metadata.annotations = { ...metadata.annotations, [classChosenAnnotation]: 'true' }
     const name = isNamed ? undefined : (classOfVolume(view, object) ?? newestDefault(view, rule))
     if (name === undefined) return
-    // Any other default class is an administrator's choice.
-    const isProtected =
-      rule.classes === storageclasses && name === 'local-path' && canProtect(view, object as PersistentVolumeClaim)
-    object.spec = { ...object.spec, [rule.field]: isProtected ? protectedClassName : name }
+    object.spec = { ...object.spec, [rule.field]: name }
+    protect(view, object)
   },
 }
 
-/** Ignores the servers' health and free space, so that a passing fault never leaves a volume without a replica for life. */
-function canProtect(view: ClusterView, { metadata, spec }: PersistentVolumeClaim): boolean {
+/** Replaces the default class local-path in a bound namespace. Any other default is an administrator's choice. */
+function protect(view: ClusterView, object: ApiObject): void {
+  if (object.spec?.storageClassName !== 'local-path' || !canProtect(view, object as PersistentVolumeClaim)) return
+  object.spec = { ...object.spec, storageClassName: protectedClassName }
+  object.metadata.annotations = { ...object.metadata.annotations, [classDefaultedAnnotation]: 'true' }
+}
+
+/** The class is permanent, so it depends neither on the site's present servers nor on the feature level. */
+function canProtect(view: ClusterView, { metadata, spec = {} }: PersistentVolumeClaim): boolean {
   const site = boundSiteOf(view.get(namespaces, '', metadata?.namespace ?? '')?.object)
   const isEphemeral = metadata?.ownerReferences?.some(({ kind, controller }) => kind === 'Pod' && controller)
-  if (!site || isEphemeral || spec?.volumeName || spec?.selector || spec?.volumeMode === 'Block') return false
-  if (view.get(storageclasses, '', protectedClassName)?.object.provisioner !== volumeDriver) return false
-  return view.list(nodes).filter((node) => siteOf(node) === site && !isEdgeNode(node)).length >= 2
+  if (!site || isEphemeral || spec.volumeName || spec.selector) return false
+  if (spec.volumeMode === 'Block' || spec.volumeAttributesClassName) return false
+  return view.get(storageclasses, '', protectedClassName)?.object.provisioner === volumeDriver
 }
 
 /** A claim for a volume that is there is of that volume's class: by another one it would wait for ever. */

@@ -68,3 +68,9 @@ export function silentNeighboursOf(node: KubernetesObject | undefined): string[]
 
 /** On a PVC that was created in a bound namespace and asked for the class local-path itself, so it is meant to have no replica. */
 export const classChosenAnnotation = 'skein.local/class-chosen'
+
+/** On a PVC that got the class skein-protected by default. It gets a local-path folder if its pod's node cannot hold a replicated volume. */
+export const classDefaultedAnnotation = 'skein.local/class-defaulted'
+
+/** On the Volume of such a PVC, until its site first has a second server. The missing replica raises no warning meanwhile. */
+export const singleServerAnnotation = 'skein.local/single-server'

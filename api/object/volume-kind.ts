@@ -213,7 +213,7 @@ export function imageBytesFor(sizeBytes: number): number {
   return (Math.ceil((sizeBytes * 1.25) / mebibyte) + 256) * mebibyte
 }
 
-/** The built-in StorageClass with a replica and automatic failover. It is the default in the bound namespaces of a site with two full peers. */
+/** The built-in StorageClass with a replica and automatic failover. It is the default in bound namespaces. */
 export const protectedClassName = 'skein-protected'
 
 /**

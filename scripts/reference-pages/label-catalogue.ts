@@ -84,6 +84,8 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/entrance', 'Node', "The address inside the cluster at which this node accepts reverse tunnels for published applications."],
     ['skein.local/gateway', 'Service in `kube-system`', 'The Gateway for which this Service holds an address.'],
     ['skein.local/in-use', 'StorageClass', 'A command is about to create a Volume of this class, so the leader installs the Volume CRD.'],
+    ['skein.local/class-defaulted', 'PersistentVolumeClaim', 'It got the class `skein-protected` by default, so it becomes a folder where no replicated volume is possible.'],
+    ['skein.local/single-server', 'Volume', 'Its site has not had a second server yet, so the missing replica raises no warning.'],
     ['skein.local/class-chosen', 'PersistentVolumeClaim', 'It named the class `local-path` in a bound namespace, so it raises no `pvc-unprotected`.'],
     ['skein.local/shared-flags', 'Node', 'Its values of `--encrypt` and `--disable`, which other nodes compare with their own.'],
     ['skein.local/host', 'Node', "The host's addresses and the ports that are in use on it, as JSON."],

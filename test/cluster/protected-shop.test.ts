@@ -2,6 +2,7 @@ import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
 import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
 import { containerProcesses } from '../lab/power.ts'
+import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
 import { isServing, Shop } from '../lab/sites/shop.ts'
 import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
@@ -11,9 +12,42 @@ let shop: Shop
 let till: Till
 afterAll(() => shop?.close(), 120_000)
 
+const archive = scriptPod('archive', 'touch /data/file', {
+  mounts: [{ name: 'huge', mountPath: '/data' }],
+  volumes: [claimed('huge')],
+  restartPolicy: 'Never',
+})
+archive.spec!.containers[0]!.image = 'skein.local/postgres:1'
+
+/** The application is installed while the shop has one server. The same containers then get their replica, and fail over. */
+class EarlyTill extends Till {
+  protected override async startSelling(): Promise<void> {
+    const { office, servers } = shop
+    const moveSecondTo = (site: string) =>
+      office.kubectl(['label', '--overwrite', 'node', servers[1]!.name, `skein.local/site=${site}`])
+    const warnings = async () => `${(await office.status())!.remarks}`
+    await moveSecondTo('depot')
+    await super.startSelling()
+    const containers = await this.containers(office)
+    await shop.create(claim('huge', { resources: { requests: { storage: '1Pi' } } }), archive)
+    await shop.until('a PVC that fits in no image works as a folder', async () =>
+      (await shop.kubectl(office, 'get', 'pod', 'archive')).includes('Completed'),
+    )
+    expect((await this.volume(office)).copies).toEqual([])
+    expect(await warnings()).not.toContain('PVC')
+
+    await moveSecondTo('shop')
+    await shop.until('the folder is reported', async () => (await warnings()).includes('retail/huge has no replica'))
+    await shop.kubectl(office, 'delete', 'pod/archive', 'pvc/huge')
+    await shop.untilPaired('cluster')
+    await this.untilCopied()
+    expect(await this.containers(office)).toEqual(expect.arrayContaining(containers))
+  }
+}
+
 test("a cut-off shop sells again after the database's server has lost power, and lacks only orders since the last copy", async () => {
   shop = await Shop.open('protected', demoShop)
-  till = new Till(shop)
+  till = new EarlyTill(shop)
   try {
     const { figures, missing, victim } = await playShopDemo(till, (step) => console.log(step))
     console.log(figures)

@@ -67,6 +67,7 @@ test("a site's data survives a bad version, its rollback, and the deletion of th
   await apply(chartOf(database))
   await untilSite('Ready')
   expect(await kubectl('get sitestack shop -o yaml')).toContain('skein.local/author')
+  expect(await kubectl('get volumes -o yaml')).toContain('skein.local/single-server')
   await kubectl('-n shop-lyon exec db-0 -- touch /data/order')
 
   await apply(chartOf('{{ fail "broken" }}'))

@@ -1,3 +1,5 @@
+import { classDefaultedAnnotation } from '../../../api/object/site.ts'
+import { protectedClassName } from '../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../api/schema/generated/types/storage-v1.ts'
 import { compareQuantities } from '../../../api/schema/quantity.ts'
@@ -34,6 +36,20 @@ export function defaultClass(classes: readonly StorageClass[]): StorageClass | u
 export function waitsForConsumer(storageClass: StorageClass | undefined): boolean {
   const { volumeBindingMode, provisioner } = storageClass ?? {}
   return volumeBindingMode === 'WaitForFirstConsumer' || provisioner === localPathProvisioner
+}
+
+export function isProtectedByDefault(claim: PersistentVolumeClaim): boolean {
+  return classOf(claim) === protectedClassName && claim.metadata?.annotations?.[classDefaultedAnnotation] === 'true'
+}
+
+/** A folder cannot be filled from a data source. */
+export function mayBecomeFolder(claim: PersistentVolumeClaim): boolean {
+  return isProtectedByDefault(claim) && !claim.spec?.dataSource && !claim.spec?.dataSourceRef
+}
+
+/** Whether the scheduler has given the PVC to the local-path provisioner, instead of the provisioner of its class. */
+export function becomesFolder(claim: PersistentVolumeClaim): boolean {
+  return mayBecomeFolder(claim) && claim.metadata?.annotations?.[provisionerAnnotation] === localPathProvisioner
 }
 
 /** Whether the PV's claimRef refers to this PVC. */

@@ -107,13 +107,17 @@ export class Till {
 
   /** Binds the namespace, and waits until the till sells and the volume has a replica. */
   async install(): Promise<void> {
+    await this.startSelling()
+    await this.shop.until('the volume has a replica', async () => (await this.copiedAtMs(this.shop.servers[0]!)) > 0)
+  }
+
+  protected async startSelling(): Promise<void> {
     const { shop } = this
     await shop.office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
     await shop.create(...databaseObjects)
     await shop.until('the database runs', async () => Boolean(await this.roles(shop.office)))
     await shop.create(...tillObjects)
     await this.untilSelling(shop.servers[0]!)
-    await shop.until('the volume has a replica', async () => (await this.copiedAtMs(shop.servers[0]!)) > 0)
   }
 
   async volume(server: Server): Promise<VolumeSummary> {

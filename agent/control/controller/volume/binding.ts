@@ -9,6 +9,7 @@ import type { StorageClass } from '../../../../api/schema/generated/types/storag
 import { compareQuantities } from '../../../../api/schema/quantity.ts'
 import { nameOf, namespaceOf, uidOf, withMetadata } from '../../object/meta.ts'
 import {
+  becomesFolder,
   bindCompletedAnnotation,
   boundByControllerAnnotation,
   capacityOf,
@@ -18,6 +19,7 @@ import {
   isBoundTo,
   isLocalPath,
   isReservedForClaim,
+  localPathProvisioner,
   mismatch,
   noProvisioner,
   oldProvisionerAnnotation,
@@ -90,7 +92,7 @@ function planUnbound(claim: PersistentVolumeClaim, view: VolumeView): BindingPla
 
 /** Asks the class's provisioner, by annotation; it makes a volume that is meant for the claim. */
 function provision(claim: PersistentVolumeClaim, storageClass: StorageClass | undefined): BindingPlan {
-  const provisioner = storageClass?.provisioner
+  const provisioner = becomesFolder(claim) ? localPathProvisioner : storageClass?.provisioner
   if (classOf(claim) !== '' && !storageClass) {
     const message = `storageclass.storage.k8s.io "${classOf(claim)}" not found`
     return { ...pending(claim), event: { type: 'Warning', reason: 'ProvisioningFailed', message } }

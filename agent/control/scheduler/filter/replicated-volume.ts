@@ -1,10 +1,22 @@
-import { lackOf } from '../../../../api/object/capabilities.ts'
-import { imageBytesFor, type ReplicatedVolume, type VolumeSpec } from '../../../../api/object/volume-kind.ts'
-import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isWorkerDisabled, lackOf, lackText } from '../../../../api/object/capabilities.ts'
+import {
+  imageBytesFor,
+  type ReplicatedVolume,
+  type VolumeSpec,
+  volumeSupportAnnotation,
+} from '../../../../api/object/volume-kind.ts'
+import type { Node, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
-import { uidOf } from '../../object/meta.ts'
+import { isEligibleNode } from '../../object/eligible-node.ts'
+import { nameOf, uidOf } from '../../object/meta.ts'
 import { modeOfClass, volumeHandleOf, volumeSupportOf } from '../../object/replicated-volume.ts'
-import { classOf, requestedSize } from '../../object/volume-match.ts'
+import {
+  becomesFolder,
+  classOf,
+  mayBecomeFolder,
+  requestedSize,
+  selectedNodeAnnotation,
+} from '../../object/volume-match.ts'
 import type { StorageView } from '../framework/snapshot.ts'
 import type { PodInfo } from '../model/node-info.ts'
 import { type Filter, type PodRejection, type Rejection, unresolvable } from './filter.ts'
@@ -40,26 +52,75 @@ export const volumePrimary: Filter = {
   },
 }
 
-/** New `copied` and `mirrored` volumes need a node that supports them and has room for all of them. */
+interface NewImage extends Pick<VolumeSpec, 'mode' | 'sizeBytes'> {
+  claim: PersistentVolumeClaim
+  isOptional: boolean
+}
+
+/** The images that a node would have to create for these unbound PVCs. */
+function newImages(waiting: readonly PersistentVolumeClaim[], node: Node, storage: StorageView): NewImage[] {
+  const existing = chooseVolumes(waiting, node, storage)
+  return waiting.flatMap((claim) => {
+    const mode = modeOfClass(storage.storageClass(classOf(claim)))
+    const begun = storage.replicated?.(`pvc-${uidOf(claim)}`)
+    if (!mode || becomesFolder(claim) || existing?.get(claim) || begun?.status.primary === nameOf(node)) return []
+    // While a node is selected, the provisioner may be creating the Volume.
+    const isOptional = mayBecomeFolder(claim) && !begun && !claim.metadata?.annotations?.[selectedNodeAnnotation]
+    return { claim, mode, sizeBytes: quantityValue(requestedSize(claim)), isOptional }
+  })
+}
+
+/**
+ * New `copied` and `mirrored` volumes need a node that supports them and has room for all of them. A PVC that is protected only
+ * by default accepts any other node too, and becomes a folder there, unless a passing state of a server is the reason.
+ */
 export const volumeRoom: Filter = {
   name: 'VolumeRoom',
-  prepare(info, { storage }) {
+  prepare(info, { storage, nodes }) {
     const claims = claimsOf(info, storage)
     if ('reason' in claims) return undefined
-    const wanted = claims.waiting.flatMap((claim) => {
-      const mode = modeOfClass(storage.storageClass(classOf(claim)))
-      return mode ? [{ claim, mode, sizeBytes: quantityValue(requestedSize(claim)) }] : []
-    })
-    if (wanted.length === 0) return undefined
-    return ({ name, node }) => {
-      const existing = chooseVolumes(claims.waiting, node, storage)
-      const missing = wanted.filter(
-        ({ claim }) => !existing?.get(claim) && storage.replicated?.(`pvc-${uidOf(claim)}`)?.status.primary !== name,
+    const { waiting } = claims
+    if (!waiting.some((claim) => modeOfClass(storage.storageClass(classOf(claim))))) return undefined
+    const allowsFolders =
+      waiting.some(mayBecomeFolder) &&
+      !nodes.some(({ node }) => isEligibleNode(info.pod, node) && mayHoldLater(node, newImages(waiting, node, storage)))
+    return ({ node }) =>
+      roomRejection(
+        node,
+        newImages(waiting, node, storage).filter(({ isOptional }) => !(isOptional && allowsFolders)),
       )
-      return roomRejection(node, missing)
-    }
   },
 }
+
+/** Whether the server has yet to report its support, or could hold the images but is down, cordoned or under pressure. */
+function mayHoldLater(node: Node, images: readonly NewImage[]): boolean {
+  const lack = lackOf(node, 'volume-holder')
+  if (lack === 'role' || isWorkerDisabled(node)) return false
+  if (lack || !node.metadata?.annotations?.[volumeSupportAnnotation]) return true
+  const { unschedulable, taints = [] } = node.spec ?? {}
+  const isUnavailable = unschedulable || taints.some(({ key }) => key.startsWith('node.kubernetes.io/'))
+  return isUnavailable && !roomRejection(node, images)
+}
+
+/** The PVCs that become folders on this node, each with the reason. One folder ties the pod to the node, so it is all or none. */
+export function foldersOn(
+  waiting: readonly PersistentVolumeClaim[],
+  node: Node,
+  storage: StorageView,
+): Map<PersistentVolumeClaim, string> {
+  const images = newImages(waiting, node, storage)
+  if (!roomRejection(node, images)) return new Map()
+  const { modes, freeBytes } = volumeSupportOf(node)
+  const reason =
+    modes.length > 0
+      ? `the pod's volumes need ${bytesFor(images) / 2 ** 20}Mi, and ${nameOf(node)} has room for ${Math.floor(freeBytes / 2 ** 20)}Mi`
+      : (lackText(node, 'volume-holder') ??
+        `${nameOf(node)} does not support replicated volumes (see skein check there)`)
+  return new Map(images.filter(({ isOptional }) => isOptional).map(({ claim }) => [claim, reason]))
+}
+
+const bytesFor = (images: readonly Pick<VolumeSpec, 'sizeBytes'>[]): number =>
+  images.reduce((sum, { sizeBytes }) => sum + imageBytesFor(sizeBytes), 0)
 
 export function roomRejection(
   node: Node,
@@ -68,8 +129,7 @@ export function roomRejection(
   const { modes, freeBytes } = volumeSupportOf(node)
   const unsupported = images.find(({ mode }) => !modes.includes(mode))
   if (unsupported) return unresolvable(unsupportedText(node, unsupported.mode))
-  const neededBytes = images.reduce((sum, { sizeBytes }) => sum + imageBytesFor(sizeBytes), 0)
-  return neededBytes > freeBytes ? unresolvable('node(s) did not have enough free storage') : undefined
+  return bytesFor(images) > freeBytes ? unresolvable('node(s) did not have enough free storage') : undefined
 }
 
 function unsupportedText(node: Node, mode: VolumeSpec['mode']): string {

@@ -10,6 +10,7 @@ import {
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
 import { siteVolumeContext } from '../../../../control/volume-state/client.ts'
+import { clearSingleServerMark } from '../site/default-protection.ts'
 import { acknowledgementWatch, forgetAcknowledgedLosses } from './acknowledged-losses.ts'
 import { expand } from './expansion.ts'
 import { reconcileFailover } from './failover.ts'
@@ -44,6 +45,7 @@ export function createControllers(shared: ControlContext, services: VolumeServic
       : [
           provisioner(view, services),
           perVolume('volume-expansion', 1, expand),
+          perVolume('volume-single-server', 1, (_, volume) => clearSingleServerMark(context, volume)),
           perVolume('volume-reclaim', 4, reclaim),
           perVolume('volume-loss', 1, forgetAcknowledgedLosses, [acknowledgementWatch(view)]),
         ]),

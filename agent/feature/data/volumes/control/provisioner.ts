@@ -16,8 +16,10 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import {
+  becomesFolder,
   classOf,
   isInAllowedTopology,
+  mayBecomeFolder,
   provisionerAnnotation,
   selectedNodeAnnotation,
   waitsForConsumer,
@@ -25,6 +27,7 @@ import {
 import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
+import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
 import { classOn, mirrorRefusal, pendingSupport, prefersMirror } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
@@ -44,7 +47,8 @@ interface Request {
 export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): ControllerDefinition {
   const { informers } = view.context
   const claims = informers.of(persistentvolumeclaims)
-  const isOpen = (claim: PersistentVolumeClaim): boolean => !claim.spec?.volumeName && !isDeleting(claim)
+  const isOpen = (claim: PersistentVolumeClaim): boolean =>
+    !claim.spec?.volumeName && !isDeleting(claim) && !becomesFolder(claim)
   const openKeys = (): string[] => claims.list().filter(isOpen).map(keyOf)
   return {
     name: 'volume-provisioner',
@@ -100,11 +104,11 @@ function awaitsSupport({ view, writer, claim }: Request, site: string | undefine
   return names !== ''
 }
 
-/** A chart's default size often exceeds a small disk. Its user chose no class, and the scheduler's message has no sizes. */
+/** A chart's default size often exceeds a small disk, and the scheduler's message has no sizes. */
 function explainWait(request: Request): number | undefined {
   const { view, claim, storageClass } = request
   const site = boundSiteOf(view.context.informers.of(namespaces).get(namespaceOf(claim)))
-  if (!site) return undefined
+  if (!site || mayBecomeFolder(claim)) return undefined
   if (awaitsSupport(request, site)) return retryMs
   const { spec } = volumeFor(claim, storageClass, '', '')
   const able = [...view.nodes().values()].filter((node) => node.site === site && node.modes.includes(spec.mode))
@@ -126,7 +130,10 @@ async function create(request: Request, name: string): Promise<number | undefine
   const facts = view.nodes()
   if (prefersMirror(storageClass) && awaitsSupport(request, facts.get(primary)?.site)) return retryMs
   const volume = volumeFor(claim, classOn(storageClass, primary, facts), name, primary, resolved.source)
-  await writer.create(replicatedVolumes, { ...volume, status: { ...volume.status, provisioning: true } })
+  await writer.create(replicatedVolumes, {
+    ...withSingleServerMark(view.context, volume, claim),
+    status: { ...volume.status, provisioning: true },
+  })
   writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
   const refusal = prefersMirror(storageClass) && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
   if (refusal)

@@ -1,6 +1,6 @@
 /** The problems of replicated volumes. Each follows from stored objects or from one node's report, so no node polls another. Pure. */
 
-import { verdictOf } from '../../../../../api/object/site.ts'
+import { singleServerAnnotation, verdictOf } from '../../../../../api/object/site.ts'
 import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
@@ -53,6 +53,7 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
   }
   for (const lost of status.lostWrites ?? []) yield warn.volumeWritesLost(pvc, lost)
+  if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))
   if (length < spec.policy.copies)

@@ -1,4 +1,5 @@
 import { boundSiteOf, classChosenAnnotation } from '../../../../../api/object/site.ts'
+import { protectedClassName } from '../../../../../api/object/volume-kind.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import {
   namespaces,
@@ -13,7 +14,7 @@ import type { Warning } from '../../../../framework/warning.ts'
 import { serverCount } from '../check/readiness.ts'
 import { pvcUnprotected } from './warnings.ts'
 
-/** For PVCs that got a local-path volume by default, because they are older than the binding or the site's second server. */
+/** For PVCs that got a local-path volume by default, because they are older than the binding or their node could hold no image. */
 export function unprotectedPvcWarnings(view: ClusterView): Warning[] {
   const isFolder = ({ spec }: PersistentVolumeClaim): boolean => {
     const bound = view.get(persistentvolumes, '', spec?.volumeName ?? '')?.object as PersistentVolume | undefined
@@ -32,4 +33,5 @@ export function unprotectedPvcWarnings(view: ClusterView): Warning[] {
 }
 
 const mayBeDefault = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
-  spec?.storageClassName === 'local-path' && !metadata?.annotations?.[classChosenAnnotation]
+  spec?.storageClassName === protectedClassName ||
+  (spec?.storageClassName === 'local-path' && !metadata?.annotations?.[classChosenAnnotation])

@@ -5,7 +5,8 @@ export const pvcUnprotected = defineWarning(
     code: 'pvc-unprotected',
     severity: 'warning',
     scope: 'cluster',
-    summary: "A PVC of a bound namespace has a local-path volume from before the binding or the site's second server.",
+    summary:
+      'A PVC of a bound namespace has a local-path volume, because it is older than the binding or its node could not hold a replicated volume.',
     remedy: 'Run skein protect NAMESPACE, which restarts the pods of the PVC once.',
   },
   (namespace: string, [first, ...others]: string[]) => ({

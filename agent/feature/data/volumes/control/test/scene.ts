@@ -140,7 +140,7 @@ export class VolumeScene {
     })
   }
 
-  addClaim(name: string, storageClassName: string, more: object = {}): Promise<unknown> {
+  addClaim(name: string, storageClassName: string | undefined, more: object = {}): Promise<unknown> {
     const spec = {
       storageClassName,
       accessModes: ['ReadWriteOnce'],
@@ -151,7 +151,7 @@ export class VolumeScene {
   }
 
   /** Starts a StatefulSet with new PVCs. */
-  async run(storageClass: string, claims = ['data'], more: object = {}, app = 'db'): Promise<void> {
+  async run(storageClass: string | undefined, claims = ['data'], more: object = {}, app = 'db'): Promise<void> {
     for (const name of claims) await this.addClaim(name, storageClass)
     const labels = { app }
     const volumes = claims.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
