@@ -98,8 +98,9 @@ async function openAlone(generation: number) {
   return { store, log, close }
 }
 
-test('from one of three voters the cluster goes on alone, with all that was acknowledged', async () => {
-  const revision = await lostCluster()
+test('from one of three voters the cluster goes on alone, with all that was acknowledged but no fence mark', async () => {
+  const node = 'registry/core/nodes/shop-1'
+  const revision = await lostCluster({ [node]: { metadata: { annotations: { 'skein.local/fence': 'x', a: 'b' } } } })
   await ask([false, true, false], 'home')
   await Bun.write(directory.ancestry, '{}')
   const recovered = (await recover())!
@@ -113,6 +114,8 @@ test('from one of three voters the cluster goes on alone, with all that was ackn
   expect(store.revision).toBe(revision + revisionGap)
   expect((await store.list('k')).entries).toHaveLength(30)
   expect((await store.list('mesh/')).entries.map(({ key }) => key)).toEqual(['mesh/former/1', 'mesh/members/2'])
+  const [unmarked] = (await store.list(node)).entries
+  expect(Buffer.from(unmarked!.value).toString()).toBe('{"metadata":{"annotations":{"a":"b"}}}')
   expect((await store.commit(put('new', 'x'))).revision).toBe(revision + revisionGap + 1)
   await close()
 }, 120_000)

@@ -19,6 +19,7 @@ import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-r
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { NodeAssignment } from '../assignment/node-assignment.ts'
 import { knownVoters, readKnownPeers } from '../known-peers.ts'
+import { withoutFenceMarks } from './fence-marks.ts'
 import { activateNextState, type NextGeneration, prepareNextState } from './next-state.ts'
 import { type RecoveryPreview, recoverCall, recoveryPreviewCall, type VoterReachability } from './rpc.ts'
 
@@ -142,7 +143,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
     },
     assignment: { ...assignment, isFounder: true, removed: undefined },
   }
-  const rewrite = new FormerMembers().rewrite(assignment.nodeName, ownKeys(options))
+  const rewrite = withoutFenceMarks(new FormerMembers().rewrite(assignment.nodeName, ownKeys(options)))
   await prepareNextState(directory, life, (viewFile) => {
     const take = (image: AsyncIterable<Uint8Array>) => importImage(image, { viewFile, logger, as: 'anew', ...rewrite })
     return isBegun ? take(saved.stream()) : readPresent({ ...options, observer }, `${viewFile}.present`, take)

@@ -20,6 +20,9 @@ const preferredKubeletPort = 28450
 /** These ports lie below the ephemeral and NodePort ranges, and no well-known program uses them. */
 export const preferredPorts: AgentPorts = { api: 28443, dns: 28453 }
 
+/** UDP, for the heartbeats between the fencing guards of a site. */
+export const guardPort = 28480
+
 const annotations = { api: 'skein.local/api-port', dns: 'skein.local/dns-port' }
 
 /** The Node annotations that publish these ports. */

@@ -5,7 +5,7 @@ import type { NodeFacts } from '../address/frontend.ts'
 import type { ClusterView } from '../cluster-state/cluster-view.ts'
 import type { SiteEndpoints } from '../cluster-state/site-endpoints.ts'
 import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
-import { type AgentPorts, kubeletPort } from '../ownership/agent-ports.ts'
+import { type AgentPorts, guardPort, kubeletPort } from '../ownership/agent-ports.ts'
 import type { HostSettings } from '../ownership/host-facts.ts'
 import { NodeOwnership, type NodeOwnershipOptions } from '../ownership/node-ownership.ts'
 import { permitKey } from '../ownership/node-permits.ts'
@@ -61,7 +61,7 @@ export class ServiceSync {
       log,
       ...host,
       ranges: [...clusterCidrs, serviceCidr],
-      ownPorts: [kubeletPort, proxyPort, vxlanPort, ...Object.values(ports).filter(Boolean)],
+      ownPorts: [kubeletPort, proxyPort, vxlanPort, guardPort, ...Object.values(ports).filter(Boolean)],
       changed: () => this.apply(),
     })
   }

@@ -1,19 +1,16 @@
-import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { isEdgeNode } from '../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { challengeEveryMs, confirmEveryMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
-import type { PodGates } from '../../../framework/state/pod-gates.ts'
-import { type SiteLogs, StoreError } from '../../../framework/state/site-logs.ts'
-import { lacksQuorum, SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
+import { StoreError } from '../../../framework/state/site-logs.ts'
+import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
-import { forgetRemovedServers, reviewBans } from './cleanup.ts'
+import { type CleanerNeeds, createCleaner } from './cleaner.ts'
 import { FencingGate } from './gate.ts'
 import { grantEvidence } from './grants/contacts.ts'
 import { type FollowGuardRules, GuardPaths, type PathNeeds } from './grants/guard-paths.ts'
@@ -22,17 +19,13 @@ import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
-import { type FencingLog, type GuardedPod, isReplaced } from './protocol/records.ts'
+import { type FencingLog, fenceWaitsOf, type GuardedPod, isReplaced } from './protocol/records.ts'
 import { fenceReporter } from './reporter.ts'
-import { type FencingStatus, warningsOf } from './status.ts'
+import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
 
-interface Needs extends MachineNeeds, PathNeeds {
-  localApi: Pick<LocalApi, 'registry'>
-  mesh: Pick<Mesh, 'membership'>
+interface Needs extends MachineNeeds, PathNeeds, CleanerNeeds {
   neighbours: NeighbourMonitor
-  siteLogs: SiteLogs
-  podGates: PodGates
 }
 
 const guardStartMs = 20_000
@@ -40,12 +33,11 @@ const guardStartMs = 20_000
 export async function start(
   node: Needs,
   machine: Machine = thisMachine(node),
-): Promise<Started<{ hungAgent?: HungAgent; followGuardRules: FollowGuardRules }>> {
+): Promise<Started<{ hungAgent?: HungAgent; followGuardRules: FollowGuardRules; guardHealth(): GuardHealth }>> {
   const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
-  const { registry } = node.localApi
-  const view = registry.view()
+  const view = node.localApi.registry.view()
   const { files, freezer, onLink, supervision } = machine
   const site = (): string => siteLogs.own?.status.site ?? siteOf(view.get(nodes, '', nodeName)?.object) ?? ''
   const fencingLog = (): FencingLog | undefined => {
@@ -83,7 +75,8 @@ export async function start(
   const confirmer = new Reconciler({
     async reconcile() {
       const current = fencingLog()
-      server.setPeers(siteLogs.of(site()) && paths.peersOf({ ...server.order?.hosts, ...addresses() }))
+      const isReliedOn = current !== undefined && fenceWaitsOf(current.own.records) !== undefined
+      server.setPeers(siteLogs.of(site()) && paths.peersOf({ ...server.order?.hosts, ...addresses() }, isReliedOn))
       if (current) {
         if (needsConfirmation(server, current)) await confirm(server, current)
       } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
@@ -116,22 +109,7 @@ export async function start(
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
     retry: confirmEveryMs,
   })
-  const isMember = (name: string): boolean => {
-    const { membership } = node.mesh
-    return !membership || Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
-  }
-  const cleanupFailure = new SiteStepFailure('clean up after fencing', siteLogs)
-  const cleaner: Reconciler = new Reconciler({
-    async reconcile() {
-      await reviewBans(server, podGates.worker, registry)
-      const current = fencingLog()
-      if (current?.own.status.leader === nodeName) await forgetRemovedServers(current, registry, isMember)
-      cleanupFailure.note(undefined)
-    },
-    failed: (error) => cleanupFailure.note(lacksQuorum(error) ? undefined : error.message),
-    retry: { firstMs: 1000, maxMs: 10_000 },
-    delaysWakeAfterFailure: true,
-  })
+  const { cleaner, cleanupFailure } = createCleaner(node, server, fencingLog)
   const report = fenceReporter(nodeName, siteLogs.own?.status.fork, log)
   const reportFailure = new SiteStepFailure('fence a silent server', siteLogs)
   const reporter = new Reconciler({
@@ -183,7 +161,11 @@ export async function start(
     }
   }
   return {
-    gives: { hungAgent: supervision.hungAgent, followGuardRules: paths.followRules },
+    gives: {
+      hungAgent: supervision.hungAgent,
+      followGuardRules: paths.followRules,
+      guardHealth: () => ({ isFailing: status()?.error !== undefined, unreachable: paths.unreachable }),
+    },
     // As `one-node`, so that a stopping agent does not wait for a quorum.
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
     async stop() {

@@ -15,6 +15,14 @@ export interface FencingStatus {
   error?: string | undefined
 }
 
+/** For the standby's readiness. */
+export interface GuardHealth {
+  /** This server can neither fence another one nor start a guarded pod. */
+  isFailing: boolean
+  /** See `GuardPaths.unreachable`. */
+  unreachable: string[]
+}
+
 declare module '../../../framework/status.ts' {
   interface NodeStatus {
     fencing?: FencingStatus

@@ -25,6 +25,7 @@ export interface Sources {
   voters(): string[]
   holders: HolderReports
   siteLogOn(node: string): Promise<CheckedLog | null>
+  allowsGrants?(): boolean
   nowMs(): number
 }
 
@@ -36,7 +37,7 @@ interface Scope {
 
 /** From this node's own copy of the state, so it works without quorum. `withResponses` adds what only other nodes know. */
 export async function readFacts(
-  { client, voters, nowMs }: Sources,
+  { client, voters, allowsGrants, nowMs }: Sources,
   { namespace, site }: Scope,
 ): Promise<{ facts: ClusterFacts; summaries: SiteSummary[] }> {
   const list = async <T extends KubernetesObject>(
@@ -85,6 +86,7 @@ export async function readFacts(
     services: site ? [] : await list(refs.services, namespace),
     siteSpecs: new Map(stored.entries().map(([name, { spec }]) => [name, spec])),
     siteLogs: new Map(),
+    allowsGrants: allowsGrants?.(),
     nowMs: nowMs(),
     onlyNamespace: namespace,
   }
@@ -120,5 +122,6 @@ export async function withResponses(sources: Sources, facts: ClusterFacts, site:
       key,
       { ...rest, volume: volume && { ...volume, reports: reports.get(nameOf(volume)) ?? [] } },
     ])
-  return { ...facts, storage: new Map(storage), siteLogs: new Map(log ? [[site, log]] : []) }
+  const guards = new Map(servers.map((name, index) => [name, logs[index]?.guard]))
+  return { ...facts, guards, storage: new Map(storage), siteLogs: new Map(log ? [[site, log]] : []) }
 }

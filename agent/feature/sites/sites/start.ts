@@ -1,6 +1,7 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
+import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
@@ -11,6 +12,7 @@ import type { DeclaredState } from '../../../framework/state/declaration.ts'
 import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { HolderReports } from '../../data/volumes/index.ts'
+import type { GuardHealth } from '../fencing/index.ts'
 import { checkedLogOf, siteVotersCall } from './check/peer-rpc.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
@@ -30,6 +32,7 @@ interface Needs {
   running: RunningNode
   holderReports: HolderReports
   siteLogs: SiteLogs
+  guardHealth(): GuardHealth
   siteSwitch: SiteSwitch
   assignment: { nodeName: string }
   log: Logger
@@ -53,12 +56,13 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     }
     return { stop }
   }
-  const ownSiteLog = async () => checkedLogOf(node.siteLogs.own)
+  const ownSiteLog = async () => checkedLogOf(node.siteLogs.own, node.guardHealth())
   siteVotersCall.serve(mesh.tunnels, ownSiteLog)
   const sources: Sources = {
     client,
     voters,
     holders: node.holderReports,
+    allowsGrants: () => (consensus.heldLevel ?? Infinity) >= guardGrantsLevel,
     nowMs: () => consensus.clock.nowMs(),
     async siteLogOn(name) {
       const key = membership.nodeNamed(name)?.key

@@ -17,6 +17,7 @@ import { type Dht, formatDht } from '../../../../../mesh/swarm/dht-choice.ts'
 import { firstNodeNumber } from '../../../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import { writeJoinedDht } from '../../../../cluster/known-peers.ts'
+import { withoutFenceMarks } from '../../../../cluster/recovery/fence-marks.ts'
 import { activateNextState, prepareNextState } from '../../../../cluster/recovery/next-state.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { assertUnlocked, type DataDirectory, dataDirectoryAt } from '../../../../framework/data-directory.ts'
@@ -141,7 +142,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     if (options.isPractice) next.keyring.operations.lineageSeed = undefined
     await prepareNextState(directory, next, async (viewFile) => {
       const former = new FormerMembers()
-      const rewrite = former.rewrite(nodeName)
+      const rewrite = withoutFenceMarks(former.rewrite(nodeName))
       const drops = (key: string, value: Uint8Array) => {
         if (!options.isPractice && !options.takesOver) refuseDestination(key)
         return rewrite.drops(key, value)

@@ -9,7 +9,6 @@ import {
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
-import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
@@ -71,7 +70,7 @@ async function checkFenced(
   // Fencing freezes only the pods of volumes that fail over automatically.
   const isGuarded = volume.spec.policy.failover === 'auto'
   if (isGuarded && (await isPrimaryFenced(siteLogs, volume))) return
-  const wait = isGuarded ? `wait until it has been silent for ${fencedAfterMs / 1000} s, or ` : ''
+  const wait = isGuarded ? 'wait until its site has fenced it, or ' : ''
   throw new AdminRefusal(
     `${volume.status.primary} may still be writing to ${pvcOf(volume)}: ${wait}make sure that it is off and add --force`,
   )

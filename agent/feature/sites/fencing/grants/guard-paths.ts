@@ -6,9 +6,9 @@ import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { challengeEveryMs, grantedLeaseMs, suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { AllowRule } from '../../../../network/host-firewall/chain.ts'
+import { guardPort } from '../../../../network/ownership/agent-ports.ts'
 import type { NeighbourMonitor } from '../../failover/index.ts'
 import type { GuardFiles, GuardReport } from '../guard/files.ts'
-import { guardPort } from '../guard/socket.ts'
 import type { GuardedServer } from '../protocol/confirmation.ts'
 import type { Peers } from '../protocol/exchange.ts'
 import type { Hosts } from '../protocol/lease.ts'
@@ -28,7 +28,7 @@ export type FollowGuardRules = (listener: (rules: AllowRule[]) => void) => () =>
 /** Longer than a neighbour needs to start its guard and to open its firewall. */
 const warnAfterMs = 60_000
 
-/** The agent's care for the paths between its guard and the others. It does nothing below the feature level for grants. */
+/** The agent's care for the paths between its guard and the others. */
 export class GuardPaths {
   readonly #listeners = new Set<(rules: AllowRule[]) => void>()
   #rules: AllowRule[] = []
@@ -44,8 +44,13 @@ export class GuardPaths {
     return this.node.cluster.levels.has(guardGrantsLevel)
   }
 
-  peersOf(hosts: Hosts): Peers | undefined {
-    if (!this.hasLevel || Object.keys(hosts).length === 0) return undefined
+  /** @param isReliedOn a lease in the site still needs grants, which outlasts a restore to a lower level */
+  peersOf(hosts: Hosts, isReliedOn: boolean): Peers | undefined {
+    const { order } = this.files
+    if (!(this.hasLevel || isReliedOn || order?.usesGrants) || Object.keys(hosts).length === 0) return undefined
+    // A guard gets new keys only from its agent.
+    const keptFor = (name: string): string[] =>
+      this.#linked.includes(name) ? [] : (order?.peers?.others[name]?.keys ?? [])
     const [self, keyring] = [this.node.assignment.nodeName, this.node.liveKeyring.current]
     const keysFor = (name: string): string[] =>
       [keyring, ...acceptedKeySets(keyring)].map((set) =>
@@ -53,7 +58,7 @@ export class GuardPaths {
       )
     const others = Object.entries(hosts).map(([name, address]) => [
       name,
-      { address, keys: [...new Set(keysFor(name))] },
+      { address, keys: [...new Set([...keptFor(name), ...keysFor(name)])] },
     ])
     return { self, others: Object.fromEntries(others) }
   }
@@ -78,9 +83,7 @@ export class GuardPaths {
     if (rules.length !== this.#rules.length) for (const listener of this.#listeners) listener(rules)
     this.#rules = rules
     const [{ report }, { neighbours }] = [this.files, this.node]
-    const linked = neighbours.status.flatMap(({ name, state }) =>
-      state === 'linked' && peers?.others[name] ? name : [],
-    )
+    const linked = this.#linked.filter((name) => peers?.others[name])
     const blocked = linked.filter((name) => !report?.frozen.length && !this.#isGranting(report, name))
     this.#blockedMs = new Map(blocked.map((name) => [name, this.#blockedMs.get(name) ?? performance.now()]))
     // The router's vote would otherwise come after the lease. A link that outlasts the lease shows that only the port is blocked.
@@ -91,11 +94,22 @@ export class GuardPaths {
     neighbours.suspect(arbiter === routerArbiter ? linked.filter(isMissed) : [])
   }
 
+  /** The neighbours whose grants this server's lease needs but does not get, although their agents respond. */
+  get unreachable(): string[] {
+    return this.files.order?.usesGrants ? this.#blockedFor(grantedLeaseMs) : []
+  }
+
   get warnings(): Warning[] {
-    const names = [...this.#blockedMs].flatMap(([name, sinceMs]) =>
-      performance.now() - sinceMs > warnAfterMs ? name : [],
-    )
+    const names = this.hasLevel ? this.#blockedFor(warnAfterMs) : []
     return names.length > 0 ? [guardUnreachable(names, guardPort, this.files.order?.usesGrants === true)] : []
+  }
+
+  get #linked(): string[] {
+    return this.node.neighbours.status.flatMap(({ name, state }) => (state === 'linked' ? name : []))
+  }
+
+  #blockedFor(ms: number): string[] {
+    return [...this.#blockedMs].flatMap(([name, sinceMs]) => (performance.now() - sinceMs > ms ? name : []))
   }
 
   #isGranting(report: GuardReport | undefined, name: string): boolean {

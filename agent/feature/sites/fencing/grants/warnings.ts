@@ -5,8 +5,7 @@ export const guardUnreachable = defineWarning(
     code: 'fencing-guard-unreachable',
     severity: 'warning',
     scope: 'node',
-    summary:
-      "From feature level 10: the guard of another server in the site does not respond, although that server's agent does.",
+    summary: "The guard of another server in the site does not respond, although that server's agent does.",
     remedy: "Allow the guards' UDP port between the site's servers, and check that no other program uses it.",
   },
   (nodes: string[], port: number, usesGrants: boolean) => ({

@@ -1,7 +1,6 @@
 import type { udp } from 'bun'
+import { guardPort } from '../../../../network/ownership/agent-ports.ts'
 import type { OpenSocket } from '../protocol/exchange.ts'
-
-export const guardPort = 28480
 
 const rebindMs = 500
 

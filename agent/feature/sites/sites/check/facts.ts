@@ -45,6 +45,10 @@ export interface ClusterFacts {
   siteSpecs: ReadonlyMap<string, SiteSpec | undefined>
   /** The site logs that have a quorum. `planned` stands for the voters that a new log would get. */
   siteLogs: ReadonlyMap<string, Pick<CheckedLog, 'fenceWaitsMs' | 'voters' | 'leader' | 'arbiter'> | 'planned'>
+  /** By server. */
+  guards?: ReadonlyMap<string, CheckedLog['guard']>
+  /** A planned site log would get leases from grants. */
+  allowsGrants?: boolean | undefined
   nowMs: number
   /** Reports only on this namespace. Pods of the others still take up room. */
   onlyNamespace?: string

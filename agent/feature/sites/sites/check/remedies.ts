@@ -12,6 +12,7 @@ export const remedies = {
   'no-third-vote':
     'Add a third server or a witness to the site, or set spec.tieBreaker: router on the Site. Otherwise, run skein site takeover after such a failure.',
   'vote-unavailable': "Check the site's other servers, and its witness or connection: see skein status on its servers.",
+  'guard-unreachable': "Allow UDP port 28480 between the site's servers, and see skein status there.",
   'not-ready': 'See skein health, and run the check again when the node is ready.',
   lease: 'Turn off its leader election, or make sure that the application works without it.',
   'pool-address': "Give the Service an address from a pool on the site's network: see skein pool.",

@@ -15,7 +15,7 @@ import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
-import { grantedRecoveryMs } from './fence-time.ts'
+import { fenceObstacle, grantedRecoveryMs } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -49,6 +49,9 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   const dead = nodeNamed(facts, pod.spec?.nodeName)
   const lack = verdictLack(dead, scenario)
   if (lack && (hasReplicas || kind === 'StatefulSet' || !hasClusterQuorum)) return lack
+  const isGuarded = kind === 'StatefulSet' || storage.some(({ volume }) => volume?.spec.mode === 'copied')
+  const unfenced = isGuarded && usesSiteLog(namespace, scenario) && fenceObstacle(scenario)
+  if (unfenced) return unfenced
   if (hasReplicas) return withVolumes(pod, dead, candidates, scenario)
   if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
   return usesSiteLog(namespace, scenario) && !isEdgeNode(dead) && claimNamesOf(pod).length === 0

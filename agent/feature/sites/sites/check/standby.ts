@@ -38,7 +38,7 @@ export function standbyGaps(site: string, facts: ClusterFacts): StandbyGap[] | u
     const own = results.filter(({ failure }) => failure.node === node)
     const gaps = own.filter((result) => needsStandby(result, own, others, facts)).flatMap((one) => gapsOf(one, server))
     const distinct = new Map(gaps.map((gap) => [`${gap.subject} ${gap.text}`, { ...gap, node }]))
-    return [...voteGaps(server, site, facts), ...distinct.values()]
+    return [...voteGaps(server, site, facts), ...pathGaps(node, site, facts), ...distinct.values()]
   })
 }
 
@@ -71,6 +71,13 @@ function gapsOf({ pod, workload, outcome: { code, reason = '' }, targets = [] }:
     )
   return code && aboutStandby.includes(code) ? [finding(code, subject, reason), ...images] : images
 }
+
+/** Without grants, the server's pods freeze when its agent stops. */
+const pathGaps = (node: string, site: string, { guards }: ClusterFacts): StandbyGap[] =>
+  (guards?.get(node)?.unreachable ?? []).map((other) => ({
+    ...finding('guard-unreachable', `site ${site}`, `the guard on ${other} does not respond to ${node}`),
+    node,
+  }))
 
 function voteGaps(server: Node, site: string, facts: ClusterFacts): StandbyGap[] {
   const { hasSiteQuorum } = deathOf(server, site, facts)

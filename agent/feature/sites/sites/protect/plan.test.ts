@@ -84,6 +84,8 @@ const running = (...voters: string[]) => ({
 test.each<[string, Partial<ClusterFacts>, string]>([
   ['the default third vote', {}, '- - 50/10 - no-third-vote'],
   ['the router', withSpec({ tieBreaker: 'router' }), '- - 50/10 - 50/10'],
+  ['grants', { allowsGrants: true }, '- - 35/10 - no-third-vote'],
+  ['grants and the router', { allowsGrants: true, ...withSpec({ tieBreaker: 'router' }) }, '- - 45/10 - 45/10'],
   ['a local witness', witness('192.168.2.9'), '- - 50/10 - 50/10'],
   ['a remote witness', witness('192.168.1.9'), '- - 50/10 - no-third-vote'],
   ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 50/10 no-third-vote 50/10'],
@@ -186,6 +188,13 @@ test.each<[string, Partial<ClusterFacts>, string | undefined, string]>([
     { ...running('b'), ...withoutImage },
     'b:vote-unavailable b:image-missing',
     'waits',
+  ],
+  ['a failing guard', { guards: new Map([['a', { isFailing: true, unreachable: [] }]]) }, 'b:no-failover', 'fails'],
+  [
+    'a blocked port',
+    { guards: new Map([['b', { isFailing: false, unreachable: ['a'] }]]) },
+    'b:guard-unreachable',
+    'fails',
   ],
   ['a silent site log', { siteLogs: new Map() }, 'a:no-site-log b:no-site-log', 'waits'],
   ['a server down', standbyWith({ status: { conditions: [] } }), 'b:not-ready', 'fails'],

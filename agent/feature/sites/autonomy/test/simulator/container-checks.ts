@@ -54,9 +54,9 @@ export class ContainerChecks {
   }
 
   /** What keeps the cluster from being at rest: all nodes follow main, and run exactly the replicas that main asks for. */
-  unrest(): string | undefined {
+  unrest({ allowsFailedPods = false } = {}): string | undefined {
     const { world } = this
-    const allPods = onMain(world, pods)
+    const allPods = onMain(world, pods).filter((pod) => !allowsFailedPods || pod.status?.phase !== 'Failed')
     for (const node of onMain(world, nodes)) {
       const { name, agent, containers, isDestroyed, site } = world.hosts.get(nameOf(node))!
       if (isDestroyed) continue

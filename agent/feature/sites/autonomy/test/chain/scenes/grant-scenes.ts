@@ -167,6 +167,15 @@ export const grantScenes: Record<string, Scene> = {
       files.writeOrder({ ...files.order!, peers: undefined, usesGrants: undefined })
     },
   },
+  'restored-without-quorum': {
+    result: { copied: 'continues' },
+    shapes: pair,
+    act({ shop, primary, standby }) {
+      shop.setLine(false)
+      shop.world.random.pick([primary, standby]).killAgent()
+      for (const server of shop.servers) server.featureLevel = siteLogLevel
+    },
+  },
   'restored-to-lower-level': {
     result: { copied: 'continues' },
     async act({ shop, primary }) {
