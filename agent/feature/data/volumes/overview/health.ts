@@ -3,8 +3,9 @@
 import { singleServerAnnotation, verdictOf } from '../../../../../api/object/site.ts'
 import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { verdictTimeMs } from '../../../../control/object/failed-over.ts'
+import { failureTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
+import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { isStale } from '../decision/loss.ts'
 import type { HolderReport } from '../holder/report.ts'
@@ -46,10 +47,12 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
   const { spec, status } = volume
   if (!status.populated) return
   const pvc = pvcOf(volume)
-  const isDead = (name: string) => !nodeOf(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
+  const isFenced = (name: string) => siteOwnerOf(volume) !== undefined && fenceMarkOf(nodeOf(name)) !== undefined
+  const isDead = (name: string) =>
+    !nodeOf(name) || isFenced(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
   const siteFailsOver = siteOwnerOf(volume) !== undefined && spec.policy.failover === 'auto'
   if (isDead(status.primary)) {
-    const stage = nowMs - (verdictTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
+    const stage = nowMs - (failureTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
     yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
   }
   for (const lost of status.lostWrites ?? []) yield warn.volumeWritesLost(pvc, lost)
