@@ -91,7 +91,7 @@ function historyText({ sinceMs, durable, transient }: RetainedHistory): string {
 function quorumText({ leader, term, voters, learners, arbiter, heldBack }: QuorumStatus): string {
   const parts = [leader === null ? 'no leader' : `led by ${leader} in term ${term}`]
   if (voters.length > 0) parts.push(`voters ${voters.join(', ')}`)
-  if (arbiter) parts.push(`third vote: ${arbiter}`)
+  if (arbiter) parts.push(`third vote (tie-breaker): ${arbiter}`)
   if (learners.length > 0) parts.push(`learners ${learners.join(', ')}`)
   parts.push(...heldBack.map(({ node, reason }) => `${node} does not vote yet: ${reason}`))
   return parts.join('; ')

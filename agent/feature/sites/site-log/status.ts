@@ -13,6 +13,6 @@ export function statusRows({ siteLog }: NodeStatus): string[][] {
   const { hasLog, leader, voters, arbiter, error } = siteLog
   if (error !== undefined) return [['site log', 'failed', error]]
   if (!hasLog) return [['site log', 'waiting', "for the site's other servers"]]
-  const thirdVote = arbiter ? `; third vote: ${arbiter.split('/')[0]}` : ''
+  const thirdVote = arbiter ? `; third vote (tie-breaker): ${arbiter.split('/')[0]}` : ''
   return [['site log', leader ? 'ready' : 'no quorum', `voters: ${voters.join(', ')}${thirdVote}`]]
 }
