@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import { keyPair } from 'hypercore-crypto'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
-import { Consensus } from '../../mesh/consensus/consensus.ts'
+import { Consensus, type ConsensusOptions } from '../../mesh/consensus/consensus.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
 import type { Keyring } from '../../mesh/identity/keyring.ts'
 import type { Membership } from '../../mesh/identity/membership.ts'
@@ -20,7 +20,7 @@ import type { ClusterIdentity } from './join-or-create.ts'
 import { type GuestService, NodeMesh, openTransports, type TransportSources, type Transports } from './node-mesh.ts'
 import { holdsSecret, isNodeHeartbeat, isRenewal } from './write-kinds.ts'
 
-export interface MeshSources extends ClusterIdentity, TransportSources {}
+export interface MeshSources extends ClusterIdentity, TransportSources, Pick<ConsensusOptions, 'arbiterNamed'> {}
 
 /** A full peer's connections, and consensus over them. It is opened before the log and the store. */
 export class Mesh extends NodeMesh {
@@ -52,6 +52,7 @@ export class Mesh extends NodeMesh {
       leader: () => this.consensus.status.leader,
       logger: log.child('store'),
       differs: (reason) => this.state.store?.stop(reason),
+      hasDiverged: (peer) => this.consensus.pair.divergence(peer) !== undefined,
     })
     this.consensus = new Consensus({
       state: this.state,
@@ -61,6 +62,7 @@ export class Mesh extends NodeMesh {
       tunnels: this.tunnels,
       clock: systemClock,
       logger: log.child('store'),
+      arbiterNamed: sources.arbiterNamed,
       mayWait: isNodeHeartbeat,
       mayDelay: isRenewal,
       batchClassOf: classIn,

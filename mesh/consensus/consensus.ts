@@ -10,6 +10,7 @@ import { openMemberLog } from '../log/open-member-log.ts'
 import type { FeedPolicy } from '../log/operations/feed-sender.ts'
 import { StoredDamage } from '../log/operations/stored-damage.ts'
 import type { Logger } from '../logger/logger.ts'
+import type { Arbiter } from '../pair/arbiter.ts'
 import { type Configuration, membersOf } from '../raft/configuration.ts'
 import type { Leadership } from '../raft/effects.ts'
 import { StoreError } from '../store/store.ts'
@@ -48,6 +49,8 @@ export interface ConsensusOptions extends Pick<FeedPolicy, 'mayDelay' | 'isSecre
   /** The machine's own. */
   clock: Clock
   logger: Logger
+  /** The arbiter that a pairing of two voters names. */
+  arbiterNamed?(name: string): Arbiter | undefined
   /** Told at each change, from the first election on. */
   leadershipChanged?(leadership: Leadership): void
   /** Told once: the log takes no further part until a restart (its disk failed, or this build is too old). */

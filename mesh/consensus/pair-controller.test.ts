@@ -18,13 +18,16 @@ function scene(name = 'witness') {
   const sources = { log: (): unknown => log, hasNoLog: () => false, heardMs: (): unknown => 5, changed: mock() }
   sources.changed.mockImplementation(() => expect(sources.changed.mock.calls.length, 'polls').toBeLessThan(10))
   const [serve, sent] = [mock(), [] as PairNotice[]]
-  const pair = new PairController({ links: { self: 'a', serve }, logger: { warn() {} } } as never, sources as never)
+  const claim = mock(async (_: Claim) => false)
+  const arbiterNamed = (name = 'unnamed') => ({ name, silentForMs: 0, claim })
+  const pair = new PairController(
+    { links: { self: 'a', serve }, logger: { warn() {} }, arbiterNamed } as never,
+    sources as never,
+  )
   const channel = serve.mock.calls[0]![0].opened({
     peer: 'b',
     send: (bytes: Buffer) => sent.push(JSON.parse(`${bytes}`)),
   })
-  const claim = mock(async (_: Claim) => false)
-  pair.named = (name = 'unnamed') => ({ name, silentForMs: 0, claim })
   const hear = (notice: PairNotice) => channel.received(Buffer.from(JSON.stringify(notice)))
   /** Returns the number of claims so far. */
   const check = async (times = 1) => {
@@ -79,11 +82,23 @@ test.each<[boolean, number, object]>([
   [true, 14, lost],
 ])('preferred by the site log: %p; it claims after %d more checks', async (isPreferred, checks, before) => {
   const { pair, set, check } = scene()
-  pair.isPreferredTo = (partner) => partner === 'b' && isPreferred
+  pair.setSitePair({ partner: 'b', isPreferred, keepsPairing: false })
   set(before)
   await check()
   set(lost)
   expect([await check(checks - 1), await check()]).toEqual([0, 1])
+})
+
+test.each([
+  ['witness', 'b', true],
+  ['witness', 'c', false],
+  ['router', 'b', false],
+])('with the %s, a site log that keeps its pairing with %s keeps this one: %p', async (name, partner, isKept) => {
+  const { pair, check, sent } = scene(name)
+  pair.setSitePair({ partner, isPreferred: true, keepsPairing: true })
+  const claims = await check(15)
+  await pair.leave()
+  expect([claims, sent.length]).toEqual(isKept ? [0, 0] : [1, 1])
 })
 
 test('a busy leader claims nothing while its commits advance', async () => {
@@ -158,7 +173,7 @@ test.each([
 ])('with a third member, the arbiter %s becomes %p', (name, later) => {
   const { pair, log, set } = scene(name)
   expect(pair.arbiter(2)?.name).toBe(name)
-  pair.wanted = () => pair.named('wanted')
+  pair.setArbiter(pair.named('wanted'))
   expect([pair.arbiter(2)?.name, pair.arbiter(3)?.name]).toEqual(['wanted', later])
   set({}, alone)
   expect(pair.arbiter(3)).toBeUndefined()
@@ -183,7 +198,7 @@ test.each<[string, (node: Scene) => unknown]>([
 ])('a stopping server waits until %s', async (_, end) => {
   const node = scene()
   node.set(following)
-  node.pair.wanted = () => undefined
+  node.pair.setArbiter(undefined)
   const leaving = node.pair.leave()
   expect(node.sources.changed).toHaveBeenCalled()
   node.set(leading, { voters: ['b'] })
@@ -198,7 +213,7 @@ test('without a pairing, a stop is announced only if a pairing could begin', asy
   set({}, alone)
   await pair.leave()
   expect(sent).toEqual([])
-  pair.wanted = () => pair.named('witness')
+  pair.setArbiter(pair.named('witness'))
   await pair.leave()
   expect(sent).toEqual([{ isLeaving: true }])
 })

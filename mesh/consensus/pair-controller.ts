@@ -5,7 +5,7 @@ import { siteLogLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import { type Arbiter, askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
-import { Claimant, type ClaimFacts } from '../pair/claimant.ts'
+import { Claimant } from '../pair/claimant.ts'
 import { compareForks } from '../pair/fork.ts'
 import { claimablePairing, isVoter, membersOf, votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -15,6 +15,17 @@ import { PairChannel } from './pair-channel.ts'
 interface PairOptions {
   links: Links
   logger: Logger
+  /** The arbiter that a pairing names. */
+  arbiterNamed?(name: string): Arbiter | undefined
+}
+
+/** The state of a site log that has two servers. It counts only if they are also the two voters, and failover works without it. */
+export interface SitePair {
+  partner: NodeId
+  /** This server claims first. */
+  isPreferred: boolean | undefined
+  /** Both servers are stopping, so neither hands its vote over or claims. */
+  keepsPairing: boolean
 }
 
 interface PairSources {
@@ -31,17 +42,13 @@ const [leaveTimeoutMs, pollMs] = [4000, 10]
 
 /** This node's part in a pair of voters: it claims the pairing, leaves it, and notices a diverged log. See ../pair/DESIGN.md. */
 export class PairController {
-  /** The arbiter that the settings ask for. Until this is set, a pairing keeps its arbiter. */
-  wanted: (() => Arbiter | undefined) | undefined
-  /** The arbiter that a pairing names. */
-  named: (name: string) => Arbiter | undefined = () => undefined
-  /** The preference of a site log that has the same two servers. It only orders the claims, so failover works without it. */
-  isPreferredTo: ClaimFacts['isPreferredTo'] = () => undefined
   readonly #options: PairOptions
   readonly #sources: PairSources
   readonly #channel: PairChannel
   readonly #claimant: Claimant
   #isLeaving = false
+  #settings: { arbiter: Arbiter | undefined } | undefined
+  #site: SitePair | undefined
   readonly #overruled = Promise.withResolvers<NodeId>()
 
   constructor(options: PairOptions, sources: PairSources) {
@@ -59,11 +66,24 @@ export class PairController {
     return this.#overruled.promise
   }
 
+  /** The arbiter that the settings ask for. Until the first call, a pairing keeps its arbiter. */
+  setArbiter(arbiter: Arbiter | undefined): void {
+    this.#settings = { arbiter }
+  }
+
+  setSitePair(site: SitePair | undefined): void {
+    this.#site = site
+  }
+
+  named(name: string): Arbiter | undefined {
+    return this.#options.arbiterNamed?.(name)
+  }
+
   /** For the leader of so many members. A witness stays until a third member can vote. The router does not, since a fork would spread. */
   arbiter(memberCount: number): Arbiter | undefined {
     const log = this.#sources.log()
     if (log === undefined || log.featureLevel < siteLogLevel) return undefined
-    if (this.wanted && memberCount <= 2) return this.wanted()
+    if (this.#settings && memberCount <= 2) return this.#settings.arbiter
     const name = log.status.configuration.pairing?.arbiter
     return name === undefined || (name === routerArbiter && memberCount > 2) ? undefined : this.named(name)
   }
@@ -110,8 +130,8 @@ export class PairController {
     const { takeOver, retire } = this.#claimant.check({
       status,
       elapsedMs: claimCheckMs,
-      isLeaving: this.#isLeaving,
-      isPreferredTo: this.isPreferredTo,
+      isLeaving: this.#isLeaving || this.#keepsPairing(status),
+      isPreferredTo: (other) => (other === this.#site?.partner ? this.#site.isPreferred : undefined),
     })
     if (takeOver) void this.#claim(log, takeOver)
     if (retire) void this.#ask(retire)
@@ -120,7 +140,7 @@ export class PairController {
   /** During a graceful stop: resolves when the partner has the only vote, or cannot get it. */
   async leave(): Promise<void> {
     const log = this.#sources.log()
-    if (log === undefined) return
+    if (log === undefined || this.#keepsPairing(log.status)) return
     const { configuration } = log.status
     if (!configuration.pairing && !this.arbiter(membersOf(configuration).length)) return
     this.#isLeaving = true
@@ -133,6 +153,12 @@ export class PairController {
       this.#sources.changed()
       await sleep(pollMs)
     }
+  }
+
+  /** The router grants nothing after a boot. */
+  #keepsPairing({ configuration: { voters, pairing } }: RaftStatus): boolean {
+    if (!this.#site?.keepsPairing || !voters.includes(this.#site.partner)) return false
+    return pairing !== undefined && pairing.arbiter !== routerArbiter
   }
 
   async #claim(log: MemberLog, claim: Claim): Promise<void> {

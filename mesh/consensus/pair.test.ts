@@ -89,6 +89,21 @@ test.concurrent('a graceful stop of either needs no arbiter, and uses up the pai
   await until('the pairing is used up', () => arbiter.grant?.pairing === pairing!.id)
 })
 
+test.concurrent('if both stop and keep the pairing, the first to stop can start alone', async () => {
+  const { cluster, arbiter } = await startPair()
+  arbiter.reachedBy = '12'
+  for (const [id, { consensus }] of cluster.nodes)
+    consensus.pair.setSitePair({ partner: id === '1' ? '2' : '1', isPreferred: id === '2', keepsPairing: true })
+  await cluster.stopInOrder('1')
+  const { consensus, log } = cluster.nodes.get('2')!
+  for (let count = 0; count < 10; count++) await new Promise<void>((checked) => consensus.onCheck(checked))
+  expect(log.status.configuration.voters).toEqual(['1', '2'])
+  await cluster.stopInOrder('2')
+  await restart(cluster, '1')
+  await write(cluster, '1/2', 'morning')
+  await expectEverywhere(cluster, ['both', 'morning'])
+})
+
 test.concurrent('a pair ends with a silent arbiter, a third node, or the removal of its leader', async () => {
   const { cluster, arbiter } = await startPair()
   arbiter.silentForMs = 60_000

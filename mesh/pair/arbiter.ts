@@ -8,6 +8,8 @@ export interface Arbiter {
   readonly name: string
   /** For how long its response has been overdue. */
   readonly silentForMs: number
+  /** It may grant nothing to a server that boots while its partner is off. */
+  readonly needsBothAtBoot?: boolean
   /** Its latest grant, as far as this node knows. */
   readonly grant?: Grant | undefined
   /** Whether this node may take over. Rejects if the arbiter does not respond. */
@@ -36,6 +38,7 @@ export function createRouterArbiter(hasOutlived: (partner: NodeId, contactMs: nu
   return {
     name: routerArbiter,
     silentForMs: 0,
+    needsBothAtBoot: true,
     claim: async ({ partner, contactMs }) => contactMs !== undefined && hasOutlived(partner, contactMs),
   }
 }

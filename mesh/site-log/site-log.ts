@@ -115,8 +115,21 @@ export class SiteLog {
     )
   }
 
+  get keepsPairing(): boolean {
+    return this.#open.votes.keepsPairing
+  }
+
+  /**
+   * For two servers that stop together: this one no longer claims the pairing or hands its vote over, so that either can claim it
+   * later. It has no effect unless the arbiter responds, and could grant that claim.
+   */
+  keepPairing(isWanted: boolean): Promise<void> {
+    return this.#open.votes.keepPairing(isWanted)
+  }
+
   /** Hands the vote over if the others need it, and stops. */
   async leave(): Promise<void> {
+    if (this.keepsPairing) return this.stop()
     this.#isLeaving = true
     for (let waitedMs = 0; waitedMs < leaveMs && this.#canHandOver(); waitedMs += leaveStepMs) {
       this.#check()

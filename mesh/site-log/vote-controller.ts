@@ -13,9 +13,12 @@ import { isSameSet, type Member, siteVoters } from './site-voters.ts'
 /** A node must have responded this recently to get a vote, because nothing proceeds without it then. */
 const rollCallMs = 1500
 const maxLag = 16
+/** A witness that was not polled recently needs a round trip before it counts as responding. */
+const [arbiterResponseMs, arbiterStepMs] = [2000, 50]
 
 /** On the leader, chooses the voters. On one of two voters without a leader, asks the arbiter. */
 export class VoteController {
+  #keepsPairing = false
   readonly #options: SiteLogOptions
   readonly #replica: Replica
   readonly #id: NodeId
@@ -56,7 +59,7 @@ export class VoteController {
     const { takeOver, retire } = this.#claimant.check({
       status,
       elapsedMs: nowMs - this.#checkedMs,
-      isLeaving,
+      isLeaving: isLeaving || this.#keepsPairing,
       isPreferredTo: (partner) => this.isPreferredTo(nameOf(partner)),
       defersTo: (partner) => this.#options.defersTo?.(nameOf(partner)) === true,
     })
@@ -64,6 +67,20 @@ export class VoteController {
     if (takeOver) void this.#claim(takeOver)
     if (retire) void this.#ask(retire)
     if (status.role === 'leader' && !status.isChangingConfiguration) this.#chooseVoters(status, isLeaving)
+  }
+
+  get keepsPairing(): boolean {
+    return this.#keepsPairing && this.#replica.raft.status.configuration.pairing !== undefined
+  }
+
+  /** See `SiteLog.keepPairing`. */
+  async keepPairing(isWanted: boolean): Promise<void> {
+    const { pairing } = this.#replica.raft.status.configuration
+    const arbiter = isWanted && pairing ? this.#options.arbiter(pairing.arbiter) : undefined
+    for (let waitedMs = 0; waitedMs < arbiterResponseMs && arbiter?.silentForMs; waitedMs += arbiterStepMs)
+      await new Promise((resolve) => setTimeout(resolve, arbiterStepMs))
+    this.#keepsPairing = arbiter?.silentForMs === 0 && !arbiter.needsBothAtBoot
+    this.#options.changed()
   }
 
   /** By weight, so that a broken path moves no volume, and then by name. */

@@ -38,4 +38,6 @@ export interface OwnSiteLog {
   barrier(): Promise<void>
   /** By `performance.now()`: the last message from this node, or from any. Without one, when this agent opened the log. */
   heardAtMs?(node?: string): number
+  /** See `SiteLog.keepPairing`. The cluster's log follows if it has the same two voters. */
+  keepPairing?(isWanted: boolean): Promise<void>
 }

@@ -13,7 +13,7 @@ import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { refusedAddress } from '../status/refused-address.ts'
 import { damageWarnings } from '../status/stored-data.ts'
 import { logMissing, nodeCloned, nodeRolledBack } from '../status/warnings.ts'
-import { connectArbiters } from './arbiters.ts'
+import { createArbiters } from './arbiters.ts'
 
 interface Needs extends MeshSources {
   /** Stops the node. The error says why, and what to do. */
@@ -41,7 +41,9 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     halt: (reason) => mesh.state.store?.stop(reason),
     restart: () => node.ended(new RestartRequested()),
   })
-  const mesh: Mesh = await Mesh.open({ ...node, diskGuard }, failed).catch((error) => {
+  const neighbourWatch = new NeighbourWatch()
+  const { witnesses, arbiterNamed } = createArbiters(node, neighbourWatch, (key) => mesh.nameOf(key))
+  const mesh: Mesh = await Mesh.open({ ...node, diskGuard, arbiterNamed }, failed).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })
   const { links, consensus } = mesh
@@ -54,8 +56,6 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       if (kind === 'rolled-back') return [nodeRolledBack(name)]
       return systemClock.monotonicMs() - atMs < cloneWarningMs ? [nodeCloned(name)] : []
     })
-  const neighbourWatch = new NeighbourWatch()
-  const witnesses = connectArbiters(mesh, node, neighbourWatch)
   return {
     gives: { mesh, witnesses, neighbourWatch, attribution: new TrafficAttribution() },
     stop: () => mesh.stop().finally(() => diskGuard.stop()),

@@ -30,6 +30,8 @@ const settleMs = 5000
 const defaultPodsMs = 30_000
 /** For copying and handing over those volumes. */
 const volumesMs = 30_000
+/** Servers that are switched off within this time of each other stop together. */
+export const lingerMs = 15_000
 
 /** Terminates ordinary pods first, then the critical pods that they may depend on. */
 export async function terminatePods(
@@ -98,9 +100,9 @@ export class GracefulShutdown {
         if (!isUnderWay) {
           if (this.#isPrepared) parts.volumes.drivers.replicated.provider?.resume()
           this.#isPrepared = false
-          await ensureInhibitDelay(this.#time.totalMs)
+          await ensureInhibitDelay(lingerMs + this.#time.totalMs)
           this.warnings = []
-          await inhibitShutdown(() => this.#prepare(), signal)
+          await inhibitShutdown((isReboot) => this.#prepare(isReboot), signal)
         }
       } catch (error) {
         if (!parts.isShuttingDown && !this.#isPrepared)
@@ -111,10 +113,13 @@ export class GracefulShutdown {
     }
   }
 
-  async #prepare(): Promise<void> {
+  async #prepare(isReboot: boolean): Promise<void> {
     const { parts, grace } = this
-    parts.log.info(`the server is shutting down: ${grace ? 'terminating its pods' : 'releasing its volumes'}`)
+    parts.log.info(`the server is shutting down: ${grace ? 'terminating its pods' : 'releasing its volumes'}`, {
+      isReboot,
+    })
     this.#isPrepared = true
+    if (!isReboot) await parts.volumes.drivers.replicated.provider?.linger(lingerMs)
     parts.isShuttingDown = grace !== undefined
     if (grace) this.tell()
     const terminated = grace && terminatePods(this.podWorkers.all(), grace, parts.clock)

@@ -37,8 +37,14 @@ export async function ensureInhibitDelay(delayMs: number): Promise<void> {
   if (!(await isAllowed())) throw new Error(`systemd-logind has not applied ${setting} from ${settingFile}`)
 }
 
-/** Waits for a shutdown and delays it until `prepare` resolves. Rejects when the lock is lost or the signal aborts. */
-export async function inhibitShutdown(prepare: () => Promise<void>, signal: AbortSignal): Promise<void> {
+/**
+ * Waits for a shutdown and delays it until `prepare` resolves. Rejects when the lock is lost or the signal aborts.
+ * `isReboot` is also false if the kind is unknown, as for a scheduled shutdown.
+ */
+export async function inhibitShutdown(
+  prepare: (isReboot: boolean) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
   const command = [
     // An agent that is killed must not leave its lock.
     'setpriv',
@@ -53,8 +59,13 @@ export async function inhibitShutdown(prepare: () => Promise<void>, signal: Abor
     '--system',
     'monitor',
     `--match=type='signal',interface='${manager}',member='PrepareForShutdown'`,
+    // Before systemd 255, only the request tells a reboot from a poweroff.
+    ...['Reboot', 'RebootWithFlags'].map(
+      (name) => `--match=type='method_call',interface='${manager}',member='${name}'`,
+    ),
   ]
   // Any user can send this D-Bus signal, so confirm it with logind.
-  for await (const _ of streamProgram(command, signal)) if (await isShuttingDown()) return await prepare()
+  for await (const output of streamProgram(command, signal))
+    if (await isShuttingDown()) return await prepare(Buffer.from(output).includes('Member=Reboot'))
   throw new Error('systemd-inhibit exited')
 }

@@ -64,8 +64,9 @@ export class TestCluster {
       tickMs: 20,
       rules: { ...rules, replaceAfterMs: options.replaceAfterMs ?? rules.replaceAfterMs },
       knownFeatureLevel,
+      arbiterNamed: () => this.arbiter,
     })
-    consensus.pair.wanted = consensus.pair.named = () => this.arbiter
+    consensus.pair.setArbiter(this.arbiter)
     consensus.heldLevel = options.heldLevel
     this.#opening.set(id, consensus)
     this.links.heal(id)

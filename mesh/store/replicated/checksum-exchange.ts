@@ -11,6 +11,8 @@ interface ChecksumExchangeOptions {
   logger: Logger
   /** This node's state is another than that of most: it must not go on. */
   differs(reason: string): void
+  /** Whether the peer's log is known to be another one, so that its checksums say nothing. */
+  hasDiverged?(peer: PeerKey): boolean
 }
 
 /** What is said to peers; JSON. Fields only get added. */
@@ -29,8 +31,6 @@ const pauseMs = 4 * 60_000
 export class ChecksumExchange {
   /** Called after `differs` if a majority of the compared nodes, and so at least two peers, agree with each other. */
   onOutvoted: (() => void) | undefined
-  /** Whether the peer's log is known to be another one, so that its checksums say nothing. */
-  hasDiverged: (peer: PeerKey) => boolean = () => false
   readonly #options: ChecksumExchangeOptions
   readonly #channels = new Set<Channel>()
   /** By position, then by peer; the newest positions. */
@@ -75,7 +75,7 @@ export class ChecksumExchange {
 
   #received(peer: PeerKey, message: Uint8Array): void {
     const { format, generation, position, checksum } = JSON.parse(b4a.toString(message)) as Statement
-    if (format !== 1 || generation !== this.#options.generation || this.hasDiverged(peer)) return
+    if (format !== 1 || generation !== this.#options.generation || this.#options.hasDiverged?.(peer)) return
     if (!Number.isSafeInteger(position) || !Number.isSafeInteger(checksum)) throw new Error('invalid checksum message')
     const stated = this.#stated.get(position) ?? new Map<PeerKey, number>()
     this.#stated.set(position, stated.set(peer, checksum))

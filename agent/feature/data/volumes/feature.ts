@@ -14,6 +14,7 @@ export const volumes = defineFeature({
 export const volumeHolder = defineFeature({
   name: 'volume-holder',
   neededFor: 'pods',
+  warnings: () => [import('./shutdown/warnings.ts')],
   hooks: { checkHost: () => import('./node/check-host.ts'), uninstallAfterPods: () => import('./mirror/removal.ts') },
   load: () => import('./node/start.ts'),
   edge: { note: 'Has no `copied` or `mirrored` volumes.' },

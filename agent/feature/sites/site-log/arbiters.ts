@@ -27,6 +27,10 @@ export function arbitersOf(
       const silenceMs = mesh.consensus.leaderSilenceMs
       return silenceMs < missedPulseMs && mesh.consensus.leadership.leader !== null ? 0 : silenceMs
     },
+    get needsBothAtBoot() {
+      // The cluster's only vote is then on one of these two servers.
+      return node.cluster.membership.members.length <= 2
+    },
     get grant() {
       return registrations.known.get(site)?.grant
     },

@@ -22,6 +22,7 @@ import { registrationBy, registrationOfLost } from './registration.ts'
 import { Registrations } from './registrations.ts'
 import { takeoverCall } from './rpc.ts'
 import { boundSites, isGivenUp, serversOf, siteOfNode } from './site-facts.ts'
+import { sitePairOf } from './site-pair.ts'
 import { guardGrantsUse, siteLogKeys, siteLogUse } from './state.ts'
 import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
 
@@ -34,7 +35,7 @@ const warnAfterMs = 30_000
 export async function start(node: Needs, simulated?: LogDevices): Promise<Started<{ siteLogs: SiteLogs }>> {
   const { mesh, cluster } = node
   const log = node.log.child('site-log')
-  const listeners = new Set<() => void>()
+  const listeners = new Set([(): void => mesh.consensus.pair.setSitePair(sitePairOf(node, own))])
   const changed = (): void => {
     for (const listener of listeners) queueMicrotask(listener)
   }
@@ -68,7 +69,6 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
         const { openDevices, openLog } = await import('./open-log.ts')
         devices ??= openDevices(node)
         own = await openLog(node, site, devices, registrations, changed)
-        mesh.consensus.pair.isPreferredTo = (key) => own?.isPreferredTo(mesh.nameOf(key))
         changed()
       }
       openError = undefined

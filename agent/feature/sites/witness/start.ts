@@ -6,9 +6,11 @@ import {
   siteArbiter,
   sites,
 } from '../../../../api/object/site-kind.ts'
+import { resourcePrefix } from '../../../../api/resource/cache/key.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import { witnessPollMs } from '../../../../mesh/clock/mesh-timing.ts'
-import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
+import { type Arbiter, routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { onFirstObject } from '../../../framework/lifecycle/first-object.ts'
@@ -36,7 +38,7 @@ export async function start(node: Needs): Promise<Started> {
       : undefined
   const ofNode = (): ArbiterChoice =>
     ofCluster() ?? siteArbiter(specOf(node, siteOfNode(node, mesh.nameOf(mesh.links.self) ?? '') ?? ''))
-  mesh.consensus.pair.wanted = () => {
+  const wantedArbiter = (): Arbiter | undefined => {
     const choice = ofCluster()
     if (choice?.kind !== 'witness') return choice && mesh.consensus.pair.named(routerArbiter)
     return node.witnesses.of(
@@ -45,6 +47,11 @@ export async function start(node: Needs): Promise<Started> {
       serversOf(node).map(({ key }) => key),
     )
   }
+  const chooser = new Reconciler({
+    reconcile: () => mesh.consensus.pair.setArbiter(wantedArbiter()),
+    failed: ({ message }) => node.log.warn("the cluster's arbiter was not chosen; trying again", { error: message }),
+    retry: checkMs,
+  })
   probeWitnessCall.serve(mesh.tunnels, (request) => probe(node, request))
 
   let obstacle: string | undefined
@@ -71,14 +78,22 @@ export async function start(node: Needs): Promise<Started> {
     resource: sites,
     matches: (site: object) => siteArbiter((site as Site).spec).kind !== 'cluster',
   }
-  const stopWaiting = onFirstObject(withArbiter, node.localApi.registry, () => reconciler.wakeAfter(checkMs))
+  const { registry } = node.localApi
+  const subscriptions: (() => void)[] = []
+  const stopWaiting = onFirstObject(withArbiter, registry, () => {
+    const choose = (): void => chooser.wake()
+    for (const ref of [sites, nodes]) subscriptions.push(registry.cache.of(resourcePrefix(ref)).listen(choose))
+    subscriptions.push(cluster.membership.onChange(choose))
+    choose()
+    reconciler.wakeAfter(checkMs)
+  })
   return {
-    runnables: [{ runsOn: 'every-node', reconciler }],
+    runnables: [
+      { runsOn: 'every-node', reconciler },
+      { runsOn: 'every-node', reconciler: chooser, firstDelayMs: 0 },
+    ],
     async stop() {
-      stopWaiting()
-      // The API closes before the log, which still has to hand over its vote.
-      const arbiter = mesh.consensus.pair.wanted?.()
-      mesh.consensus.pair.wanted = () => arbiter
+      for (const unsubscribe of [stopWaiting, ...subscriptions]) unsubscribe()
     },
     warnings() {
       if (obstacle !== undefined) return [pairWaiting(obstacle)]

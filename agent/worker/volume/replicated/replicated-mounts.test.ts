@@ -28,6 +28,7 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
     usageOf: async () => undefined,
     maintain: async () => false,
     usersChanged() {},
+    async linger() {},
     async shutDown() {},
     resume() {},
   }

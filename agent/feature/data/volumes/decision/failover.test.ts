@@ -19,6 +19,10 @@ const bound = (member: Member): Member => ({
   ...member,
   metadata: { annotations: { [siteOwnerAnnotation]: '{"site":"a"}' } },
 })
+const stopped = (one: Member, flushed: boolean): Member => ({
+  ...one,
+  status: { ...one.status, handover: { to: 'a2', shutdownOf: 'boot', flushed } },
+})
 const nodes = (changes: Changes = {}) => nodesOf('a1 a2 a3 b1', { a1: { health: 'dead', forMs: 60_000 }, ...changes })
 const outcome = (result: SetPromotion | undefined) =>
   !result ? 'not due' : 'to' in result ? `to ${result.to}` : result.refusal
@@ -29,6 +33,8 @@ test.each<[string, NodeFacts['health'], Member[], number | undefined]>([
   ['copied', 'away', [auto], undefined],
   ['auto and manual', 'dead', [auto, manual], undefined],
   ['manual and auto', 'dead', [manual, auto], undefined],
+  ['manual, flushed for a shutdown', 'dead', [stopped(manual, true)], 35_000],
+  ['manual, not flushed', 'dead', [stopped(manual, false)], undefined],
   ['manual', 'out-of-service', [manual], 0],
   ['mirrored', 'dead', [mirror], 0],
   ['mirrored and copied', 'dead', [mirror, auto], 35_000],

@@ -36,13 +36,14 @@ export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: L
 export const awaitsFence = (member: Pick<Member, 'metadata' | 'spec'>): boolean =>
   member.spec.mode === 'copied' && siteOwnerOf(member) !== undefined
 
+/** With `failover: manual`, only a handover that the primary has flushed for its shutdown is finished. */
+const movesAutomatically = ({ spec, status: { handover } }: Omit<Member, 'reports'>): boolean =>
+  spec.policy.failover === 'auto' || Boolean(handover?.shutdownOf && handover.flushed)
+
 /** Milliseconds until automatic failover is due. Undefined if waiting alone will not make it due. */
-export function failoverDueInMs(
-  set: readonly Pick<Member, 'metadata' | 'spec'>[],
-  primary: NodeFacts,
-): number | undefined {
+export function failoverDueInMs(set: readonly Omit<Member, 'reports'>[], primary: NodeFacts): number | undefined {
   if (primary.health === 'out-of-service') return 0
-  if (primary.health !== 'dead' || set.some(({ spec }) => spec.policy.failover !== 'auto')) return undefined
+  if (primary.health !== 'dead' || !set.every(movesAutomatically)) return undefined
   if (primary.fence === 'complete') return 0
   const delayMs = set.every(siteOwnerOf) ? fencedAfterMs : copiedFailoverDelayMs
   return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
@@ -74,6 +75,7 @@ export function failOver(
   const objection: Objection = (member, node, loss) => {
     if (node.health !== 'ready') return `${node.name} is not ready`
     if (primary.health === 'out-of-service') return undefined
+    if (loss.kind !== 'nothing' && member.spec.policy.failover !== 'auto') return 'failover is manual'
     const obstacle = loss.kind === 'nothing' ? undefined : obstacleOn?.(node.name)
     if (obstacle?.isCertain) return obstacle.reason
     const inventory = inventoryFor(member)

@@ -10,6 +10,7 @@ import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
+import type { Warning } from '../../../../framework/warning.ts'
 import { type BtrfsPrograms, unpackBtrfs } from '../../../../payload/btrfs-programs.ts'
 import { shortage } from '../../../../worker/volume/local-path/trash-policy.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
@@ -19,9 +20,10 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { handoverWarnings } from '../shutdown/outcome.ts'
 import { delaysShutdown } from '../shutdown/plan.ts'
 import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
-import { type Keeper, startKeeper } from '../site/keeper.ts'
+import { startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { supportPublisher } from './support.ts'
@@ -29,7 +31,7 @@ import { supportPublisher } from './support.ts'
 export interface Engine {
   context: HolderContext
   own: NodeHolders
-  keeper: Keeper
+  warnings(): Warning[]
   volumes(): ReplicatedVolume[]
   stop(): Promise<void>
 }
@@ -104,7 +106,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const engine: Engine = {
     context,
     own,
-    keeper,
+    warnings: () => [...keeper.failure.warnings, ...handoverWarnings(context)],
     volumes,
     async stop() {
       const warn = ({ message }: Error): void => log.warn('not all work on volumes has stopped', { error: message })
@@ -151,6 +153,7 @@ function providerOf(
         isDropping = false
       }
     },
+    linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
     resume: () => shutdown.resume(),
   }

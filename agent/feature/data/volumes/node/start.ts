@@ -61,7 +61,7 @@ export async function start(node: HolderNeeds): Promise<Started<{ holders: Holde
   }
   return {
     gives: { holders },
-    warnings: () => engine?.keeper.failure.warnings ?? [],
+    warnings: () => engine?.warnings() ?? [],
     async stop() {
       crds.stop()
       await loader.stop()

@@ -5,6 +5,10 @@ export interface StopState {
   phase: 'running' | 'flushing' | 'leaving'
   /** The number of the site's volumes of which it is the primary. It is 0 once it has handed any over, so that the successor stops last. */
   primaries: number
+  /** The node is shutting down, but stays until its neighbours have flushed. */
+  isReceiving?: boolean
+  /** The node may commit a handover although the caller has just begun to stop. */
+  isCommitting?: boolean
 }
 
 export const stopStateCall = new PeerCall<null, StopState>('volume-stop-state', 3000)

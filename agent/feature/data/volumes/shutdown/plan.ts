@@ -1,6 +1,6 @@
 /** Which volumes leave a server together when it shuts down, and where they can go. Pure. */
 import { siteOf } from '../../../../../api/object/site.ts'
-import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, modeOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -29,7 +29,7 @@ export interface ShutdownFacts extends Surroundings {
 
 /** A mirror that is still mounted when the network stops would freeze, with no agent to resume it. */
 export const delaysShutdown = (volume: ReplicatedVolume): boolean =>
-  volume.spec.mode === 'mirrored' || siteOwnerOf(volume) !== undefined
+  modeOf(volume) === 'mirrored' || siteOwnerOf(volume) !== undefined
 
 export const usesAny = (pod: Pod, volumes: readonly ReplicatedVolume[]): boolean =>
   volumes.some(({ spec: { claim } }) => namespaceOf(pod) === claim.namespace && claimNamesOf(pod).includes(claim.name))
@@ -56,12 +56,13 @@ export function planShutdown(facts: ShutdownFacts): Group[] {
 function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts): string | undefined {
   const name = nameOf(node)
   for (const volume of volumes) {
-    const { claim, mode } = volume.spec
+    const { claim } = volume.spec
     const site = siteOwnerOf(volume)?.site
     if (site === undefined || site !== siteOf(node)) return `the namespace is not bound to the site of ${name}`
     if (volumeHandleOf(facts.persistentVolumeOf(claim.namespace, claim.name)) !== nameOf(volume))
       return `the PVC ${claim.name} is not bound to its replicated volume`
-    if (!announceShutdown(volume.status, mode, name, '')) return `${name} has no usable replica of ${claim.name}`
+    if (!announceShutdown(volume.status, modeOf(volume), name, ''))
+      return `${name} has no usable replica of ${claim.name}`
   }
   if (node.spec?.unschedulable) return `${name} is cordoned`
   for (const pod of pods) {

@@ -10,6 +10,11 @@ export interface ShutdownSteps {
   /** The other holders of the site's volumes. */
   neighbours: string[]
   ask(node: string): Promise<StopState>
+  /** Changes what this node responds to its neighbours, and returns all of it. */
+  publish(change: Partial<StopState>): StopState
+  /** Brings this node's copy of the site's log up to date. */
+  catchUp(): Promise<void>
+  plan(): Group[]
   /** Begins the handover. The holders seal and flush the volumes once their pods have stopped. */
   announce(group: Group, to: string, signal: AbortSignal): Promise<void>
   copy(group: Group, signal: AbortSignal): Promise<void>
@@ -19,10 +24,18 @@ export interface ShutdownSteps {
   complete(group: Group, signal: AbortSignal): Promise<void>
   /** Resolves when nothing keeps the pods' replacements from starting. */
   deletePods(group: Group, signal: AbortSignal): Promise<void>
-  stays(group: Group, reason: string): void
+  /** Without `stay`, the volumes have moved. */
+  report(group: Group, stay?: Stay): Promise<void>
+  /** Keeps both votes if a flushed handover lets either server start alone. */
+  keepPairing(): Promise<void>
   disconnectMirrors(role: 'primary' | 'mirror'): Promise<void>
-  /** Enters the phase `leaving`. */
-  leave(): StopState
+}
+
+/** Why volumes were not handed over. */
+export interface Stay {
+  reason: string
+  /** No standby was there to take them, or it has all their data and is stopping too. */
+  isExpected: boolean
 }
 
 export interface ShutdownTime {
@@ -33,14 +46,25 @@ export interface ShutdownTime {
 
 /** The pods stop meanwhile. After this time, the site is assumed to have no quorum. */
 const announceMs = 10_000
+const catchUpMs = 2000
+/** Shorter steps are not logged. */
+const notableMs = 100
 
 export async function until(holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<void> {
   for (signal.throwIfAborted(); !(await holds()); signal.throwIfAborted())
     await new Promise((resolve) => setTimeout(resolve, 100))
 }
 
+/** Lets the pods serve while a neighbour stays on, for at most this long. */
+export async function linger({ neighbours, ask }: ShutdownSteps, limitMs: number): Promise<void> {
+  const isRunning = async (node: string) => (await ask(node).catch(() => undefined))?.phase === 'running'
+  const endMs = performance.now() + limitMs
+  while (performance.now() < endMs && (await Promise.all(neighbours.map(isRunning))).includes(true))
+    await new Promise((resolve) => setTimeout(resolve, 250))
+}
+
 /** Never rejects, and ends within `totalMs`. */
-export async function runShutdown(groups: Group[], steps: ShutdownSteps, time: ShutdownTime): Promise<void> {
+export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Promise<void> {
   const shareMs = (time.totalMs - time.podsMs) / 6
   const endMs = performance.now() + time.totalMs
   /** Runs a step until only this many shares of the time are left, and returns whether it succeeded. */
@@ -50,10 +74,12 @@ export async function runShutdown(groups: Group[], steps: ShutdownSteps, time: S
     work: (signal: AbortSignal) => Promise<unknown>,
     limitMs = Infinity,
   ) => {
-    const abandoned = new AbortController()
+    const [abandoned, startMs] = [new AbortController(), performance.now()]
     try {
-      const timeoutMs = Math.max(1, Math.min(limitMs, endMs - shares * shareMs - performance.now()))
+      const timeoutMs = Math.max(1, Math.min(limitMs, endMs - shares * shareMs - startMs))
       await within(timeoutMs, work(abandoned.signal), () => new Error('it takes too long'))
+      const ms = Math.round(performance.now() - startMs)
+      if (ms >= notableMs) steps.log.info('a step of the shutdown has ended', { step, ms })
       return true
     } catch (error) {
       steps.log.warn('the shutdown continues without a step', { step, error: (error as Error).message })
@@ -66,40 +92,71 @@ export async function runShutdown(groups: Group[], steps: ShutdownSteps, time: S
   const ask = (node: string): Promise<StopState | undefined> =>
     within(Math.min(shareMs, stopStateCall.timeoutMs), steps.ask(node), () => new Error('late')).catch(() => undefined)
   const states = new Map(await Promise.all(steps.neighbours.map(async (node) => [node, await ask(node)] as const)))
-
-  /** Returns the reason if the volumes stay. */
-  const handOver = async (group: Group): Promise<string | undefined> => {
-    const to = group.successors.find((node) => states.get(node)?.phase === 'running')
-    const announced = to && run('announce', 3, (signal) => steps.announce(group, to, signal), announceMs)
-    await run('first copy', 3, (signal) => steps.copy(group, signal), shareMs)
-    await run('stop pods', 3, () => steps.stopPods(group, time.podsMs))
-    if (!to || !(await announced) || !(await run('flush', 2, (signal) => steps.untilFlushed(group, signal)))) {
-      await run('last copy', 1, (signal) => steps.copy(group, signal))
-      if (to) return `the handover to ${to} was cancelled or took too long`
-      return (
-        (group.successors.length === 0 && group.obstacles[0]) || 'no server with a replica confirms that it stays on'
-      )
-    }
-    if ((await ask(to))?.phase !== 'running') return `${to} is stopping too`
-    if (!(await run('hand over', 1, (signal) => steps.complete(group, signal))))
-      return 'the site has not confirmed the handover'
-    await run('delete pods', 1, (signal) => steps.deletePods(group, signal))
-    return undefined
-  }
-  await Promise.all(groups.map((group) => handOver(group).then((reason) => reason && steps.stays(group, reason))))
-  await run('unmount mirrors', 0.25, () => steps.disconnectMirrors('primary'))
-
-  const own = steps.leave()
   const present = steps.neighbours.filter((node) => states.get(node))
   const whileAny = (holds: (state: StopState) => boolean) => (signal: AbortSignal) =>
     until(async () => !(await Promise.all(present.map(ask))).some((state) => state && holds(state)), signal)
+  const isRunning = (node: string): boolean => states.get(node)?.phase === 'running'
+  const isReceiving = (node: string): boolean => states.get(node)?.isReceiving === true
+  if (present.some(isReceiving)) {
+    // The plan must include the volumes that a neighbour is just handing to this node.
+    await run(
+      'await handovers',
+      3,
+      whileAny(({ isCommitting }) => isCommitting === true),
+      shareMs,
+    )
+    await run('read the site log', 3, steps.catchUp, catchUpMs)
+  }
+
+  let commits = 0
+  const commit = async (group: Group, to: string): Promise<Stay | undefined> => {
+    steps.publish({ isCommitting: ++commits > 0 })
+    try {
+      const phase = (await ask(to))?.phase
+      if (!phase) return { reason: `${to} no longer responds`, isExpected: false }
+      if (phase !== 'running') return { reason: `${to} has all data, but is stopping too`, isExpected: true }
+      const isDone = await run('hand over', 1, (signal) => steps.complete(group, signal))
+      return isDone ? undefined : { reason: 'the site has not confirmed the handover', isExpected: false }
+    } finally {
+      steps.publish({ isCommitting: --commits > 0 })
+    }
+  }
+  const handOver = async (group: Group): Promise<Stay | undefined> => {
+    const to = group.successors.find(isRunning) ?? group.successors.find(isReceiving)
+    const announced = to && run('announce', 3, (signal) => steps.announce(group, to, signal), announceMs)
+    await run('first copy', 3, (signal) => steps.copy(group, signal), shareMs)
+    await run('stop pods', 3, () => steps.stopPods(group, time.podsMs))
+    if (to && (await announced) && (await run('flush', 2, (signal) => steps.untilFlushed(group, signal))))
+      return commit(group, to)
+    await run('last copy', 1, (signal) => steps.copy(group, signal))
+    if (to) return { reason: `the handover to ${to} was cancelled or took too long`, isExpected: false }
+    const obstacle = group.successors.length === 0 && group.obstacles[0]
+    return {
+      reason: obstacle || 'no server with a replica confirms that it stays on',
+      isExpected: !obstacle || !present.some((node) => isRunning(node) || isReceiving(node)),
+    }
+  }
+  await Promise.all(
+    steps.plan().map(async (group) => {
+      const stay = await handOver(group)
+      if (!stay) await run('delete pods', 1, (signal) => steps.deletePods(group, signal))
+      await run('report', 0.5, () => steps.report(group, stay))
+    }),
+  )
+  await run('unmount mirrors', 0.25, () => steps.disconnectMirrors('primary'))
+
+  // The partner may stop as soon as this node is `leaving`.
+  await run('keep the pairing', 0.25, steps.keepPairing)
+  steps.publish({ phase: 'leaving' })
   await run(
     'receive last writes',
     0.25,
     whileAny(({ phase }) => phase === 'flushing'),
   )
+  const own = steps.publish({ isReceiving: false })
+  await run('keep the pairing', 0.1, steps.keepPairing)
   await run('disconnect mirrors', 0, () => steps.disconnectMirrors('mirror'))
-  // The server that stops last keeps the only vote, and can start alone.
+  // Unless the pairing is kept, the server that stops last gets the only vote, and can start alone.
   await run(
     'stop last',
     0,

@@ -4,6 +4,7 @@ import { type ReplicatedVolume, siteOwnerAnnotation, volumeDriver } from '../../
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { copied, mirrored, outdated, specOf } from '../decision/test/samples.ts'
+import { handoverWarnings, reportOutcome } from './outcome.ts'
 import type { StopState } from './peer-rpc.ts'
 import { planShutdown, type ShutdownFacts } from './plan.ts'
 import { runShutdown, type ShutdownSteps } from './sequence.ts'
@@ -61,7 +62,7 @@ test.each<[string, Partial<ShutdownFacts>]>([
 
 /** The standby gives these responses, and is silent afterwards. */
 async function play(
-  phases: StopState['phase'][],
+  phases: (StopState['phase'] | 'receiving' | 'committing')[],
   change: Partial<ShutdownSteps> = {},
   totalMs = 60_000,
 ): Promise<string> {
@@ -74,7 +75,8 @@ async function play(
       const phase = phases.shift()
       if (!phase) throw new Error('unreachable')
       done.push(`(${phase})`)
-      return { phase, primaries: 0 }
+      if (phase !== 'receiving' && phase !== 'committing') return { phase, primaries: 0 }
+      return { phase: 'leaving', primaries: 0, isReceiving: true, isCommitting: phase === 'committing' }
     },
     announce: step('announce'),
     copy: step('copy'),
@@ -82,12 +84,15 @@ async function play(
     untilFlushed: step('flush'),
     complete: step('complete'),
     deletePods: step('delete'),
-    stays: step('stay'),
+    report: async (_, stay) => void (stay && done.push(stay.isExpected ? 'stay' : 'warn')),
+    plan: () => planShutdown(facts).slice(0, 1),
+    catchUp: step('read'),
+    keepPairing: async () => {},
     disconnectMirrors: (role) => step(role)(),
-    leave: () => ({ phase: 'leaving', primaries: 2 }),
+    publish: () => ({ phase: 'leaving', primaries: 2 }),
     ...change,
   }
-  await runShutdown(planShutdown(facts).slice(0, 1), steps, { totalMs, podsMs: 0 })
+  await runShutdown(steps, { totalMs, podsMs: 0 })
   return done.join(' ')
 }
 
@@ -105,9 +110,31 @@ test('if both stop, the primary receives the last writes and stops last', async 
   )
 })
 
+test('a standby that stops too gets all data, also of a volume that it is just handing to this node', async () => {
+  expect(await play(['committing', 'committing', 'receiving', 'receiving'])).toBe(
+    '(committing) (committing) (receiving) read announce copy stop flush (receiving) stay primary mirror',
+  )
+})
+
+test('a failed handover is a warning for three days, or until the next handover', async () => {
+  const record = {}
+  const image = { record, note: async (change: object) => Object.assign(record, change) }
+  const held = { image, volume: volume('data'), event() {} }
+  const context = { nodeName: 'a1', log: silentLogger, held: () => held, allHeld: () => [held] } as never
+  const report: ShutdownSteps['report'] = (group, stay) => reportOutcome(context, group, stay)
+  const plan = () => planShutdown({ ...facts, nodes: [{ ...standby, spec: { unschedulable: true } }] })
+  await play([], { report, plan })
+  expect(handoverWarnings(context)).toEqual([])
+  await play(['running'], { report, plan })
+  expect(JSON.stringify(handoverWarnings(context))).toMatch(/shop\/data was not handed over.*a2 is cordoned/)
+  expect(handoverWarnings(context, Date.now() + 4 * 86_400_000)).toEqual([])
+  await play(['running', 'running'], { report })
+  expect(handoverWarnings(context)).toEqual([])
+})
+
 test('steps that hang prevent the handover, but not the rest', async () => {
   const hang = () => new Promise<void>(() => {})
   expect(await play(['running'], { stopPods: hang, untilFlushed: hang }, 100)).toBe(
-    '(running) announce copy copy stay primary mirror',
+    '(running) announce copy copy warn primary mirror',
   )
 })

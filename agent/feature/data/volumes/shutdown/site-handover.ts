@@ -1,5 +1,5 @@
 /** The steps of a shutdown that use the site's log. They need neither the line nor a controller. */
-import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { proposalFor, recordKeyOf } from '../../../../control/volume-state/ownership.ts'
 import { StoreError } from '../../../../framework/state/site-logs.ts'
@@ -40,7 +40,7 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
   }
   return {
     announce: (group, to, signal) =>
-      until(() => commit(group, ({ spec, status }) => announceShutdown(status, spec.mode, to, bootId)), signal),
+      until(() => commit(group, (volume) => announceShutdown(volume.status, modeOf(volume), to, bootId)), signal),
     untilFlushed: (group, signal) =>
       until(() => {
         const states = current(group).map(({ status }) => status)

@@ -15,13 +15,15 @@ import type {
   Pod,
 } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { isMachineStopping } from '../../../../worker/shutdown/inhibitor-lock.ts'
 import type { HolderContext } from '../holder/plugin.ts'
 import type { VolumeHolder } from '../holder/volume-holder.ts'
+import { reportOutcome } from './outcome.ts'
 import { type StopState, stopStateCall } from './peer-rpc.ts'
 import { delaysShutdown, type Group, planShutdown, usesAny } from './plan.ts'
-import { runShutdown, type ShutdownSteps, type ShutdownTime } from './sequence.ts'
+import { linger, runShutdown, type ShutdownSteps, type ShutdownTime } from './sequence.ts'
 import { siteHandover } from './site-handover.ts'
 import { YieldHandover } from './yield-handover.ts'
 
@@ -37,7 +39,7 @@ const thisMachine = {
 
 /** What this node does for its volumes before the machine or the agent stops. */
 export class VolumeShutdown {
-  #phase: StopState['phase'] = 'running'
+  #published: Omit<StopState, 'primaries'> = { phase: 'running' }
   #primariesBefore = 0
   readonly #yield: YieldHandover
   #sequence: Promise<void> | undefined
@@ -47,7 +49,7 @@ export class VolumeShutdown {
     private readonly holders: ReadonlyMap<string, VolumeHolder>,
     private readonly machine = thisMachine,
   ) {
-    const resume = (): void => void (this.#phase === 'running' && this.resume())
+    const resume = (): void => void (this.#published.phase === 'running' && this.resume())
     this.#yield = new YieldHandover(context, { bootId: machine.bootId, plan: () => this.#plan(), resume })
     stopStateCall.serve(context.peers.tunnels, async () => this.#state())
   }
@@ -56,17 +58,25 @@ export class VolumeShutdown {
     return this.#sequence !== undefined || this.#yield.isActive
   }
 
+  /** See `VolumeProvider.linger`. */
+  async linger(limitMs: number): Promise<void> {
+    if (!this.#hasLevel || this.isShuttingDown) return
+    this.#published = { phase: 'flushing', isReceiving: true }
+    await linger(this.#steps(undefined), limitMs)
+  }
+
   /** See `VolumeProvider.shutDown`. */
   shutDown(time: ShutdownTime, terminated?: Promise<void>): Promise<void> {
     if (this.#sequence) return this.#sequence
-    this.#phase = 'flushing'
+    this.#published = { phase: 'flushing', isReceiving: this.#hasLevel }
     this.#primariesBefore = this.#primaries().filter(siteOwnerOf).length
-    this.#sequence = runShutdown(this.#plan(), this.#steps(terminated), time)
+    this.#sequence = runShutdown(this.#steps(terminated), time)
     return this.#sequence
   }
 
   resume(): void {
-    this.#phase = 'running'
+    this.#published = { phase: 'running' }
+    void this.context.node.siteLogs.own?.keepPairing?.(false)
     this.#sequence = undefined
     for (const held of this.holders.values()) {
       for (const hooks of held.hooks ?? []) hooks.resume?.()
@@ -81,11 +91,15 @@ export class VolumeShutdown {
     const late = (): Error => new Error('the last writes were not copied in time')
     const isStopping =
       this.#volumes().some(delaysShutdown) && (this.#sequence !== undefined || (await this.machine.isStopping()))
-    if (!isStopping) this.#phase = 'leaving'
+    if (!isStopping) this.#published = { phase: 'leaving' }
     const others = this.#primaries().filter((volume) => !isStopping || !delaysShutdown(volume))
     const copied = within(lastCopyMs, this.#copy(others, AbortSignal.timeout(lastCopyMs)), late)
     const work = [copied, isStopping && within(unannounced.totalMs, this.shutDown(unannounced), late)]
     for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+  }
+
+  get #hasLevel(): boolean {
+    return this.context.node.cluster.levels.has(guardGrantsLevel)
   }
 
   #volumes(): ReplicatedVolume[] {
@@ -98,7 +112,7 @@ export class VolumeShutdown {
 
   #state(): StopState {
     const { length } = this.#primaries().filter(siteOwnerOf)
-    return { phase: this.#phase, primaries: length < this.#primariesBefore ? 0 : length }
+    return { ...this.#published, primaries: length < this.#primariesBefore ? 0 : length }
   }
 
   /** The other holders in this site. Copies in other sites are not worth a delay. */
@@ -135,7 +149,7 @@ export class VolumeShutdown {
   }
 
   #steps(terminated: Promise<void> | undefined): ShutdownSteps {
-    const { log, peers, held, nodeName, node } = this.context
+    const { log, peers, node } = this.context
     const { shutdown: worker } = node.replicatedUsers
     return {
       ...siteHandover(this.context, this.machine.bootId()),
@@ -154,23 +168,25 @@ export class VolumeShutdown {
           graceMs,
         )
       },
-      stays({ volumes }, reason) {
-        for (const volume of volumes.filter(siteOwnerOf).map(nameOf)) {
-          log.info('a volume was not handed over', { volume, reason })
-          held(volume)?.event(
-            'Normal',
-            'HandoverSkipped',
-            `The volume stays on ${nodeName}, which shuts down: ${reason}`,
-          )
-        }
+      report: (group, stay) => reportOutcome(this.context, group, stay),
+      plan: () => this.#plan(),
+      catchUp: async () => node.siteLogs.own?.barrier(),
+      keepPairing: async () => {
+        const { own } = node.siteLogs
+        const handovers = () =>
+          this.#volumes().flatMap(({ status: { handover } }) => (handover?.shutdownOf ? handover : []))
+        const isFlushed = (): boolean => handovers().some(({ flushed }) => flushed)
+        if (!this.#hasLevel || handovers().length === 0) return
+        if (!isFlushed() && own?.status.leader) await own.barrier()
+        await own?.keepPairing?.(isFlushed())
       },
       disconnectMirrors: async (role) => {
         const hooks = [...this.holders.values()].flatMap((one) => (one.role === role && one.hooks) || [])
         for (const result of await Promise.allSettled(hooks.map((one) => one.shutDown?.())))
           if (result.status === 'rejected') throw result.reason
       },
-      leave: () => {
-        this.#phase = 'leaving'
+      publish: (change) => {
+        this.#published = { ...this.#published, ...change }
         return this.#state()
       },
     }

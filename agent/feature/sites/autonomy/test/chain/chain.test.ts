@@ -7,12 +7,13 @@ import { randomHistory } from './random-history.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
+import { stopRaces } from './scenes/planned-stops.ts'
 import { simulate } from './simulation.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-const rare = new Set(Object.keys({ ...arpScenes, ...grantScenes, ...fencedWorkloads })).difference(
+const rare = new Set(Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads })).difference(
   new Set([
     'level-9-pulled-cable',
     'level-9-agent-fails',

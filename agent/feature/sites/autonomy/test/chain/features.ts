@@ -49,9 +49,11 @@ export async function startFeatures(
   const peers = { tunnels: links as never, members: () => node.cluster.membership.members }
   const holders = serveHolderRoutes(name, peers)
   const stopHolders = await startHolders(server, { ...node, peers, siteLogs, holderReports: holders })
-  server.stopFeatures = async (isShutdown) => {
-    isStopping = isShutdown
-    await stopHolders(isShutdown)
+  server.stopFeatures = async (how) => {
+    isStopping = how !== 'agent stopping'
+    await stopHolders(how)
+    // systemd stops other units first.
+    if (isStopping) await server.world.wait(0, server.world.random.pick([100, 8000]))
     await stopFencing()
     await stopSiteLog()
   }
@@ -71,7 +73,7 @@ function needsOf(server: Server, parts: AgentParts) {
   const membership = { members, awaited: [], nodeNamed: (wanted: string) => members.find((one) => one.name === wanted) }
   const consensus = {
     clock: world.clock,
-    pair: {},
+    pair: { setSitePair() {} },
     get leaderSilenceMs() {
       return server.lostMainMs === undefined ? 0 : world.clock.monotonicMs() - server.lostMainMs
     },

@@ -4,18 +4,25 @@ import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
+import { stopRaces } from './scenes/planned-stops.ts'
 import { races } from './scenes/races.ts'
 import { situations } from './scenes/situations.ts'
 import type { History } from './simulation.ts'
 
 /** By `NAME/MODE`. */
 export const scenes = new Map(
-  Object.entries<Scene>({ ...situations, ...races, ...grantScenes, ...fencedWorkloads, ...arpScenes }).flatMap(
-    ([name, scene]) =>
-      Object.keys(resultsOf(scene)).map((mode): [string, History] => [
-        `${name}/${mode}`,
-        historyOf(scene, mode as VolumeMode),
-      ]),
+  Object.entries<Scene>({
+    ...situations,
+    ...races,
+    ...stopRaces,
+    ...grantScenes,
+    ...fencedWorkloads,
+    ...arpScenes,
+  }).flatMap(([name, scene]) =>
+    Object.keys(resultsOf(scene)).map((mode): [string, History] => [
+      `${name}/${mode}`,
+      historyOf(scene, mode as VolumeMode),
+    ]),
   ),
 )
 

@@ -10,6 +10,7 @@ import { withOwnRecord } from '../../../../../control/volume-state/copies.ts'
 import type { Peers } from '../../../../../framework/peer-rpc.ts'
 import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
 import type { ReplicatedUsers } from '../../../../../worker/replicated-users.ts'
+import { lingerMs } from '../../../../../worker/shutdown/graceful-shutdown.ts'
 import type { PodSuspension } from '../../../../../worker/shutdown/pod-suspension.ts'
 import { NodeHolders } from '../../../../data/volumes/holder/node-holders.ts'
 import type { HolderContext } from '../../../../data/volumes/holder/plugin.ts'
@@ -21,7 +22,7 @@ import type { AgentParts } from '../simulator/agent.ts'
 import { namespace } from '../simulator/objects.ts'
 import { holdCopies } from './copies.ts'
 import { mirrorPlugin } from './mirrors.ts'
-import type { Server } from './server.ts'
+import type { Server, Stop } from './server.ts'
 
 interface Needs extends AgentParts {
   siteLogs: SiteLogs
@@ -30,7 +31,7 @@ interface Needs extends AgentParts {
 }
 
 /** Resolves with the function that prepares the volumes for a stop. */
-export async function startHolders(server: Server, node: Needs): Promise<(isShutdown: boolean) => Promise<void>> {
+export async function startHolders(server: Server, node: Needs): Promise<(how: Stop) => Promise<void>> {
   const { name: nodeName, links } = server
   const { siteLogs, holderReports, podGates, log } = node
   const client = node.localApi.client('system:skein:volume-holder')
@@ -88,8 +89,9 @@ export async function startHolders(server: Server, node: Needs): Promise<(isShut
       }
     },
   })
-  return async (isShutdown) => {
-    if (isShutdown) await shutdown.shutDown({ totalMs: 60_000, podsMs: 30_000 })
+  return async (how) => {
+    if (how === 'poweroff') await shutdown.linger(lingerMs)
+    if (how !== 'agent stopping') await shutdown.shutDown({ totalMs: 60_000, podsMs: 30_000 })
     await shutdown.beforeAgentStops().catch(({ message }) => log.warn(message))
   }
 }

@@ -13,6 +13,8 @@ import { type ArpSocket, Links } from './network.ts'
 import { NodeFaults } from './node-faults.ts'
 import { outsideProcess, Process } from './process.ts'
 
+export type Stop = 'agent stopping' | 'reboot' | 'poweroff'
+
 /** A host whose agent runs the features of bound namespaces. */
 export class Server extends Host {
   readonly siteLogDisk = new MemoryDisk(this.world.random.next)
@@ -45,7 +47,7 @@ export class Server extends Host {
   siteLogs: SiteLogs | undefined
   fencingWarnings: Started['warnings']
   /** Ends the agent's features gracefully. */
-  stopFeatures: ((isShutdown: boolean) => Promise<void>) | undefined
+  stopFeatures: ((how: Stop) => Promise<void>) | undefined
   /** When the agent last could hear the cluster's leader, unless it can now. */
   lostMainMs: number | undefined
   #fenceId: string | undefined
@@ -129,15 +131,15 @@ export class Server extends Host {
   }
 
   /** `systemctl stop skein`, or a part of the host's shutdown. */
-  async stopAgent(isShutdown = false): Promise<void> {
+  async stopAgent(how: Stop = 'agent stopping'): Promise<void> {
     const { process, stopFeatures, world } = this
-    world.note(isShutdown ? 'shutdown' : 'agent stopping', this.name)
-    if (process?.isRunning) await Promise.race([process.run(() => stopFeatures?.(isShutdown)), Bun.sleep(90_000)])
+    world.note(how, this.name)
+    if (process?.isRunning) await Promise.race([process.run(() => stopFeatures?.(how)), Bun.sleep(90_000)])
     this.killAgent()
   }
 
-  async shutDown(): Promise<void> {
-    await this.stopAgent(true)
+  async shutDown(how: Exclude<Stop, 'agent stopping'> = 'poweroff'): Promise<void> {
+    await this.stopAgent(how)
     this.cutPower()
   }
 

@@ -2,7 +2,7 @@
 import { fencePrefix } from '../../../../../../control/object/fencing.ts'
 import type { Scene } from '../scene.ts'
 import { races, separate, three } from './races.ts'
-import { pair } from './situation.ts'
+import { blackout, pair } from './situation.ts'
 import { situations } from './situations.ts'
 
 const common: Record<string, Scene> = { ...situations, ...races }
@@ -22,6 +22,15 @@ const unchanged = [
 const scenes: Record<string, Scene> = {
   ...Object.fromEntries(unchanged.map((name) => [name, common[name]!])),
   'blackout-both-boot': { ...situations['blackout-both-boot'], result: 'pauses' },
+  /** The primary gets the only vote. */
+  night: {
+    ...situations['night-standby-boots'],
+    result: 'waits',
+    async act({ primary, standby }) {
+      await Promise.all([primary.shutDown(), standby.shutDown()])
+      await blackout(standby)
+    },
+  },
   firewall: { ...races.firewall, result: { copied: 'continues' } },
   'isolated-guard-hangs': {
     ...situations['isolated-guard-hangs'],
