@@ -1,4 +1,5 @@
 import type { Edit } from '../simulator/mutations.ts'
+import { stopMutations } from './scenes/stop-mutations.ts'
 
 /** A safeguard removed from the source. */
 interface Mutation extends Edit {
@@ -21,6 +22,13 @@ const timing = 'agent/control/object/failover-timing.ts'
 
 // biome-ignore format: a table
 export const mutations: Mutation[] = [
+  ...stopMutations,
+  { name: 'the end of the lease also releases the copies', scene: 'slow-watchdog/copied', violates: 'one writer',
+    file: fencer, from: 'provenMs >= waitMs', to: 'provenMs >= leaseEndedAfterMs' },
+  { name: 'a fence promotes a copy right after the boot', scene: 'short-blackout/copied', violates: 'the documented result',
+    file: 'agent/feature/data/volumes/decision/loss.ts', from: 'copy.bootWaitMs ?? 0', to: '0' },
+  { name: 'a server that misses its partner and the arbiter continues', scene: 'pulled-cable/copied', violates: 'one site log',
+    file: 'mesh/pair/arbiter.ts', from: 'isGranted === true', to: 'isGranted !== false' },
   { name: 'a fence counts silence from before it began', scene: 'level-9-old-silence/copied', violates: 'one writer',
     file: fencer, from: 'Math.max(this.#seen.get(node)!.confirmedMs, silence.fromMs)', to: 'silence.fromMs' },
   { name: 'a stalled agent takes its own pause for silence', scene: 'level-9-stalled-fencer/copied', violates: 'one writer',

@@ -87,7 +87,7 @@ function untilHandover({ name, siteLogs }: Server, stage: 'flushed' | 'committed
   )
 }
 
-/** The races of planned stops, which the manual does not list. */
+/** Further ways in which all servers stop, which the manual does not list. */
 export const stopRaces = {
   'standby-stops-first': {
     result: 'pauses',
@@ -134,6 +134,18 @@ export const stopRaces = {
       shop.setArbiter(false)
       await blackout(standby)
       await shop.wait(0, 60)
+      primary.start()
+    },
+  },
+  /** The copy is not stale yet, so only the wait after a boot keeps it from being promoted. */
+  'short-blackout': {
+    result: { copied: 'pauses' },
+    shapes: withArbiter,
+    async act({ shop, primary, standby }) {
+      for (const server of shop.servers) server.cutPower()
+      await shop.wait(5)
+      standby.start()
+      await shop.wait(80, 100)
       primary.start()
     },
   },
