@@ -13,7 +13,7 @@ test('controllers learn what prevents a level, and share one snapshot', async ()
   }
   const { tunnels } = linkedPeers(1, 0).all[0]!
   const gate = new LevelGate({
-    consensus: { status, requireLevel },
+    consensus: Object.assign(status, { status, requireLevel }),
     tunnels,
     nameOf: (id) => `s${id}`,
     barrier: async () => {},
@@ -45,7 +45,7 @@ test('a follower names old nodes, and has the level raised only after a snapshot
   }
   const gateOn = (node: number) =>
     new LevelGate({
-      consensus: { status, requireLevel },
+      consensus: Object.assign(status, { status, requireLevel }),
       tunnels: all[node]!.tunnels,
       nameOf: String,
       barrier: async () => {},

@@ -16,7 +16,7 @@ const retryMs = 60_000
 const requireLevelCall = new PeerCall<LevelRequest, Lagging[]>('require-level', 30_000)
 
 interface LevelGateOptions {
-  consensus: Pick<Consensus, 'requireLevel'> & { status: Pick<Consensus['status'], 'role' | 'leader' | 'featureLevel'> }
+  consensus: Pick<Consensus, 'requireLevel' | 'featureLevel'> & { status: Pick<Consensus['status'], 'role' | 'leader'> }
   tunnels: Tunnels
   nameOf(key: string): string
   /** Resolves when this node has applied everything that is committed. Rejects without quorum. */
@@ -36,7 +36,7 @@ export class LevelGate implements LevelCheck {
   }
 
   has(level: number): boolean {
-    return this.#options.consensus.status.featureLevel >= level
+    return this.#options.consensus.featureLevel >= level
   }
 
   /**

@@ -113,6 +113,7 @@ export class Consensus {
   #unfollow: (() => void) | undefined
   #electionTimeoutMs = 0
   #waitsForQuorum = false
+  #lastLevel = 0
   readonly #checkListeners = new Set<() => void>()
 
   /** Serves its protocols; before the links know any peer. */
@@ -218,6 +219,7 @@ export class Consensus {
   async awaitOtherQuorum(): Promise<void> {
     const { links, logger } = this.#options
     const log = this.#log
+    this.#lastLevel = this.featureLevel
     this.#log = undefined
     await log?.close()
     await awaitReadmission({
@@ -258,6 +260,11 @@ export class Consensus {
   /** This node has no log, and cannot open one before a quorum of the other voters has a leader. */
   get waitsForQuorum(): boolean {
     return this.#waitsForQuorum
+  }
+
+  /** Unlike `status`, it is also available after `awaitOtherQuorum` has closed the log. */
+  get featureLevel(): number {
+    return this.#log?.featureLevel ?? this.#lastLevel
   }
 
   get leadership(): Leadership {

@@ -37,6 +37,10 @@ test('a level that is asked for waits for the member that does not know it, unti
   expect(refusal).toMatch(/needs feature level 2, this build supports 1: upgrade this node/)
   expect(old.blocks.some(({ payload }) => Buffer.from(payload).toString() === 'only for level 2')).toBe(false)
   await leader.log.propose(Buffer.from('the others go on'))
+
+  // A damage repair closes the log while the features still run.
+  leader.consensus.awaitOtherQuorum().catch(() => {})
+  expect(leader.consensus.featureLevel).toBe(2)
 }, 120_000)
 
 test('a level that the leader or another member holds back is raised when both let go', async () => {

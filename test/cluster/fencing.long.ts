@@ -51,9 +51,10 @@ test('a StatefulSet pod survives its agent and a short isolation, is fenced befo
     await untilPaired()
     await shop.create(database(folder))
     await shop.until('the pod writes', async () => runs() === 1)
-    const first = shop.servers.find(reportOf)!
+    const first = shop.servers.find((server) => reportOf(server)?.guarded.length)!
     const second = shop.servers.find((server) => server !== first)!
 
+    await shop.until('the lease comes from grants', async () => reportOf(first)!.fenceWaitMs !== undefined)
     await first.end('SIGTERM')
     await untilWrites(100)
     await first.up()

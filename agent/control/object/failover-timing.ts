@@ -56,7 +56,7 @@ export const challengeEveryMs = 500
 export const suspectAfterMs = 3000
 /** From the sending of the challenge. */
 export const grantedLeaseMs = 10_000
-/** Replaces `watchdogMs`. */
+/** Replaces `watchdogMs` near the end of a lease. */
 export const grantedWatchdogMs = 10_000
 
 /** The whole seconds after which the fastest clock has outlasted this time on the slowest clock. */

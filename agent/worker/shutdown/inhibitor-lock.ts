@@ -26,6 +26,13 @@ export async function isMachineStopping(): Promise<boolean> {
   return state.includes('=stopping')
 }
 
+/** Whether systemd is stopping this agent without starting it again. False without systemd. */
+export async function isStayingDown(): Promise<boolean> {
+  const command = ['systemctl', 'list-jobs', '--no-legend', 'skein.service']
+  const job = isService() ? await runProgram(command, { timeoutMs: 5000 }).catch(() => '') : ''
+  return /skein\.service +stop /.test(job) || isMachineStopping()
+}
+
 /** Ensures that logind allows a delay of `delayMs`; its default is five seconds. */
 export async function ensureInhibitDelay(delayMs: number): Promise<void> {
   const isAllowed = async () => Number(await property('InhibitDelayMaxUSec')) >= delayMs * 1000

@@ -4,7 +4,7 @@ import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { Channel } from '../../../../mesh/site-log/channel.ts'
 import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
 import { SiteLog } from '../../../../mesh/site-log/site-log.ts'
-import { isMachineStopping } from '../../../worker/shutdown/inhibitor-lock.ts'
+import { isStayingDown } from '../../../worker/shutdown/inhibitor-lock.ts'
 import { GuardFiles, hearsGuardOf, isSoleVoter } from '../fencing/index.ts'
 import { arbitersOf } from './arbiters.ts'
 import type { Needs } from './needs.ts'
@@ -14,7 +14,7 @@ import { serversOf } from './site-facts.ts'
 
 export interface LogDevices extends Pick<SiteLogOptions, 'disk' | 'transport'> {
   guard: GuardFiles
-  isMachineStopping(): Promise<boolean>
+  isStayingDown(): Promise<boolean>
 }
 
 /** Call it once. Neighbours keep their connections when this node opens another log. */
@@ -28,7 +28,7 @@ export function openDevices(node: Needs): LogDevices {
       return streams.connect(key, timeoutMs)
     },
   })
-  return { transport, disk: fileDisk(node.directory.siteLog), guard: GuardFiles.of(node.directory), isMachineStopping }
+  return { transport, disk: fileDisk(node.directory.siteLog), guard: GuardFiles.of(node.directory), isStayingDown }
 }
 
 /** Connects a site log to this node's disk and neighbours. */

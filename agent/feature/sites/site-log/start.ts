@@ -164,8 +164,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     async stop() {
       labelled.stop()
       ownNode?.stop()
-      const staysVoter =
-        own && keepsVote(own.records, node.assignment.nodeName) && !(await devices!.isMachineStopping())
+      const staysVoter = own && keepsVote(own.records, node.assignment.nodeName) && !(await devices!.isStayingDown())
       await Promise.all([keys.stop(), staysVoter ? own?.stop() : own?.leave()])
     },
     status: () => ({ siteLog: own?.status }),

@@ -95,6 +95,25 @@ scene("grants over UDP keep the pod running, and without the partner's guard ARP
   await untilFrozen(host)
 })
 
+scene('guards reach each other over IPv6 through stateful firewalls without a rule for their port', async (host) => {
+  const rules =
+    'table ip6 wall { chain in { type filter hook input priority 0; ct state established accept; meta l4proto udp reject; }; }'
+  const exchanges = [host.network, host.partner].map((network, index) => {
+    network.sh(`ip address add fd07::${index + 1}/64 dev eth0 nodad`)
+    network.sh(`nft '${rules}'`)
+    const others = { [1 - index]: { address: `fd07::${2 - index}`, keys: ['01'] } }
+    return network.enter(() => new Exchange({ self: `${index}`, others }, openGuardSocket, uptimeMs))
+  })
+  try {
+    await until('both get grants', () => {
+      for (const exchange of exchanges) exchange.challenge()
+      return exchanges.every(({ contacts }) => Object.keys(contacts.answeredMs).length === 1)
+    })
+  } finally {
+    for (const exchange of exchanges) exchange.close()
+  }
+})
+
 scene("the partner's own ARP requests prove nothing", async (host) => {
   host.partner.sh('ip link set eth0 arp off')
   const prober = host.partner.enter(() => new Prober())

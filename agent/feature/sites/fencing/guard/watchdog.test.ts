@@ -73,6 +73,8 @@ test.each([
   watchdog.set(watchdogMs)
   watchdog.set(10_000, true)
   expect([seconds, watchdog.resetMs, written(device).at(-1)]).toEqual([timeout, resetMs, resetMs ? '.' : 'V'])
+  watchdog.set(18_000, true)
+  if (identity === 'Software Watchdog') expect(seconds).toBe(12)
   watchdog.set(undefined)
 })
 

@@ -102,9 +102,9 @@ export class Watchdog {
 
   #feed(slot: Slot, resetWithinMs: number): void {
     const [descriptor, least] = [open(slot), slot.leastSeconds!]
-    const seconds = slot.device.isSoftware
-      ? least
-      : Math.max(least, Math.floor(resetWithinMs / 1000 / expiries(slot.device)))
+    // While the lease has time to spare, the agent gets the whole `watchdogMs` to replace a starved guard.
+    const withinMs = slot.device.isSoftware ? Math.min(resetWithinMs, watchdogMs) : resetWithinMs
+    const seconds = Math.max(least, Math.floor(withinMs / 1000 / expiries(slot.device)))
     if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
       this.requestTimeout(descriptor, least)
     slot.seconds = seconds

@@ -1,4 +1,7 @@
 import { expect, test } from 'bun:test'
+import { createKeyring } from '../../../../../mesh/identity/keyring.ts'
+import { rotated } from '../../../../../mesh/identity/test/rotated-keyring.ts'
+import { GuardPaths } from '../grants/guard-paths.ts'
 import { Exchange } from './exchange.ts'
 
 function guard(self: string, other: string, keys = ['01']) {
@@ -39,4 +42,30 @@ test("damaged, foreign and echoed datagrams, and an earlier guard's grants, have
   const others = [a, guard('c', 'a'), guard('b', 'a', ['02'])].map((one) => one.challengeAt(500))
   for (const datagram of [...damaged, ...others, ...b.sent]) a.receive(datagram)
   expect([a.contacts, a.sent]).toEqual([{ sinceMs: 0, grantedMs: {}, answeredMs: {} }, []])
+})
+
+test('a guard whose agent is down keeps getting grants after its keys are retired, until that agent returns', async () => {
+  const liveKeyring = { current: await createKeyring('home', Date.now()) }
+  const [neighbour, files] = [{ name: 'a', state: 'linked' }, { order: {} }]
+  const node = {
+    assignment: { nodeName: 'b' },
+    cluster: { levels: { has: () => true } },
+    liveKeyring,
+    neighbours: { status: [neighbour] },
+  }
+  const paths = new GuardPaths(node as never, files as never)
+  const nextKeys = (): string[] => {
+    const peers = paths.peersOf({ a: 'a' }, true)!
+    files.order = { peers }
+    return peers.others.a!.keys
+  }
+  const challenge = guard('a', 'b', nextKeys()).challengeAt(0)
+  liveKeyring.current = await rotated(liveKeyring.current)
+  const grants = ['probing', 'linked'].map((state) => {
+    neighbour.state = state
+    const b = guard('b', 'a', nextKeys())
+    b.receive(challenge)
+    return b.sent.length
+  })
+  expect(grants).toEqual([1, 0])
 })

@@ -34,7 +34,7 @@ export async function startFeatures(
     disk: siteLogDisk.open(),
     transport: links,
     guard: guard.files,
-    isMachineStopping: async () => isStopping,
+    isStayingDown: async () => isStopping || server.isServiceStopped,
   }
   const siteLog = await startSiteLog(node as never, devices)
   const { siteLogs } = siteLog.gives!

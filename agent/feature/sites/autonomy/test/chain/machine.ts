@@ -1,6 +1,6 @@
 /** What fencing sees of a host during one boot: /run, cgroups, the watchdog and systemd. */
 
-import { grantedWatchdogMs, guardTickMs, watchdogMs } from '../../../../../control/object/failover-timing.ts'
+import { guardTickMs, watchdogMs } from '../../../../../control/object/failover-timing.ts'
 import { isHung, nextStall, type Stall } from '../../../fencing/guard/agent-stall.ts'
 import { GuardFiles, type GuardReport } from '../../../fencing/guard/files.ts'
 import type { Freezer } from '../../../fencing/guard/freezer.ts'
@@ -145,7 +145,7 @@ export class SimulatedMachine {
         freezer: this.#freezer,
         identity: { pid: 0, executable: 0 },
         watchdog: {
-          set: (withinMs, usesGrants) => this.#setWatchdog(withinMs, usesGrants),
+          set: (withinMs) => this.#setWatchdog(withinMs),
           problem: undefined,
           get resetMs() {
             return server.watchdog === 'slow' ? slowResetMs : undefined
@@ -162,11 +162,11 @@ export class SimulatedMachine {
   }
 
   /** Hardware takes all the time that the guard allows it. */
-  #setWatchdog(withinMs: number | undefined, usesGrants = false): void {
+  #setWatchdog(withinMs: number | undefined): void {
     const { server } = this
     clearTimeout(this.#reset)
     if (withinMs === undefined || server.watchdog === 'none') return
-    const times = { softdog: usesGrants ? grantedWatchdogMs : watchdogMs, hardware: withinMs, slow: slowResetMs }
+    const times = { softdog: Math.min(withinMs, watchdogMs), hardware: withinMs, slow: slowResetMs }
     this.#reset = after(times[server.watchdog] / server.clockRate, () => {
       server.world.note('watchdog reset', server.name)
       server.cutPower()

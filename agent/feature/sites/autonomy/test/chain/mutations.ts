@@ -95,6 +95,8 @@ export const mutations: Mutation[] = [
     file: `${fencing}/start.ts`, from: 'server.setPeers(', to: 'server.setPeers(current?.own.status.voters.length === 1 ? undefined : ' },
   { name: 'the probes for the router wait until the link fails', scene: 'router-standby-dies/copied', violates: 'the documented result',
     file: `${fencing}/grants/guard-paths.ts`, from: 'linked.filter(isMissed)', to: '[]' },
+  { name: 'a restore removes the peers at once', scene: 'restored-without-quorum/copied', violates: 'the documented result',
+    file: `${fencing}/grants/guard-paths.ts`, from: ' || isReliedOn || order?.usesGrants', to: '' },
   { name: 'a frozen guard keeps challenging', scene: 'deaf-primary/copied', violates: 'the documented result',
     file: tick, from: 'challenges: stopped.length === 0', to: 'challenges: true' },
   { name: "a fence by ARP ignores this server's grants", scene: 'half-switched/copied', violates: 'one writer',

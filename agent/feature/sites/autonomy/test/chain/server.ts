@@ -40,6 +40,8 @@ export class Server extends Host {
   answersArpWhenOff = false
   /** A bridge between this server and its cable answers ARP for all other devices. */
   hasArpProxy = false
+  /** Its agent gets `systemctl stop`, and not a restart. */
+  isServiceStopped = false
   guard = new SimulatedMachine(this)
   /** These belong to the running agent. */
   process: Process | undefined

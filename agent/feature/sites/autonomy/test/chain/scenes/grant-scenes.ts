@@ -3,6 +3,7 @@ import { guardGrantsLevel, siteLogLevel } from '../../../../../../../mesh/log/co
 import type { Scene } from '../scene.ts'
 import type { Server } from '../server.ts'
 import type { Shop } from '../shop.ts'
+import { overload } from './overload.ts'
 import { pair } from './situation.ts'
 import { situations } from './situations.ts'
 
@@ -19,6 +20,7 @@ async function expectWarning({ world, process, fencingWarnings }: Server): Promi
 }
 
 export const grantScenes: Record<string, Scene> = {
+  ...overload,
   'router-firmware-arp': { ...situations['firmware-arp'], result: 'waits', shapes: { thirdVote: ['router'] } },
   'router-arp-proxy': {
     ...situations['arp-proxy'],
@@ -132,6 +134,18 @@ export const grantScenes: Record<string, Scene> = {
       await primary.stopAgent()
       await shop.wait(70)
       if (!standby.siteLogs!.own!.status.leader) shop.world.fail('the standby claims the vote', 'it still waits')
+    },
+  },
+  /** The standby cannot reach the arbiter, so it needs the primary's vote. */
+  'stopped-during-cut': {
+    result: 'fails over',
+    shapes: pair,
+    async act({ shop, primary }) {
+      shop.setLine(false)
+      await shop.wait(10, 90)
+      primary.isServiceStopped = true
+      await primary.stopAgent()
+      primary.cutPower()
     },
   },
   'slow-restart': {

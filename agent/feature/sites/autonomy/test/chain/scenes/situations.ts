@@ -24,6 +24,7 @@ export const situations = {
     result: 'fails over',
     remark: 'With `tieBreaker: router`, it waits until you unplug its network cable.',
     shapes: withoutRouter,
+    isPredicted: true,
     act({ primary }) {
       primary.answersArpWhenOff = true
       primary.cutPower()
