@@ -205,6 +205,11 @@ test('externalIPs, NodePorts and hostPorts get neither a cluster IP nor a port o
   await becomes('lab/ported', 'pending TCP port 31022 of the node one is in use by a program of the host')
   expect([await answerAt(lan, 31022), await answerAt(second, 31022)]).toEqual(['host', 'host'])
   await inLab.delete('direct', { gracePeriodSeconds: 0 })
+
+  await create('lab/guard', [28480], { externalIPs: [second] })
+  await until("the guards' port is reserved", () =>
+    /28480.*used by Skein itself/.test(linesOf(network.warnings).join()),
+  )
 })
 
 test("a pod in the host's network does not take the port from a LoadBalancer of its own namespace", async () => {

@@ -1,4 +1,4 @@
-/** The challenges and grants between the guards of a site. DESIGN.md has the format. */
+/** The challenges and grants between the guards of a site. docs/internals/failover.md has the format. */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { Fault } from '../../../../control/object/fencing.ts'
