@@ -1,6 +1,6 @@
 /** Faults of one server, which may be a network namespace or a real host. */
 import { GuardFiles } from '../../../agent/feature/sites/fencing/guard/files.ts'
-import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
+import { type DataDirectory, dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { output } from '../command.ts'
 import { installedData, RealServer } from '../real-server.ts'
 import type { Server } from '../server.ts'
@@ -11,8 +11,11 @@ export function shellOn(server: Server, script: string): Promise<string> {
   return server instanceof RealServer ? server.machine.output(script) : output(['bash', '-c', script])
 }
 
+const directoryOf = (server: Server): DataDirectory =>
+  dataDirectoryAt(server instanceof RealServer ? installedData : server.dataDirectory)
+
 export function guardDirectoryOf(server: Server): string {
-  return GuardFiles.of(dataDirectoryAt(server instanceof RealServer ? installedData : server.dataDirectory)).directory
+  return GuardFiles.of(directoryOf(server)).directory
 }
 
 /** The repair does nothing if the process has been killed, or its host is off. */
@@ -25,6 +28,11 @@ async function hang(server: Server, pid: number): Promise<Repair> {
 
 export async function hangAgent(server: Server): Promise<Repair> {
   return hang(server, (await server.status())!.pid)
+}
+
+export async function hangContainerd(server: Server): Promise<Repair> {
+  const pattern = `^[^ ]*containerd --config ${directoryOf(server).worker}/`
+  return hang(server, Number(await shellOn(server, `pgrep --oldest --full '${pattern}'`)))
 }
 
 /** The agent replaces a hung guard, unless it `isUnkillable`, like a process that is stuck in the kernel. */
