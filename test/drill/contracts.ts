@@ -1,4 +1,4 @@
-/** A step is a file in `steps` that exports `step`. An invariant is a file in `invariants` that exports `invariant`. */
+/** A step is a file in `steps` or `situations` that exports `step`. An invariant is a file in `invariants` that exports `invariant`. */
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Random } from '../random/random.ts'
@@ -16,6 +16,8 @@ export interface Turn {
 }
 
 export interface Step extends Omit<StepTraits, 'name'> {
+  /** It stops applications on purpose, as a destructive step may, so their outage is not compared with the control's. */
+  stopsApplications?: boolean
   /** A fault ends before this returns. A procedure that must be completed goes into `world.tasks`. */
   run(world: World, turn: Turn): Promise<unknown>
 }
@@ -36,4 +38,7 @@ async function load<T>(folder: string, key: string): Promise<[string, T][]> {
 export const loadInvariants = (): Promise<[string, Invariant][]> => load('invariants', 'invariant')
 
 export const loadSteps = async (): Promise<(Step & StepTraits)[]> =>
-  (await load<Step>('steps', 'step')).map(([name, step]) => ({ ...step, name }))
+  [...(await load<Step>('steps', 'step')), ...(await load<Step>('situations', 'step'))].map(([name, step]) => ({
+    ...step,
+    name,
+  }))

@@ -4,12 +4,12 @@ import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { builtExecutable } from '../lab/lab.ts'
 import { loadSteps } from './contracts.ts'
-import { type Plan, planOf, possiblePairs, shorten } from './plan.ts'
+import { type Plan, planOf, possiblePairs, shorten, situationsOf, situationTopologies } from './plan.ts'
 import { parsePlan } from './replay-file.ts'
 import { resultsDirectory, runDrill } from './run.ts'
 
-const usage = `usage: scripts/drill (--seed N | --replay FILE) [--minutes M] [--pairs FILE] [--plan] [--shorten]
-                     [--executable FILE] [--out DIRECTORY]`
+const usage = `usage: scripts/drill (--seed N [--situations TOPOLOGY] | --replay FILE) [--minutes M] [--rounds N]
+                     [--pairs FILE] [--plan] [--shorten] [--executable FILE] [--out DIRECTORY]`
 
 function refuse(problem: string): never {
   console.error(`drill: ${problem}`)
@@ -22,7 +22,9 @@ function readFlags() {
   const [text, on] = [{ type: 'string' }, { type: 'boolean' }] as const
   const options = {
     seed: text,
+    situations: text,
     minutes: text,
+    rounds: text,
     pairs: text,
     replay: text,
     executable: text,
@@ -35,8 +37,10 @@ function readFlags() {
     const { values } = parseArgs({ options })
     if (values.help) return values
     if ((values.seed === undefined) === (values.replay === undefined)) throw new Error('give either --seed or --replay')
-    for (const flag of ['seed', 'minutes'] as const)
+    for (const flag of ['seed', 'minutes', 'rounds'] as const)
       if (!/^\d+$/.test(values[flag] ?? '0')) throw new Error(`--${flag} must be a whole number`)
+    if (values.situations !== undefined && !(values.seed && situationTopologies.includes(values.situations)))
+      throw new Error(`--situations needs --seed, and one of ${situationTopologies.join(', ')}`)
     for (const file of [values.replay, values.executable])
       if (file !== undefined && !statOf(file)?.isFile()) throw new Error(`there is no file ${file}`)
     const { executable, pairs, out } = values
@@ -60,13 +64,22 @@ function readPlan(file: string): Plan {
   }
 }
 
+function choosePlan(): Plan {
+  if (flags.replay) return readPlan(flags.replay)
+  const seed = Number(flags.seed ?? 0)
+  return flags.situations && !flags.help
+    ? situationsOf(seed, flags.situations as Plan['topology'], steps)
+    : planOf(seed, steps, covered)
+}
+
 const flags = readFlags()
 const steps = await loadSteps()
 const pairsText = flags.pairs && existsSync(flags.pairs) ? readFileSync(flags.pairs, 'utf8') : ''
 const listed = pairsText.split('\n').map((line) => line.trim())
 if (listed.some((line) => !/^(\S+ \+ \S+)?$/.test(line))) refuse(`each line of ${flags.pairs} must be STEP + STEP`)
 const covered = possiblePairs(steps).filter((pair) => listed.includes(pair))
-const plan = flags.replay ? readPlan(flags.replay) : planOf(Number(flags.seed ?? 0), steps, covered)
+const plan = choosePlan()
+if (flags.rounds) plan.rounds.splice(Number(flags.rounds))
 if (flags.plan || flags.help) {
   await Bun.write(Bun.stdout, `${flags.help ? usage : JSON.stringify(plan, null, 2)}\n`)
   process.exit(0)
@@ -81,7 +94,7 @@ for (const name of ['SIGINT', 'SIGTERM'])
 const options = {
   executable: resolve(flags.executable ?? builtExecutable),
   directory: resolve(flags.out ?? resultsDirectory(flags.seed ?? 'replay')),
-  minutes: Number(flags.minutes ?? (flags.replay ? Number.POSITIVE_INFINITY : 20)),
+  minutes: Number(flags.minutes ?? (flags.replay || flags.rounds ? Number.POSITIVE_INFINITY : 20)),
   signal: interruption.signal,
 }
 const { violations, pairs, played } = await runDrill(plan, options)

@@ -1,5 +1,14 @@
 import { expect, test } from 'bun:test'
-import { firstBoundSeed, firstRealSeed, type Plan, pairsOf, planOf, possiblePairs, shorten } from './plan.ts'
+import {
+  firstBoundSeed,
+  firstRealSeed,
+  type Plan,
+  pairsOf,
+  planOf,
+  possiblePairs,
+  shorten,
+  situationsOf,
+} from './plan.ts'
 
 const steps = [...'abcdefghijklmnop'].map((name) => ({
   name,
@@ -45,6 +54,24 @@ test('real hosts have their own seeds, and each round there has one of their ste
   expect(plan.topology).toBe('real-shop')
   expect(namesOf(plan).filter((round) => round.includes('clock') || !/reboot|stop/.test(round.join()))).toEqual([])
   expect(possiblePairs(all)).not.toContain('clock + reboot')
+})
+
+test('situations have their own plans, which play each one before any repeats', () => {
+  const traits = { isSituation: true, runsAlone: true }
+  const all = [
+    ...steps,
+    { ...traits, name: 'x' },
+    { ...traits, name: 'y' },
+    { ...traits, name: 'night', needs: 'real-hosts' },
+  ] as const
+  expect(planOf(firstBoundSeed, all)).toEqual(planOf(firstBoundSeed, steps))
+  for (const seed of seeds) {
+    const plan = situationsOf(seed, 'two-witness', all)
+    const [names, first] = [namesOf(plan).flat(), plan.features.includes('last-release') ? 1 : 0]
+    expect(names.lastIndexOf('upgrade')).toBe(first - 1)
+    expect(names.slice(first).join('')).toMatch(/^((xy)+|(yx)+)$/)
+    expect(namesOf(situationsOf(seed, 'real-shop', all))[first]).toEqual(['night'])
+  }
 })
 
 test('pairs that earlier runs have covered are avoided', () => {

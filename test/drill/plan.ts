@@ -40,6 +40,10 @@ export const firstBoundSeed = 1000
 export const firstRealSeed = 100_000
 
 const topologyNames = Object.keys(topologies) as Setup['topology'][]
+/** With the router's vote, several situations have other outcomes. */
+export const situationTopologies: string[] = topologyNames.filter(
+  (name) => bindings[name] && bindings[name].arbiter !== 'router',
+)
 const hasRealHosts = (topology: Setup['topology']): boolean => bindings[topology]?.hasRealHosts === true
 
 /** The probability of each. */
@@ -56,8 +60,8 @@ export const features = {
 export function offersFeature(topology: Setup['topology'], feature: keyof typeof features): boolean {
   // That ledger takes its programs from the host, and starts psql and a backend for each write.
   if (feature === 'postgres') return !hasRealHosts(topology)
-  // A bound namespace is always autonomous, and its topologies do not start on the last release.
-  return !(topology in bindings && ['autonomy', 'last-release'].includes(feature))
+  // A bound namespace is always autonomous.
+  return !(topology in bindings && feature === 'autonomy')
 }
 
 export interface Setup {
@@ -80,6 +84,8 @@ export interface StepTraits {
   needs?: 'binding' | 'witness' | 'real-hosts' | 'namespace-hosts'
   /** It has a round to itself. Where such steps fit, they get every third round. */
   runsAlone?: boolean
+  /** It expects an outcome of a healthy pair of servers. Only `situationsOf` plans it. */
+  isSituation?: boolean
 }
 
 export interface PlannedStep {
@@ -111,7 +117,8 @@ export function possiblePairs(steps: readonly StepTraits[]): string[] {
   return [...new Set(pairs)].filter((pair) => !excluded.includes(pair))
 }
 
-export function hasNeeds(topology: Setup['topology'], { needs }: StepTraits): boolean {
+export function hasNeeds(topology: Setup['topology'], { needs, isSituation }: StepTraits): boolean {
+  if (isSituation && !situationTopologies.includes(topology)) return false
   const has = {
     binding: topology in bindings,
     witness: bindings[topology]?.arbiter === 'witness',
@@ -128,12 +135,13 @@ export function planOf(seed: number, steps: readonly StepTraits[], covered: read
   const topology = random.pick(
     topologyNames.filter((name) => name in bindings === isBound && hasRealHosts(name) === isReal),
   )
+  // In a bound namespace, the last release does not keep the invariants during faults.
   const chosen = (Object.keys(features) as Setup['features']).filter(
-    (name) => random.chance(features[name]) && offersFeature(topology, name),
+    (name) => random.chance(features[name]) && offersFeature(topology, name) && !(isBound && name === 'last-release'),
   )
   const usable = steps
     .filter(({ minServers = 1 }) => topologies[topology].flat().length >= minServers)
-    .filter((step) => hasNeeds(topology, step))
+    .filter((step) => !step.isSituation && hasNeeds(topology, step))
   const solitary = usable.filter(({ runsAlone }) => runsAlone)
   const destructive = usable.filter(({ isDestructive }) => isDestructive)
   const others = usable.filter(({ isDestructive, runsAlone }) => !isDestructive && !runsAlone)
@@ -163,6 +171,24 @@ export function planOf(seed: number, steps: readonly StepTraits[], covered: read
     }))
   })
   return { seed: random.below(1_000_000), topology, features: chosen, rounds }
+}
+
+/**
+ * One situation a round, after an upgrade from the last release in some seeds. Their order repeats, because a server
+ * yields only once in ten minutes. Real hosts begin with the situations that only they can run.
+ */
+export function situationsOf(seed: number, topology: Setup['topology'], steps: readonly StepTraits[]): Plan {
+  const random = new Random(seed)
+  const isUpgraded = random.chance(features['last-release'])
+  const usable = steps.filter((step) => step.isSituation && hasNeeds(topology, step))
+  const order = random
+    .sample(usable, usable.length)
+    .sort((a, b) => Number(b.needs === 'real-hosts') - Number(a.needs === 'real-hosts'))
+  const names = Array.from({ length: roundsPerPlan }, (_, index) => order[index % order.length]!.name)
+  const rounds = [...(isUpgraded ? ['upgrade'] : []), ...names].map((name): PlannedStep[] => [
+    { name, seed: random.below(1_000_000), delaySeconds: random.below(4), manner: 'once' },
+  ])
+  return { seed: random.below(1_000_000), topology, features: isUpgraded ? ['last-release'] : [], rounds }
 }
 
 /** Removes rounds, steps and features for as long as the plan still fails. */

@@ -14,7 +14,7 @@ test.each([
   [{ seed: undefined }, 'seed is missing'],
   [{ topology: 'four' }, 'one of one, two'],
   [{ features: ['postgresql'] }, 'features[0] is "postgresql"'],
-  [{ topology: 'shop', features: ['last-release'] }, 'features[0] is "last-release"'],
+  [{ topology: 'shop', features: ['autonomy'] }, 'features[0] is "autonomy"'],
   [{ topology: 'real-shop', features: ['postgres'] }, 'features[0] is "postgres"'],
   [{ rounds: [[solitary]] }, 'one of drain'],
   [{ topology: 'shop', rounds: [[step, solitary]] }, 'alone in its round'],

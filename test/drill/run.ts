@@ -93,6 +93,7 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
 async function play(world: World, planned: PlannedStep, step: Step | undefined): Promise<PlannedStep[]> {
   const { name, seed, delaySeconds, manner } = planned
   if (!step) throw new Error(`there is no step ${name}`)
+  if (step.isDestructive || step.stopsApplications) world.round.mayStopApplications = true
   const random = new Random(seed)
   const turn: Turn = {
     random,

@@ -3,7 +3,7 @@ import '../lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { longGate } from '../../scripts/testing/release/gate.ts'
 import { loadSteps } from './contracts.ts'
-import { features, planOf, topologies } from './plan.ts'
+import { features, type Plan, planOf, situationsOf, topologies } from './plan.ts'
 
 const steps = await loadSteps()
 const runs = longGate
@@ -11,7 +11,9 @@ const runs = longGate
   .filter(({ files }) => files.includes('test/drill/drill.long.ts'))
   .map(({ environment = {} }) => ({
     seed: Number(environment.SKEIN_SEED),
-    plan: planOf(Number(environment.SKEIN_SEED), steps),
+    plan: environment.SKEIN_SITUATIONS
+      ? situationsOf(Number(environment.SKEIN_SEED), environment.SKEIN_SITUATIONS as Plan['topology'], steps)
+      : planOf(Number(environment.SKEIN_SEED), steps),
     rounds: environment.SKEIN_ROUNDS!.split(',').map(Number),
   }))
 
@@ -21,7 +23,11 @@ const startsOnLastRelease = ({ plan }: Run) => plan.features.includes('last-rele
 
 function missedSteps(chosen: Run[]): string[] {
   const played = chosen.flatMap(({ plan, rounds }) => rounds.flatMap((number) => plan.rounds[number - 1]!))
-  return steps.map(({ name }) => name).filter((name) => !played.some((step) => step.name === name))
+  // The rotation plays the situations on real hosts.
+  return steps
+    .filter(({ isSituation, needs }) => !(isSituation && needs === 'real-hosts'))
+    .map(({ name }) => name)
+    .filter((name) => !played.some((step) => step.name === name))
 }
 
 /** The seeds take turns, and each adds its round with the most missing steps. */

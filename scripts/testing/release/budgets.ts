@@ -58,11 +58,14 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/conformance/groups': byGroup(45, 'ordinary', 'node', 'node-serial', 'volumes'),
   'test/conformance/kubectl-scripts': 45,
   // One seed for each topology.
-  'test/drill/drill': ['41', '82', '19', '58', '1037', '1375', '1167', '1183', '100057'].map((seed) => ({
-    minutes: 45,
-    variant: seed,
-    environment: { SKEIN_SEED: seed },
-  })),
+  'test/drill/drill': [
+    ...['41', '82', '19', '58', '1037', '1375', '1167', '1183', '100057'].map((seed) => ({
+      minutes: 45,
+      variant: seed,
+      environment: { SKEIN_SEED: seed },
+    })),
+    { minutes: 45, variant: 'real-situations', environment: { SKEIN_SEED: '1', SKEIN_SITUATIONS: 'real-shop' } },
+  ],
   'test/executable/arm64': 20,
   'test/fault/failing-features': 45,
   'test/fault/consensus': 30,

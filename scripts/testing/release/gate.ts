@@ -15,7 +15,7 @@ export interface GatePart {
   steps: Step[]
 }
 
-/** The rounds to play of each seed. With the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
+/** The rounds to play of each seed. With the situations and the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
 const drillRounds: Record<number, number[]> = {
   19: [1, 5],
   41: [1, 4, 5],
@@ -44,6 +44,12 @@ const drill = ([seed, rounds]: [string, number[]]): Step =>
     environment: { SKEIN_SEED: seed, SKEIN_ROUNDS: rounds.join() },
   })
 
+const drillSituations: Step = longStep('test/drill/drill', {
+  minutes: 16,
+  variant: 'situations',
+  environment: { SKEIN_SEED: '1', SKEIN_SITUATIONS: 'two-witness', SKEIN_ROUNDS: '1,2,3,4,5,6,7,8,9,10,11' },
+})
+
 const simulator = (path: string, minutes: number, environment: Record<string, string>): Step =>
   longStep(path, { minutes, variant: 'short', environment })
 
@@ -54,7 +60,7 @@ export const longGate: readonly GatePart[] = [
     width: 2,
     steps: [conformance('parallel', 25), conformance('serial', 25)],
   },
-  { name: 'drill', allowedMinutes: 55, width: 3, steps: Object.entries(drillRounds).map(drill) },
+  { name: 'drill', allowedMinutes: 55, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
   {
     name: 'real-hosts',
     allowedMinutes: 55,

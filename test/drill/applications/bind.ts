@@ -35,7 +35,7 @@ export function siteStack({ ledgers, tasks, admin, outside }: World, { site, ser
   const { spec } = statefulSet as { spec: { template: { metadata: { annotations: Record<string, string> } } } }
   spec.template.metadata.annotations.version = '$(VERSION)'
   const deployment = { ...statefulSet, kind: 'Deployment', spec: { ...spec, strategy: { type: 'Recreate' } } }
-  ledgers.push(new Ledger('ledger', `stack-${site.name}/ledger`, 'helm'))
+  ledgers.push(new Ledger('ledger', `stack-${site.name}/ledger`, 'helm', true))
   const secret = `marker --from-file=MARKER=${outside.write('marker', marker)}`
   tasks.set('install the stack', [
     () => admin.succeeds(`kubectl -n skein-stack-stack create secret generic ${secret}`),

@@ -27,11 +27,13 @@ export class Clients {
   start(): void {
     let turn = 0
     this.#timer = setInterval(() => {
-      const { present, ledgers, realHosts } = this.#world
+      const { present, ledgers, realHosts, bound, controls } = this.#world
       const machine = present[turn++ % present.length]
       if (!machine?.isOn) return
+      const id = `w${++this.#ids}`
+      if (machine.site === bound?.site) controls.append(id)
       for (const ledger of ledgers)
-        if (this.#world.serversFor(ledger.pvc).includes(machine)) void this.append(ledger, machine)
+        if (this.#world.serversFor(ledger.pvc).includes(machine)) void this.append(ledger, machine, id)
       if (realHosts.length > 0 && turn % realHostRegisterTurns !== 0) return
       void this.getRegister(machine).then(() => this.putRegister(machine))
     }, intervalMs)
@@ -42,9 +44,9 @@ export class Clients {
   }
 
   /** Returns the problem, if there is one. */
-  async append(ledger: Ledger, machine: Machine): Promise<string | undefined> {
+  async append(ledger: Ledger, machine: Machine, id = `w${++this.#ids}`): Promise<string | undefined> {
     const sentMs = Date.now()
-    const { status, body } = await this.#call(ledger, machine, `w${++this.#ids}`)
+    const { status, body } = await this.#call(ledger, machine, id)
     return ledger.record(body, sentMs, Date.now()) ? undefined : `status ${status}`
   }
 

@@ -25,7 +25,7 @@ export async function deploy(world: World): Promise<void> {
     owner: Ledger['owner'] = 'kubectl',
     machine = random.pick(bound?.servers ?? peers),
   ) => {
-    ledgers.push(new Ledger(name, `shop/${name}`, owner))
+    ledgers.push(new Ledger(name, `shop/${name}`, owner, className === undefined))
     return ledgerObjects(name, engine, className, machine, isOld ? 'skein' : undefined)
   }
   const replicated = storageClass('replicated', {
@@ -62,10 +62,7 @@ export async function deploy(world: World): Promise<void> {
     ledgers.push(new Ledger('project', 'project/data', 'compose'))
   }
   world.clients.start()
-  if (bound?.binding.hasRealHosts)
-    world.tasks.set('mirror both PVCs that name no class', [
-      async () => (await admin.volumes())?.filter(({ copies }) => copies[0]?.role === 'mirror').length === 2,
-    ])
+  if (bound?.binding.hasRealHosts) world.tasks.set('mirror both PVCs that name no class', [() => bound.isMirrored()])
   world.tasks.set('make the first backup', [
     async () => ledgers.every(({ writes }) => writes.length > 0),
     ...random.sample(['schedule --volumes', 'take'], 2).map((words) => () => admin.succeeds(`skein snapshot ${words}`)),

@@ -40,6 +40,8 @@ export class Ledger {
     /** NAMESPACE/NAME */
     readonly pvc: string,
     readonly owner: 'kubectl' | 'helm' | 'compose',
+    /** Its PVC has the default class of a bound namespace. */
+    readonly isProtected = false,
   ) {}
 
   /** `reply` is `ok,ID,WRITER,NODE` if the write is on disk. */

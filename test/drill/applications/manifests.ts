@@ -6,6 +6,7 @@ import type { Machine } from '../world/machine.ts'
 import { image } from '../world/services.ts'
 
 export const composePort = 8090
+export const controlPort = 8091
 
 const engines = {
   file: {
@@ -86,6 +87,31 @@ export function ledgerObjects(
       spec: { ingressClassName, rules: [{ host: `${name}.test`, http: { paths } }] },
     },
   ]
+}
+
+/** The ledger as on a single server. It has no PVC, so steps that convert, restore or drain volumes leave it alone. */
+export function controlWorkload(name: string, machine: Machine): object {
+  const labels = { app: name }
+  const container = {
+    name: 'main',
+    image,
+    command: ['sh', '-c', scriptOf('file')],
+    ports: [{ containerPort: 8080, hostPort: controlPort }],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  }
+  const spec = {
+    containers: [container],
+    nodeSelector: { 'kubernetes.io/hostname': machine.name },
+    volumes: [
+      { name: 'data', hostPath: { path: `${machine.dataDirectory}/drill-control`, type: 'DirectoryOrCreate' } },
+    ],
+  }
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name },
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  }
 }
 
 /** Writes to a ledger every minute, and passes the acknowledgement on to the recorder. */

@@ -3,7 +3,7 @@ import type { Invariant } from '../contracts.ts'
 
 /** A server's memory, files, mounts and processes stay within limits that do not grow with the rounds. */
 export const invariant: Invariant = async ({ present, ledgers, log, bound }) => {
-  const pods = ledgers.length + (bound ? 3 : 2)
+  const pods = ledgers.length + (bound ? 4 : 2)
   const violations: string[] = []
   for (const machine of present) {
     const [{ dataDirectory }, pid] = [machine, ((await machine.status()) ?? (await machine.status()))?.pid]

@@ -26,7 +26,11 @@ export async function heal(world: World): Promise<void> {
     if ([...tasks.values()].flat().length !== before) endMs = Date.now() + patienceMs
     const [outages, warnings] = [await findOutages(world), await readWarnings(world)]
     if (outages.length + warnings.size + tasks.size === 0)
-      outages.push(...(await unsettledVolumes(world)), ...(await openIncidents(world)))
+      outages.push(
+        ...((await world.bound?.missingHeartbeats()) ?? []),
+        ...(await unsettledVolumes(world)),
+        ...(await openIncidents(world)),
+      )
     round.unhealed = { outages, warnings: [...warnings.values()].map(({ text }) => text), tasks: [...tasks.keys()] }
     const waiting = [...tasks.keys(), ...warnings.keys(), ...outages].join('; ')
     if (waiting === '') return log('the cluster is healthy')
@@ -87,6 +91,7 @@ async function findOutages(world: World): Promise<string[]> {
     ...(isCronLate ? ['the CronJob does not run'] : []),
     ...(isTickLate ? ['the CronJob tick does not run'] : []),
     ...((await bound?.missingVotes()) ?? []),
+    ...(await world.controls.check()),
   ]
 }
 

@@ -2,6 +2,7 @@ import type { Step } from '../contracts.ts'
 
 /** The SiteStack gets a new version. Its site may be deselected meanwhile, which must keep the data. */
 export const step: Step = {
+  stopsApplications: true,
   needs: 'binding',
   async run({ admin, tasks, bound }, { random, command, hold }) {
     const [{ name }, version] = [bound!.site, `v${random.below(1_000_000)}`]

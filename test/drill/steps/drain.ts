@@ -2,6 +2,7 @@ import { type Step, skipped } from '../contracts.ts'
 
 /** A server is drained for maintenance. */
 export const step: Step = {
+  stopsApplications: true,
   async run(world, { random, command, hold }) {
     const name = random.pick(world.present)?.name
     if (!name) return skipped

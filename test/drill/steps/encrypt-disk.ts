@@ -20,7 +20,7 @@ export const step: Step = {
         machine.isEncrypted = true
         const stick = join(machine.server.directory, 'stick')
         machine.usbStick ??= await SmallDisk.mount(stick, 8)
-        await command(encryptCommand(world, machine), machine)
+        await machine.faults.during('agent', async () => void (await command(encryptCommand(world, machine), machine)))
         if (random.chance(0.5)) return
         await machine.powerOff()
         await machine.boot()

@@ -5,6 +5,6 @@ export const step: Step = {
   needs: 'binding',
   run: (world, { random }) =>
     world.withMachine(random, world.bound!.servers, (machine) =>
-      machine.unplugged(() => world.sleep(random.integer(30_000, 90_000))),
+      machine.unplugged(() => world.sleep(random.integer(8000, 45_000))),
     ),
 }

@@ -5,7 +5,7 @@ export const step: Step = {
   async run(world, { random, hold }) {
     return world.withMachine(random, world.present, async (machine) => {
       world.log(`the disk of ${machine.name} is full`)
-      await machine.withFullDisk(hold)
+      await machine.faults.during('failure', () => machine.withFullDisk(hold))
       world.log(`the disk of ${machine.name} has room again`)
     })
   },

@@ -4,5 +4,7 @@ import type { Step } from '../contracts.ts'
 export const step: Step = {
   needs: 'real-hosts',
   run: (world, { random }) =>
-    world.withMachine(random, world.realHosts, (machine) => machine.rebootBy(() => machine.systemctl('reboot'))),
+    world.withMachine(random, world.realHosts, (machine) =>
+      machine.rebootBy('shutdown', () => machine.systemctl('reboot')),
+    ),
 }

@@ -6,7 +6,7 @@ export const step: Step = {
   run: (world, { random, hold }) =>
     world.withMachine(random, world.realHosts, async (machine) => {
       await machine.systemctl('stop skein')
-      await hold()
+      await machine.faults.during('agent', hold)
       await machine.systemctl('start --no-block skein')
     }),
 }

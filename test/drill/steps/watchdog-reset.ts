@@ -10,7 +10,7 @@ async function hangAgent(machine: RealMachine): Promise<void> {
   // An agent that is starting, or is of release 0.4.0, sends no heartbeats.
   const sendsHeartbeats = async () => (await machine.shell(`ls -l /proc/${pid}/fd`)).stdout.includes('heartbeat.json')
   if (!(await sendsHeartbeats())) return
-  await machine.systemctl('kill --kill-whom=main --signal=STOP skein')
+  await machine.signalAgent('STOP')
   await until('the guard kills the agent', () => Bun.sleep(3000).then(async () => !(await sendsHeartbeats())), 300_000)
 }
 
@@ -23,12 +23,14 @@ export const step: Step = {
     return world.withMachine(random, armed, async (machine) => {
       // Another step may have had the server first, and moved its pods.
       if (!(await isArmed(machine))) return skipped
-      await hangAgent(machine)
+      await machine.faults.during('agent', () => hangAgent(machine))
       if (!(await isArmed(machine))) return undefined
       world.log(`the agent and the guard of ${machine.name} hang`)
-      const signal = (name: string) =>
-        machine.shell(`systemctl kill --kill-whom=main --signal=${name} skein; kill -${name} $(pidof skein-guard)`)
-      await machine.rebootBy(async () => {
+      const signal = async (name: 'STOP' | 'CONT') => {
+        await machine.signalAgent(name)
+        await machine.shell(`kill -${name} $(pidof skein-guard)`)
+      }
+      await machine.rebootBy('failure', async () => {
         await signal('STOP')
         // The server may just have become the only voter.
         if (await isArmed(machine)) return

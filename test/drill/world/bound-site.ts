@@ -1,4 +1,9 @@
+import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import { guardGrantsLevel } from '../../../mesh/log/codec/feature-level.ts'
+import releases from '../../../scripts/releases.json'
+import { guardDirectoryOf } from '../../lab/faults/server.ts'
 import type { Ledger } from '../applications/ledger.ts'
+import { FaultLog, type Period } from '../control/faults.ts'
 import type { Binding } from '../plan.ts'
 import type { Machine } from './machine.ts'
 import type { Site } from './site.ts'
@@ -7,6 +12,7 @@ import type { World } from './world.ts'
 /** The site to which the applications are bound. Its witness, if it has one, runs on the router. */
 export class BoundSite {
   readonly #world: World
+  readonly #witnessFaults = new FaultLog()
   #witness: Bun.Subprocess | undefined
 
   constructor(
@@ -25,6 +31,15 @@ export class BoundSite {
     return this.#world.ledgers.filter(({ owner }) => owner !== 'compose')
   }
 
+  get protectedLedgers(): Ledger[] {
+    return this.#world.ledgers.filter(({ isProtected }) => isProtected)
+  }
+
+  async isMirrored(): Promise<boolean> {
+    const mirrored = (await this.#world.admin.volumes())?.filter(({ copies }) => copies[0]?.role === 'mirror')
+    return this.protectedLedgers.every(({ pvc }) => mirrored?.some((volume) => pvcText(volume) === pvc))
+  }
+
   startWitness(): void {
     const { executable, outside } = this.#world
     const command = this.site.router.command([executable, 'witness', 'start', '--directory', outside.path('witness')])
@@ -34,6 +49,40 @@ export class BoundSite {
   async stopWitness(): Promise<void> {
     this.#witness?.kill('SIGKILL')
     await this.#witness?.exited
+  }
+
+  /** Stops the witness, or cuts the line to the cluster's voters, while `during` runs. */
+  async withoutArbiter(during: () => Promise<void>): Promise<void> {
+    if (this.binding.arbiter !== 'witness') return this.#world.cutOff(this.site, during)
+    this.#world.log('the witness is down')
+    await this.stopWitness()
+    await this.#witnessFaults.during('failure', during)
+    this.startWitness()
+    this.#world.log('the witness is back')
+  }
+
+  async arbiterFaultsSince(startMs: number): Promise<Period[]> {
+    if (this.binding.arbiter !== 'cluster') return this.#witnessFaults.since(startMs)
+    if (await this.lacksThirdVote()) return [{ startMs, endMs: Date.now() }]
+    const { sites, machines } = this.#world
+    return [
+      ...sites.flatMap(({ lineFaults }) => lineFaults.since(startMs)),
+      ...machines.flatMap(({ site, faults }) => (site === this.site ? [] : faults.since(startMs))),
+    ]
+  }
+
+  /** The servers whose lease still depends on ARP, although their release has heartbeats between guards. */
+  async missingHeartbeats(): Promise<string[]> {
+    const problems: string[] = []
+    for (const machine of this.servers) {
+      const { exitCode } = await machine.shell(`grep -q fenceWaitMs ${guardDirectoryOf(machine.server)}/report.json`)
+      if (exitCode === 0) continue
+      const { stdout } = await machine.server.skein(['version'])
+      const release = releases.find(({ commit }) => stdout.includes(commit.slice(0, 7)))
+      if (!release || release.featureLevel >= guardGrantsLevel)
+        problems.push(`the guard of ${machine.name} does not use heartbeats`)
+    }
+    return problems
   }
 
   /** After a recovery or a removal, the cluster's quorum may depend on a server of this site. It is then no third vote. */

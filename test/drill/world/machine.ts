@@ -3,14 +3,20 @@ import type { NodeStatus } from '../../../agent/framework/status.ts'
 import { permanentFailure } from '../../../agent/host/systemd/unit.ts'
 import { type Finished, output, run } from '../../lab/command.ts'
 import { mountEncryptable } from '../../lab/encrypted-disk.ts'
+import type { SwitchPort } from '../../lab/faults/lan.ts'
+import type { Host } from '../../lab/host.ts'
 import { LineProcess } from '../../lab/line-process.ts'
 import type { Server } from '../../lab/server.ts'
 import type { SmallDisk } from '../../lab/small-disk.ts'
+import { FaultLog } from '../control/faults.ts'
 import type { Role } from '../plan.ts'
 import type { Reply } from './relay.ts'
 import type { Site } from './site.ts'
 
 export const diskMb = 8000
+
+export const startRelay = (host: Host): LineProcess =>
+  new LineProcess(host.command(['env', '-i', process.execPath, '--smol', join(import.meta.dir, 'relay.ts')]))
 
 /** A server with a power switch, a disk of its own, and a client beside it. Its agent is restarted as systemd would. */
 export class Machine {
@@ -26,6 +32,9 @@ export class Machine {
   needsInstall = false
   /** The last log line of an agent that cannot start without the administrator. */
   refusal: string | undefined
+  readonly faults = new FaultLog()
+  /** Ends the entry in `faults` for the time in which it is off. */
+  protected endDowntime: (() => void) | undefined
   #relay: LineProcess | undefined
 
   constructor(
@@ -43,6 +52,10 @@ export class Machine {
 
   get address(): string {
     return `192.168.${this.site.number}.${this.hostNumber}`
+  }
+
+  get port(): SwitchPort {
+    return { router: this.site.router, name: this.site.ports.get(this.name)! }
   }
 
   get isOn(): boolean {
@@ -85,12 +98,13 @@ export class Machine {
   }
 
   /** Unflushed data is lost. */
-  async powerOff(): Promise<void> {
+  async powerOff({ keepsLink = false } = {}): Promise<void> {
     const relay = this.#relay
     if (!relay) return
     this.#relay = undefined
     this.log(`${this.name} loses power`)
-    await this.setCable('down')
+    this.endDowntime ??= this.faults.begin('failure')
+    if (!keepsLink) await this.setCable('down')
     await this.cutPower()
     await relay.stop()
   }
@@ -108,13 +122,13 @@ export class Machine {
   }
 
   async setCable(state: 'up' | 'down'): Promise<void> {
-    await this.site.router.output(['ip', 'link', 'set', this.site.ports.get(this.name)!, state])
+    await this.site.router.output(['ip', 'link', 'set', this.port.name, state])
   }
 
   async unplugged(during: () => Promise<void>): Promise<void> {
     this.log(`${this.name} is unplugged`)
     await this.setCable('down')
-    await during()
+    await this.faults.during('failure', during)
     await this.setCable('up')
     this.log(`${this.name} is plugged in`)
   }
@@ -126,8 +140,9 @@ export class Machine {
 
   /** From now on, the machine counts as on. */
   protected startClient(): LineProcess {
-    const program = ['env', '-i', process.execPath, '--smol', join(import.meta.dir, 'relay.ts')]
-    this.#relay = new LineProcess(this.server.host.command(program))
+    this.endDowntime?.()
+    this.endDowntime = undefined
+    this.#relay = startRelay(this.server.host)
     return this.#relay
   }
 

@@ -3,10 +3,13 @@ import { type Finished, run } from '../../lab/command.ts'
 import { quote } from '../../lab/machine/ssh.ts'
 import { installedData, type RealServer } from '../../lab/real-server.ts'
 import { until } from '../../lab/until.ts'
+import type { Fault } from '../control/faults.ts'
 import { Machine } from './machine.ts'
 
 /** Several times the 90 s for which systemd waits for a unit. */
 const shutdownMs = 300_000
+/** Exit statuses of systemctl and ssh. */
+const [noSuchUnit, connectionClosed] = [5, 255]
 
 /** A server with its own kernel, whose agent runs under systemd. Its client runs outside, on the same cable. */
 export class RealMachine extends Machine {
@@ -49,37 +52,50 @@ export class RealMachine extends Machine {
 
   override async bootWithoutAgent(): Promise<void> {
     await this.server.boot()
-    // This fails on a new disk, which has no such unit.
-    await this.shell('systemctl stop skein')
+    // A new disk has no unit yet.
+    await this.systemctl('stop skein', ({ exitCode }) => exitCode === noSuchUnit)
   }
 
   override async restartAgent(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    await this.systemctl(
-      signal === 'SIGKILL' ? 'kill --kill-whom=main --signal=KILL skein' : 'restart --no-block skein',
+    await (signal === 'SIGKILL' ? this.signalAgent('KILL') : this.systemctl('restart --no-block skein'))
+  }
+
+  /** Does nothing between two starts of the agent. */
+  signalAgent(signal: 'KILL' | 'STOP' | 'CONT'): Promise<void> {
+    return this.systemctl(`kill --kill-whom=main --signal=${signal} skein`, ({ stderr }) =>
+      stderr.includes('No main process'),
     )
   }
 
-  async systemctl(words: string): Promise<void> {
+  /** Throws if the command fails, unless the failure `isExpected`. */
+  async systemctl(words: string, isExpected?: (result: Finished) => boolean): Promise<void> {
     this.log(`${this.name}$ systemctl ${words}`)
-    const { stderr } = await this.shell(`systemctl ${words}`)
+    const result = await this.shell(`systemctl ${words}`)
+    const { exitCode, stderr } = result
+    const hasGoneDown = exitCode === connectionClosed && (['reboot', 'poweroff'].includes(words) || !this.isOn)
+    if (exitCode !== 0 && !hasGoneDown && !isExpected?.(result))
+      throw new Error(`systemctl ${words} exited with ${exitCode} on ${this.name}: ${stderr}`)
     if (stderr) this.log(stderr)
   }
 
   /** Throws if the shutdown hangs. The client writes until the end. */
   async shutDown(): Promise<void> {
+    this.endDowntime = this.faults.begin('shutdown')
     await this.systemctl('poweroff')
     await until(`${this.name} shuts down`, () => !this.server.isOn, shutdownMs)
     await this.powerOff()
   }
 
   /** Waits until the server has booted again. Throws if `cause` does not end its kernel. */
-  async rebootBy(cause: () => Promise<unknown>): Promise<void> {
+  async rebootBy(kind: Fault['kind'], cause: () => Promise<unknown>): Promise<void> {
     const { reboots } = this.server
+    const endFault = this.faults.begin(kind)
     await cause()
     await until(`${this.name} reboots`, () => this.server.reboots > reboots, shutdownMs)
     this.#plannedReboots++
     this.log(`${this.name} boots`)
     await this.server.boot()
+    endFault()
   }
 
   override replaceDisk(): Promise<void> {

@@ -15,6 +15,10 @@ export class Round {
   readonly comparisons: Comparison[] = []
   /** Workloads that waited for `skein site takeover`, which no warning advised or which did not start them. */
   readonly stoppedDespiteAdvice: string[] = []
+  /** How a situation differed from its row in the table of failures. */
+  readonly wrongOutcomes: string[] = []
+  /** A step may stop the applications on purpose, but not the controls. */
+  mayStopApplications = false
   /** The administrator has run `skein site takeover`. */
   isTakenOver = false
   /** The cluster's state was restored or recovered. */

@@ -1,5 +1,6 @@
 import type { Host } from '../../lab/host.ts'
 import { containsMarker } from '../../lab/marker-search.ts'
+import { FaultLog } from '../control/faults.ts'
 
 /** The value of a Secret, and a header of the clients' requests. */
 export const marker = 'drill-marker-4f9c1a7be204'
@@ -25,6 +26,7 @@ export class Site {
   /** The switch port of each server. */
   readonly ports = new Map<string, string>()
   readonly uplink = { bytes: 0, hasMarker: false }
+  readonly lineFaults = new FaultLog()
   readonly #capture: Bun.Subprocess<'ignore', 'pipe', 'ignore'>
   #hostNumber = 1
 
@@ -39,6 +41,10 @@ export class Site {
 
   nextHostNumber(): number {
     return ++this.#hostNumber
+  }
+
+  dropOnLine(match: string, during: () => Promise<void>): Promise<void> {
+    return this.lineFaults.during('failure', () => dropping(this.router, 'forward', match, during))
   }
 
   async close(): Promise<void> {

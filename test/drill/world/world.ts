@@ -10,6 +10,7 @@ import type { Random } from '../../random/random.ts'
 import { Clients } from '../applications/clients.ts'
 import type { Ledger } from '../applications/ledger.ts'
 import { skipped } from '../contracts.ts'
+import { Controls } from '../control/controls.ts'
 import { bindings, type Role, type Setup, topologies } from '../plan.ts'
 import { Administrator } from './administrator.ts'
 import { BoundSite } from './bound-site.ts'
@@ -17,7 +18,7 @@ import type { Machine } from './machine.ts'
 import { newMachine } from './new-machine.ts'
 import { RealMachine } from './real-machine.ts'
 import { Round } from './round.ts'
-import { dropping, Site } from './site.ts'
+import { Site } from './site.ts'
 
 /** One action of a procedure. It is repeated until it returns true. */
 export type Action = () => Promise<boolean>
@@ -29,6 +30,7 @@ export class World {
   readonly ledgers: Ledger[] = []
   readonly admin: Administrator = new Administrator(this)
   readonly clients: Clients = new Clients(this)
+  readonly controls: Controls = new Controls(this)
   /** The remaining actions of the procedures that the administrator has begun. */
   readonly tasks = new Map<string, Action[]>()
   /** By the name of the user, or of the stolen server. */
@@ -80,10 +82,10 @@ export class World {
   }
 
   /** The site's internet connection fails while `during` runs. */
-  async cutOff({ name, router }: Site, during: () => Promise<void>): Promise<void> {
-    this.log(`the line of ${name} is cut`)
-    await dropping(router, 'forward', 'iifname "wan" drop; oifname "wan"', during)
-    this.log(`the line of ${name} is back`)
+  async cutOff(site: Site, during: () => Promise<void>): Promise<void> {
+    this.log(`the line of ${site.name} is cut`)
+    await site.dropOnLine('iifname "wan" drop; oifname "wan"', during)
+    this.log(`the line of ${site.name} is back`)
   }
 
   has(feature: Setup['features'][number]): boolean {
@@ -188,6 +190,7 @@ export class World {
 
   async close(): Promise<void> {
     this.clients.stop()
+    await this.controls.stop()
     for (const machine of this.machines) {
       await machine.powerOff()
       await machine.server.disk?.detach()
