@@ -162,3 +162,12 @@ test('a record is ignored once an earlier release coordinates again, because tha
   await cluster.during(2)
   expect((await cluster.notifier('s2').observe()).open).toEqual([])
 })
+
+test('a shop that has lost the only other site suspects its own connection first', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  cluster.sites = { s1: 'office', s2: 'shop', s3: 'shop' }
+  cluster.hasQuorum = false
+  cluster.network.cut('s1')
+  cluster.offline.add('s1')
+  expect((await cluster.during(8)).join()).toContain('the internet connection of the site shop')
+})

@@ -96,7 +96,7 @@ export function askText([place]: readonly Place[], pvc: string): string {
     mirror: promote,
     copy: promote,
     orphan,
-    diverged: `${clone} --diverged ${name}, or delete it with skein volumes purge ${pvc} --diverged ${name}`,
+    diverged: `${clone} --diverged ${name} --node ${node}, or delete it with skein volumes purge ${pvc} --diverged ${name}`,
     trash: `get it back with skein volumes undelete ${name} --node ${node}, or delete it with skein volumes purge`,
     backup: 'choose another backup',
   }

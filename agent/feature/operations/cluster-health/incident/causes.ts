@@ -32,10 +32,14 @@ export function findCauses(seen: Observation, failedEarlier: readonly string[]):
     if (site && names.length > 1 && members.every(isUnheard) && names.some((name) => silent.has(name)))
       add(siteCutOff(site, names))
   }
+  const ownSite = nodes.find(({ name }) => name === seen.observer)?.site
+  const mayBeCutOff = !hasQuorum && nodes.every((node) => node.site === ownSite || isUnheard(node))
   for (const [name, { id }] of silent) {
     const site = nodes.find((node) => node.name === name)?.site
     const isAlone = site !== undefined && nodes.filter((node) => node.site === site).length === 1
-    const remedy = `check its power and its ${isAlone ? 'internet connection' : 'network'}`
+    const ownLine =
+      mayBeCutOff && ownSite && site !== ownSite ? `the internet connection of the site ${ownSite}, then ` : ''
+    const remedy = `check ${ownLine}${ownLine ? `${name}'s` : 'its'} power and its ${isAlone ? 'internet connection' : 'network'}`
     add({ ...id, warningId: id, kind: 'node-down', title: `${name} is down`, remedy, nodes: [name], failed: [name] })
   }
   return [...causes, ...fullDisks(seen)]
