@@ -1,20 +1,32 @@
-/** A shop of two real hosts is rebooted and switched off while it sells. One database is mirrored, and the other is copied. */
+/**
+ * A shop of two real hosts is rebooted and switched off while it sells. One database is mirrored, and the other is copied.
+ * Each test can run alone, with `-t`. With SKEIN_GROUP=two-servers, the shop has a witness instead of a head office.
+ */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import type { ReplicatedVolume } from '../../api/object/volume-kind.ts'
 import type { RealServer } from '../lab/real-server.ts'
 import { claim } from '../lab/script-pod.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
-import { databaseTemplate } from '../lab/sites/till.ts'
+import { Shop } from '../lab/sites/shop.ts'
+import { databaseTemplate, tillImages } from '../lab/sites/till.ts'
+import { TwoServers } from '../lab/sites/two-servers.ts'
 import { untilSellsWithoutLoss, whileSelling } from './mirrored-sales.ts'
 
 setDefaultTimeout(1800_000)
 const image = 'registry.test/postgres:1'
 let till: LanTill
 let stock: LanTill
+const isClusterOfTwo = process.env.SKEIN_GROUP === 'two-servers'
+const testWithOffice = (name: string, body: () => Promise<void>): void => void (isClusterOfTwo || test(name, body))
+let pair: TwoServers | undefined
 
 beforeAll(async () => {
-  till = await LanTill.open('planned-stop')
+  const ofTwo = { nodes: 2, siteNames: ['shop'], flags: [], images: tillImages, realHosts: [{}, {}] }
+  till = isClusterOfTwo ? new LanTill(await Shop.open('planned-stop', ofTwo)) : await LanTill.open('planned-stop')
+  if (isClusterOfTwo) pair = new TwoServers(till.shop.cluster)
+  const witness = await pair?.startPublicWitness()
   await till.install()
+  await pair?.setWitness(witness!)
   const { shop } = till
   stock = new LanTill(shop)
   stock.port++
@@ -43,8 +55,10 @@ afterAll(() => Promise.all([stock?.disconnect(), till?.close()]))
 
 async function untilProtected(): Promise<{ primary: RealServer; standby: RealServer }> {
   const { shop, servers } = till
+  for (const server of servers) if (!server.isOn) await server.start()
   const roles = await till.untilMirrored()
-  await shop.untilPaired('cluster')
+  await shop.untilPaired(pair ? 'witness' : 'cluster')
+  await pair?.paired('witness')
   await shop.until('the standby has a copy and the image', async () => {
     await Bun.sleep(2000)
     for (const { machine } of servers) await machine.output('systemd-inhibit --list | grep Skein')
@@ -58,38 +72,49 @@ async function untilProtected(): Promise<{ primary: RealServer; standby: RealSer
 const whileBothSell = (scene: () => Promise<void>): Promise<void> =>
   whileSelling(till, () => whileSelling(stock, scene))
 
-/** A failover would leave a `promotion`. */
-async function expectHandedTo({ name }: RealServer): Promise<void> {
-  const items: ReplicatedVolume[] = JSON.parse(await till.shop.office.kubectl(['get', 'volumes', '-o', 'json'])).items
-  expect(items.map(({ status }) => status.promotion ?? status.primary)).toEqual([name, name])
+async function statesOn(server: RealServer): Promise<ReplicatedVolume['status'][]> {
+  const { items } = JSON.parse(await (pair ? server : till.shop.office).kubectl(['get', 'volumes', '-o', 'json']))
+  return (items as ReplicatedVolume[]).map(({ status }) => status)
 }
 
-async function reboot(server: RealServer, command = 'systemctl reboot'): Promise<void> {
+/** A failover would leave a `promotion`. */
+async function expectHandedTo(server: RealServer): Promise<void> {
+  expect((await statesOn(server)).map(({ promotion, primary }) => promotion ?? primary)).toEqual([
+    server.name,
+    server.name,
+  ])
+}
+
+async function reboot(server: RealServer, command = 'systemctl reboot'): Promise<string> {
   const { reboots } = server
   await server.machine.run(command)
   await till.shop.until('it has rebooted', async () => server.reboots > reboots)
   await server.boot()
-  await expectOrderlyShutdown(server)
+  return expectOrderlyShutdown(server)
 }
 
-async function expectOrderlyShutdown({ machine }: RealServer): Promise<void> {
+/** Returns the agent's last messages. */
+async function expectOrderlyShutdown({ machine }: RealServer): Promise<string> {
   const journal = await machine.output(
-    "journalctl --boot=-1 --output=cat --unit=skein | sed -En '/is shutting down|Stopping skein/,$p'",
+    "journalctl --boot=-1 --output=short-precise --unit=skein | sed -En '/is shutting down|Stopping skein/,$p'",
   )
   console.log(journal)
   expect(journal).toContain('Stopped skein')
   expect(journal).not.toMatch(/did not stop|Failed with result/)
+  return journal
 }
 
 test('a reboot hands both volumes over', () =>
   whileBothSell(async () => {
     const { primary, standby } = await untilProtected()
     expect(await primary.machine.output("systemctl show --property=TimeoutStopUSec '*.scope'")).toContain('=3s')
-    await reboot(primary)
+    expect(await reboot(primary)).toMatch(/isReboot\W+true/)
     await expectHandedTo(standby)
+    // With the journal, these times show what the pause consists of.
+    console.log(await standby.machine.output("find /var/log/pods/ -name '*.log' -exec head -v {} + || true"))
   }))
 
-test('a reboot during a cut hands them back to the server that has returned', () =>
+testWithOffice('a reboot during a cut hands them back to the server that has returned', () =>
   whileBothSell(async () => {
     const { shop, servers } = till
     const { primary, standby } = await untilProtected()
@@ -101,9 +126,10 @@ test('a reboot during a cut hands them back to the server that has returned', ()
     for (const server of servers) await shop.untilState(server, 'connected')
     await till.untilMirrored()
     await expectHandedTo(standby)
-  }))
+  }),
+)
 
-test('the standby sells while the primary is off, although a volume was growing', () =>
+testWithOffice('the standby sells while the primary is off, although a volume was growing', () =>
   whileBothSell(async () => {
     const { shop } = till
     const { primary, standby } = await untilProtected()
@@ -120,20 +146,34 @@ test('the standby sells while the primary is off, although a volume was growing'
     await expectHandedTo(standby)
     await primary.start()
     await shop.until('the PVC has grown', async () => (await shop.kubectl(shop.office, 'get', 'pvc')).includes('280Mi'))
-  }))
+  }),
+)
 
-test('both servers are switched off together, and the primary opens the shop alone', () =>
+test.each(['standby', 'primary'] as const)('both are switched off for the night, and the %s opens alone', (role) =>
   whileBothSell(async () => {
-    const { primary } = await untilProtected()
-    await Promise.all(till.servers.map(({ machine }) => machine.run('systemctl poweroff')))
+    const roles = await untilProtected()
+    const opener = roles[role]
+    // The first to be switched off is the one that could have missed writes or given its vote away.
+    await opener.machine.run('systemctl poweroff')
+    await Bun.sleep(5000)
+    await till.servers.find((server) => server !== opener)!.machine.run('systemctl poweroff')
     await till.shop.until('both are off', async () => till.servers.every(({ isOn }) => !isOn))
-    await primary.start()
-    await expectOrderlyShutdown(primary)
-    await expectHandedTo(primary)
-  }))
+    await opener.start()
+    await expectOrderlyShutdown(opener)
+    for (const one of [till, stock]) await untilSellsWithoutLoss(one)
+    expect((await statesOn(opener)).map(({ primary, lostWrites }) => lostWrites ?? primary)).toEqual([
+      opener.name,
+      opener.name,
+    ])
+    // A write needs the cluster's log.
+    await opener.kubectl(['create', 'configmap', `opened-by-${role}`])
+  }),
+)
 
 test('a reboot that logind does not announce loses nothing either', async () => {
-  for (const server of till.servers) await server.start()
   const { primary } = await untilProtected()
-  await whileBothSell(() => reboot(primary, 'systemctl start --no-block --job-mode=replace-irreversibly reboot.target'))
+  await whileBothSell(
+    async () =>
+      void (await reboot(primary, 'systemctl start --no-block --job-mode=replace-irreversibly reboot.target')),
+  )
 })

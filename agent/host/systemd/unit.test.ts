@@ -44,6 +44,8 @@ test('pods survive the end of the agent', () => {
   expect(text).toContain('\nKillMode=process\n')
   expect(text).toContain('\nDelegate=yes\n')
   expect(text).toContain('\nType=notify\n')
+  // Neither an upgrade's candidate nor an earlier release would send the keep-alive.
+  expect(text).not.toContain('WatchdogSec')
 })
 
 testIf(Bun.which('systemd-analyze') !== null, 'needs systemd')('systemd itself finds no fault with it', () => {

@@ -101,6 +101,7 @@ export const budgets: Record<string, number | Budget[]> = {
   ],
   'test/storage/mirrored': [...byGroup(15, 'failover', 'commands', 'hosts'), ...byGroup(45, 'workloads')],
   'test/storage/nfs': 45,
+  'test/storage/planned-stop': byGroup(20, 'two-servers'),
   'test/storage/servers': 20,
   'test/storage/volume-sources': 20,
 }

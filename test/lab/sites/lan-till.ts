@@ -13,7 +13,9 @@ const nodePort = 30432
 /** A till on the LAN of a shop of two real hosts. It connects to PostgreSQL directly, because processes are costly there. */
 export class LanTill extends Till {
   readonly #client = new LineProcess(
-    this.shop.cluster.sites[1]!.uplink.command([process.execPath, join(import.meta.dir, 'sql-program.ts')]),
+    this.shop.cluster
+      .siteOf(this.shop.servers[0]!)
+      .uplink.command([process.execPath, join(import.meta.dir, 'sql-program.ts')]),
   )
 
   /** The database's NodePort. */

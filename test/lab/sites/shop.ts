@@ -77,7 +77,7 @@ export class Shop {
 
   /** The shop's servers. After `start`, the first has the lowest number, and so becomes a branch's primary. */
   get servers(): Server[] {
-    return this.cluster.sites[1]!.servers
+    return (this.cluster.sites[1] ?? this.cluster.sites[0]!).servers
   }
 
   /** Starts the agents, and waits until autonomy is enabled on all of them. */

@@ -9,7 +9,7 @@ import { SiteCluster } from './site-cluster.ts'
 export class TwoServers {
   #witness: Bun.Subprocess | undefined
 
-  private constructor(readonly cluster: SiteCluster) {}
+  constructor(readonly cluster: SiteCluster) {}
 
   static async open(lab: Lab | string, images: string[] = []): Promise<TwoServers> {
     const flags = ['--eviction-hard', 'none']
