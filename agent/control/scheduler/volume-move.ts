@@ -1,7 +1,7 @@
 /** Finds a node for a pod that cannot run on the primary of its volumes. The volume controller then hands them over. */
 import { hasCapability } from '../../../api/object/capabilities.ts'
 import { siteOf } from '../../../api/object/site.ts'
-import { holdersOf, type ReplicatedVolume, replicatedVolumes } from '../../../api/object/volume-kind.ts'
+import { holdersOf, modeOf, type ReplicatedVolume, replicatedVolumes } from '../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../api/schema/generated/resources.ts'
 import type { Node, PersistentVolume, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
@@ -44,7 +44,7 @@ const impossible = Number.POSITIVE_INFINITY
 const costs = { underWay: 1, neighbourCopy: 2, neighbour: 10, remoteCopy: 100, remote: 1000 }
 
 function costOf(volume: ReplicatedVolume, node: Node, pod: Pod, snapshot: Snapshot): number {
-  const { spec, status } = volume
+  const { status } = volume
   const name = nameOf(node)
   if (name === status.primary) return 0
   const primary = snapshot.node(status.primary)
@@ -54,7 +54,7 @@ function costOf(volume: ReplicatedVolume, node: Node, pod: Pod, snapshot: Snapsh
   if (users.some((other) => !isDeleting(other.pod) || !primary.node.spec?.unschedulable)) return impossible
   if (name === (status.handover?.to ?? status.requested?.node)) return costs.underWay
   const site = siteOf(primary.node)
-  if (spec.mode === 'mirrored') {
+  if (modeOf(volume) === 'mirrored') {
     if (name === status.mirror?.peer) return costs.neighbourCopy
     const networks = new Set([networkOf(node), networkOf(primary.node)].filter(Boolean))
     return siteOf(node) === site && networks.size <= 1 ? costs.neighbour : impossible

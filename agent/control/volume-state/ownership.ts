@@ -1,5 +1,6 @@
 /** How a Volume and its record in a site's log relate. Pure. See agent/feature/data/volumes/site/DESIGN.md. */
 import {
+  modeOf,
   type ReplicatedVolume,
   type SiteOwner,
   siteOwnerAnnotation,
@@ -55,7 +56,11 @@ export function newestOf(known: ReplicatedVolume, seen: ReplicatedVolume): Repli
 
 /** Whether the write takes a `copied` volume from a primary that has not agreed. A mirror's primary stops by itself. */
 export function needsFence({ spec, status }: ReplicatedVolume, before: VolumeState): boolean {
-  return spec.mode === 'copied' && status.promotion?.from === before.primary && !status.promotion.forced
+  return (
+    modeOf({ spec, status: before }) === 'copied' &&
+    status.promotion?.from === before.primary &&
+    !status.promotion.forced
+  )
 }
 
 /** The commit that stores the Volume's status, or why there is none. The Volume's owner has the version that the writer saw. */

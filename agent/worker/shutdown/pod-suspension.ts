@@ -68,8 +68,8 @@ export class PodSuspension {
     return left.length === 0
   }
 
-  resume(): void {
-    for (const worker of this.all()) {
+  resume(pods?: readonly Pod[]): void {
+    for (const worker of pods ? this.#workersOf(pods) : this.all()) {
       worker.memory.suspension = undefined
       worker.wake()
     }

@@ -46,14 +46,17 @@ export const isPinned = (pod: Pod, view: View): boolean => hasLocalPath(pod, sto
 /** Whether the pod has PVCs, and all are mirrors that have failed over from that node. A predecessor there can then write nothing. */
 export function hasOnlyPromotedMirrors(pod: Pod, from: string, view: View, records: OwnSiteLog['records']): boolean {
   const storage = claimNamesOf(pod).map(storageIn(view, pod))
-  const isPromoted = ({ bound, volume }: ReturnType<Storage>): boolean => {
-    const promotion = records.get<VolumeRecord>(`volumes/${volumeHandleOf(bound)}`)?.value.status.promotion
-    return volume?.spec.mode === 'mirrored' && promotion?.from === from && !promotion.forced
+  const isPromoted = ({ bound }: ReturnType<Storage>): boolean => {
+    const { mirror, promotion } = records.get<VolumeRecord>(`volumes/${volumeHandleOf(bound)}`)?.value.status ?? {}
+    return mirror !== undefined && promotion?.from === from && !promotion.forced
   }
   return storage.length > 0 && storage.every(isPromoted)
 }
 
-/** Why a pod of a bound namespace needs a guard, if it does. A `mirrored` volume needs none, because it stops its own writes. */
+/**
+ * Why a pod of a bound namespace needs a guard, if it does. The class `mirrored` needs none, because it stops its own writes. A volume
+ * that only prefers a mirror always needs one, because its mirror can become a copy at any time.
+ */
 export function guardReasons(
   pod: Pod,
   storage: Storage,

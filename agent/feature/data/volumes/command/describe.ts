@@ -28,6 +28,7 @@ export function descriptionText(volume: VolumeSummary): string {
     PVC: pvcText(volume),
     Volume: volume.name,
     Class: storageClass && storageClass !== mode ? `${storageClass} (${mode})` : mode,
+    'Not mirrored': volume.notMirrored,
     State: volume.state,
     Used: usageText(volume),
     Primary: volume.primary,

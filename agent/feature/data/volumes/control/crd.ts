@@ -42,7 +42,13 @@ const spec = object(
     claim: object('The PVC.', { namespace: name, name, uid: { type: 'string' } }),
     policy,
   },
-  { source: object('The first content.', { kind: name }), origin: object('What an undelete restores.', {}) },
+  {
+    source: object('The first content.', { kind: name }),
+    origin: object('What an undelete restores.', {}),
+    prefersMirror: flag('A mirror takes the place of the first copy whenever the servers allow it.'),
+    mirrorRequest: { type: 'string', description: 'A new value restarts the pods once, if a mirror needs that.' },
+    mirrorSlot: integer(0, 'Written by Skein. Reserves the port of the mirror.'),
+  },
 )
 
 const status = object(
@@ -82,6 +88,8 @@ const status = object(
         seconds: { type: 'number' },
       }),
     ),
+    mirrorReadiness: typed.mapOf(typed.text),
+    observedMirrorRequest: typed.text,
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
     behindSince: typed.mapOf(typed.text),
@@ -102,7 +110,7 @@ const status = object(
   },
 )
 
-export const revision = 5
+export const revision = 6
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

@@ -1,7 +1,12 @@
 /** Promotes a copy when the primary is dead, and deletes the pods that any promotion has left behind. */
 
-import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
-import { replicatedVolumes, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import {
+  modeOf,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { nodes as nodesRef, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
@@ -172,7 +177,7 @@ async function askCandidates(view: VolumeView, { volumes, users }: PodSet): Prom
   const candidates = namedNodes(first).filter(
     (name) =>
       nodes.get(name)?.health === 'ready' &&
-      volumes.every(({ spec, status }) => spec.mode === 'copied' || isCurrentPeer(status, name)) &&
+      volumes.every((one) => modeOf(one) === 'copied' || isCurrentPeer(one.status, name)) &&
       (nodes.get(first.primary)?.health === 'out-of-service' || users.every((pod) => mayRunOn(view, pod, name))),
   )
   if (candidates.length === 0) return undefined

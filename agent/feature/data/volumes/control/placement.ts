@@ -1,6 +1,7 @@
 /** Keeps a volume's copies placed, and moves its primary to where its pods need it. */
 import {
   holdersOf,
+  modeOf,
   type ReplicatedVolume,
   siteOwnerOf,
   type VolumeState,
@@ -40,14 +41,16 @@ export async function reconcilePlacement(
     return undefined
   }
   if (view.context.branch) return undefined
+  const needsSlot = !status.mirror && (spec.prefersMirror || (spec.mode === 'mirrored' && !siteOwnerOf(volume)))
   const placed = place(status, spec, nodes, {
     together: holdersToFollow(view, volume),
-    freeSlot: spec.mode === 'mirrored' && !status.mirror && !siteOwnerOf(volume) ? freeSlot(view) : undefined,
+    freeSlot: spec.mirrorSlot ?? (needsSlot ? freeSlot(view) : undefined),
     peer: demand.isUsed ? undefined : demand.wanted,
   })
   const others = holdersOf(placed).slice(1)
   if (!isEquivalent(placed, status)) {
-    await writeState(writer, volume, placed)
+    const reserved = spec.prefersMirror && placed.mirror ? { ...spec, mirrorSlot: placed.mirror.slot } : spec
+    await writeState(writer, { ...volume, spec: reserved }, placed)
     view.event(
       writer,
       volume,
@@ -85,13 +88,13 @@ function holdersToFollow(view: VolumeView, volume: ReplicatedVolume): string[] |
     .filter(({ status }) => status.primary === volume.status.primary && holdersOf(status).length > 1)
     .sort(
       (a, b) =>
-        Number(b.spec.mode === 'mirrored') - Number(a.spec.mode === 'mirrored') || b.spec.sizeBytes - a.spec.sizeBytes,
+        Number(modeOf(b) === 'mirrored') - Number(modeOf(a) === 'mirrored') || b.spec.sizeBytes - a.spec.sizeBytes,
     )
   return first && nameOf(first) !== nameOf(volume) ? holdersOf(first.status) : undefined
 }
 
 function freeSlot(view: VolumeView): number | undefined {
-  const taken = new Set(view.volumes.list().map(({ status }) => status.mirror?.slot))
+  const taken = new Set(view.volumes.list().flatMap(({ spec, status }) => [spec.mirrorSlot, status.mirror?.slot]))
   for (let slot = 0; slot < mirrorSlots; slot++) if (!taken.has(slot)) return slot
   return undefined
 }

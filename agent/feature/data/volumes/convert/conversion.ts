@@ -3,7 +3,7 @@ import { realpath, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import { replaceVolumeSource } from '../../../../../api/kind/persistent-volume-source.ts'
-import { replicatedVolumes, type VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, replicatedVolumes, type VolumeSpec } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { flushFilesystem } from '../../../../../mesh/program/program.ts'
@@ -70,7 +70,7 @@ export class Conversion {
     if (step === 'cancel') await held.update((state) => cancelled(state, Date.now()))
     if (step === 'replace') {
       await replaceVolumeSource(localApi.registry, 'system:skein:volume-sources', converted(bound!, volume))
-      held.event('Normal', 'Converted', `The volume is now ${volume.spec.mode}`)
+      held.event('Normal', 'Converted', `The volume is now ${modeOf(volume)}`)
     }
     if (step === 'replace' || step === 'trash') await fills.trashFolder(held.name)
     await this.#removeFence()

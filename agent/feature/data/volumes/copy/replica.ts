@@ -168,6 +168,7 @@ export class Replica {
 
   async #compare(ledger: Ledger, lineage: Lineage, epoch: number): Promise<void> {
     await keepDiverged(this.#context, ledger, lineage)
+    if (ledger.comparedEpoch !== epoch) this.#context.held.wake()
     ledger.comparedEpoch = epoch
   }
 

@@ -1,7 +1,6 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
 
-import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
-import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, type ReplicatedVolume, siteOwnerOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
@@ -33,8 +32,8 @@ export interface Member extends Pick<ReplicatedVolume, 'metadata' | 'spec' | 'st
 export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: Loss }[] } | { refusal: string }
 
 /** Whether the site's log accepts a promotion only once the primary is fenced, or by force. */
-export const awaitsFence = (member: Pick<Member, 'metadata' | 'spec'>): boolean =>
-  member.spec.mode === 'copied' && siteOwnerOf(member) !== undefined
+export const awaitsFence = (member: Omit<Member, 'reports'>): boolean =>
+  modeOf(member) === 'copied' && siteOwnerOf(member) !== undefined
 
 /** With `failover: manual`, only a handover that the primary has flushed for its shutdown is finished. */
 const movesAutomatically = ({ spec, status: { handover } }: Omit<Member, 'reports'>): boolean =>
@@ -46,7 +45,7 @@ export function failoverDueInMs(set: readonly Omit<Member, 'reports'>[], primary
   if (primary.health !== 'dead' || !set.every(movesAutomatically)) return undefined
   if (primary.fence === 'complete') return 0
   const delayMs = set.every(siteOwnerOf) ? fencedAfterMs : copiedFailoverDelayMs
-  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
+  return set.every((member) => modeOf(member) === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
 }
 
 export interface FailoverOptions {
@@ -173,7 +172,7 @@ function promoteAllTo(
       }
     const report = member.reports.find((each) => each.node === node.name)
     if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }
-    const result = promote(member.status, member.spec.mode, report, isForced)
+    const result = promote(member.status, modeOf(member), report, isForced)
     if ('refusal' in result) return { refusal: about + result.refusal }
     const refusal = objection?.(member, node, result.loss)
     if (refusal) return { refusal: about + refusal }

@@ -5,7 +5,7 @@ import { withPrimary, withRetiring } from './primary-change.ts'
 /** A `copied` volume gets a copy on `to` if it has none. A `mirrored` volume goes only to its current peer. */
 export function beginHandover(state: VolumeState, mode: VolumeMode, to: string): VolumeState | undefined {
   if (state.handover || !state.populated || state.trashedAt || state.purged || to === state.primary) return undefined
-  if (mode === 'mirrored') return isCurrentPeer(state, to) ? { ...state, handover: { to } } : undefined
+  if (mode === 'mirrored' || state.mirror) return isCurrentPeer(state, to) ? { ...state, handover: { to } } : undefined
   return withRetiring({ ...state, copies: [...new Set([...state.copies, to])], handover: { to } }, state.retiring ?? [])
 }
 

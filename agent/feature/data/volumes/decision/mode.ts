@@ -1,5 +1,11 @@
-/** When a volume that prefers a mirror gets one, and how it returns to a copy. Pure. See ../mode/DESIGN.md. */
-import { holdersOf, type MirrorReadiness, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+/** When a volume that prefers a mirror gets one, and how it returns to a copy. Pure. See ../holder/DESIGN.md. */
+import {
+  holdersOf,
+  type MirrorReadiness,
+  type VolumeSpec,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
+import { cancelHandover } from './handover.ts'
 import { bestBy, type NodeFacts, type Nodes, shareNetwork } from './node-facts.ts'
 
 export interface MirrorObstacle {
@@ -47,6 +53,33 @@ export function whyNotMirrored(state: VolumeState, nodes: Nodes): MirrorObstacle
   )
   const all = [obstacleOn(primary, state), ofPeer].filter((one) => one !== undefined)
   return bestBy(all, ({ code }) => [code === 'pending', code === 'in-use'])
+}
+
+/** Whether the Volume lets the peer take over without loss: it is current, or a new primary may still give the volume back. */
+export const trustsPeer = ({ mirror, promotion }: VolumeState): boolean =>
+  mirror !== undefined && (mirror.state === 'current' || (promotion !== undefined && !promotion.accepted))
+
+/** What a primary stores before it writes without DRBD. The class `mirrored` gets no copy, so it never fails over with loss. */
+export function withoutDrbd(state: VolumeState, { mode }: Pick<VolumeSpec, 'mode'>): VolumeState {
+  const { mirror, promotion } = state
+  if (!mirror) return state
+  const next: VolumeState = {
+    ...state,
+    mirror: { ...mirror, state: 'outdated', fencings: mirror.fencings + 1 },
+    ...(promotion && { promotion: { ...promotion, accepted: true } }),
+  }
+  return mode === 'copied' ? withoutMirror(next) : (cancelHandover(next) ?? next)
+}
+
+/** Undefined if the entry is as wanted, or the volume has a mirror. */
+export function withReadiness(
+  state: VolumeState,
+  node: string,
+  readiness: MirrorReadiness | undefined,
+): VolumeState | undefined {
+  const { [node]: stored, ...others } = state.mirrorReadiness ?? {}
+  if (state.mirror || stored === readiness) return undefined
+  return { ...state, mirrorReadiness: readiness ? { ...others, [node]: readiness } : others }
 }
 
 /**

@@ -1,4 +1,4 @@
-import { holdersOf, type VolumeSpec, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, modeOf, type VolumeSpec, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { beginHandover, cancelHandover, completeHandover, isCurrentPeer } from './handover.ts'
 import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { canHold } from './placement.ts'
@@ -19,6 +19,7 @@ const canTakePart = (node: NodeFacts | undefined): node is NodeFacts => node?.he
 export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, demand: Demand): VolumeState | undefined {
   const isReady = (name: string): boolean => canTakePart(nodes.get(name))
   const { handover } = state
+  const mode = modeOf({ spec, status: state })
   if (handover?.shutdownOf) {
     // The primary or a failover ends it. But a primary that has booted into an earlier release does not know that.
     const primary = nodes.get(state.primary)
@@ -26,7 +27,7 @@ export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, dem
   }
   if (handover) {
     const { to } = handover
-    const isPossible = isReady(to) && (spec.mode === 'copied' || isCurrentPeer(state, to))
+    const isPossible = isReady(to) && (mode === 'copied' || isCurrentPeer(state, to))
     const isUnwanted = demand.isUsed || (demand.wanted ?? to) !== to || state.trashedAt !== undefined
     if (isPossible && !isUnwanted) return completeHandover(state)
     // Without the primary, a flushed handover is the only way on that loses nothing.
@@ -36,7 +37,7 @@ export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, dem
   if (demand.isUsed || !isReady(state.primary)) return undefined
   const target = nodes.get(demand.wanted ?? (demand.isIdle ? drainTarget(state, nodes) : undefined) ?? '')
   if (!canTakePart(target) || !(holdersOf(state).includes(target.name) || canHold(target, spec))) return undefined
-  return beginHandover(state, spec.mode, target.name)
+  return beginHandover(state, mode, target.name)
 }
 
 /** An unused volume leaves a cordoned node too, so that its next pod can start while that node is off. */

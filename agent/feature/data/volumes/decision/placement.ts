@@ -1,5 +1,12 @@
 /** Which nodes hold a volume's mirror and copies. */
-import { holdersOf, imageBytesFor, type VolumeSpec, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  holdersOf,
+  imageBytesFor,
+  type VolumeSpec,
+  type VolumeState,
+  wantedCopies,
+} from '../../../../../api/object/volume-kind.ts'
+import { encryptingNode, obstacleOn, withoutMirror } from './mode.ts'
 import { areNeighbours, bestBy, type NodeFacts, type Nodes, shareNetwork } from './node-facts.ts'
 import { withRetiring } from './primary-change.ts'
 
@@ -45,7 +52,10 @@ export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, option
     return !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
   })
   const choice = { spec, primary, usable, nodes, ...options }
-  const mirrored = spec.mode === 'mirrored' ? withMirror(state, choice) : state
+  const mirrored = spec.mode === 'mirrored' ? withMirror(state, choice) : withPreferredMirror(state, choice)
+  // The provisioner has no slot. A copy from it would only take the room of the mirror that follows.
+  if (!state.populated && !mirrored.mirror && withPreferredMirror(state, { ...choice, freeSlot: 0 }).mirror)
+    return state
   const former = [...(state.retiring ?? []), ...held].filter((name) => nodes.has(name))
   return withRetiring({ ...mirrored, copies: chooseCopies(mirrored, choice) }, former)
 }
@@ -74,12 +84,33 @@ function withMirror(state: VolumeState, { primary, usable, together, freeSlot, p
   return { ...state, mirror: { peer, state: 'outdated', fencings: mirror ? mirror.fencings + 1 : 0, slot } }
 }
 
+/** Gives a `copied` volume the mirror that it prefers, and takes away one that it must not or cannot have. */
+function withPreferredMirror(state: VolumeState, choice: Choice): VolumeState {
+  const { spec, primary, nodes } = choice
+  const peer = state.mirror?.peer
+  if (!spec.prefersMirror || spec.policy.copies === 0 || encryptingNode(primary, nodes)) return withoutMirror(state)
+  const obstacle = peer ? undefined : obstacleOn(primary, state)
+  // Without a copy, nothing is lost by assuming that the primary will be ready.
+  if (obstacle && (obstacle.code !== 'pending' || state.copies.length > 0)) return state
+  // The mirror goes where the copy is, or where the other volumes of the pod are.
+  const wanted = choice.together ?? state.copies
+  const near = choice.usable.filter((node) => shareNetwork(primary, node))
+  const settled = near.filter(({ name }) => !peer && wanted.includes(name))
+  const usable = (settled.length > 0 ? settled : near).filter(
+    (node) => node.name === peer || (canHold(node, spec) && !obstacleOn(node, state)),
+  )
+  if (usable.length === 0) return near.length > 0 || !nodes.has(peer ?? '') ? withoutMirror(state) : state
+  const { mirrorReadiness: _, ...next } = withMirror(state, { ...choice, usable })
+  return next.mirror ? next : state
+}
+
 /** The first copy of a `copied` volume never goes to another site, because lines may be metered. Further copies prefer one. */
 function chooseCopies(state: VolumeState, { spec, primary, usable, nodes, together }: Choice): string[] {
   const chosen: NodeFacts[] = []
   const peer = state.mirror?.peer
-  for (let index = 0; index < spec.policy.copies; index++) {
-    const isLocal = index === 0 && spec.mode === 'copied'
+  const count = wantedCopies({ spec, status: state })
+  for (let index = 0; index < count; index++) {
+    const isLocal = index === 0 && spec.mode === 'copied' && !peer
     const open = usable.filter(
       (node) => node.name !== peer && !chosen.includes(node) && (!isLocal || areNeighbours(primary, node)),
     )
@@ -96,6 +127,6 @@ function chooseCopies(state: VolumeState, { spec, primary, usable, nodes, togeth
   }
   // A copy that is away or in the wrong site is better than none.
   const existing = state.copies.filter((name) => name !== peer && nodes.has(name))
-  const kept = [...new Set([...chosen.map(({ name }) => name), ...existing])].slice(0, spec.policy.copies)
+  const kept = [...new Set([...chosen.map(({ name }) => name), ...existing])].slice(0, count)
   return [...new Set([...existing.filter((name) => kept.includes(name)), ...kept])]
 }

@@ -5,7 +5,7 @@ import { holdersOf, type VolumeState } from '../../../../../api/object/volume-ki
  * has. The mirror is outdated afterwards.
  */
 export function withPrimary(state: VolumeState, to: string, epoch: number): VolumeState {
-  const { handover: _handover, promotion: _promotion, retiring, mirror, ...rest } = state
+  const { handover: _handover, promotion: _promotion, mirrorReadiness: _readiness, retiring, mirror, ...rest } = state
   const swap = (node: string): string => (node === to ? state.primary : node)
   const copies = state.copies.map(swap)
   const peer = mirror && swap(mirror.peer)

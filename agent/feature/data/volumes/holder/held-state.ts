@@ -26,6 +26,9 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   isKnown(node: string): boolean
   isShuttingDown?(): boolean
   possibleHolders?(): string[]
+  suspension?: Pick<ReplicatedUsers['shutdown'], 'suspend' | 'resume'>
+  /** As this node has published it. */
+  freeBytes?(): number
 }
 
 const maxConflicts = 8
@@ -90,6 +93,11 @@ export abstract class HeldState implements HeldVolume {
     const layer = this.hooks?.find((hooks) => hooks.layer)?.layer
     if (!layer) throw new Error('this node cannot mirror volumes; see `skein check`')
     return layer
+  }
+
+  /** Also answers for a plain image. */
+  async lacksDrbd(): Promise<boolean> {
+    return (await this.hooks?.find(({ layer }) => layer)?.layer?.isMissing()) ?? true
   }
 
   get isPrimary(): boolean {

@@ -1,4 +1,6 @@
 /** The steps that give a node the right kind of image for its role, and take it away. */
+
+import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { withRetiring } from '../decision/primary-change.ts'
 import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
@@ -14,17 +16,52 @@ export function missingData(held: HeldState): Error {
   )
 }
 
+/** After a boot, this node may see an earlier state than the one that it last acted on. */
+async function confirmRole(held: HeldState): Promise<void> {
+  const { role } = held
+  await held.update(() => undefined)
+  if (role !== held.role) throw new Error("this node's role has changed")
+}
+
+/** The name of the copy that this node keeps until its new mirror is complete. */
+export const keptCopyOf = ({ parts, name }: HeldState): string | undefined =>
+  parts.images.list().find(({ record }) => record.keptFor === name && record.volume !== name)?.record.volume
+
+/** A former mirror continues as a copy: with its own data if that is consistent, and otherwise with the copy that it has kept. */
+async function returnToCopy(held: HeldState): Promise<void> {
+  const { role, record, layer, parts, name } = held
+  const kept = keptCopyOf(held)
+  const isFormerPrimary = (role === 'retiring' || role === 'orphan') && record?.primaryEpoch !== undefined
+  if (layer && (role === 'copy' || isFormerPrimary)) {
+    await confirmRole(held)
+    await held.unmount()
+    if (!(await layer.remove()) && kept && record?.isNewMirror) await held.giveUp('remove')
+  }
+  if (kept && !held.record && role === 'copy') await parts.images.putBack(kept, name)
+  held.startHooks()
+}
+
 /** Creates the image if this node needs one. */
 export async function provideImage(held: HeldState): Promise<void> {
+  const before = held.role
+  if (held.volume.spec.mode === 'copied') await returnToCopy(held)
+  if (before !== held.role) throw new Error("this node's role has changed")
   const { name, role, parts } = held
   const { spec, status } = held.volume
   if (parts.images.unreadable.has(name)) throw new Error(parts.images.unreadable.get(name))
   if (role === 'orphan' || role === 'retiring') return
-  const isLayered = spec.mode === 'mirrored' && role !== 'copy'
+  const isLayered = modeOf(held.volume) === 'mirrored' && role !== 'copy'
   if (held.record && Boolean(held.record.isLayered) !== isLayered) {
     if (role === 'primary') {
+      // Only a promoted copy of the class `mirrored` changes here. See primary-mode.ts for other primaries.
+      if (spec.mode === 'copied' || held.record.primaryEpoch !== undefined) return
       await held.unmount()
       await held.image.note({ isLayered })
+    } else if (isLayered && spec.mode === 'copied') {
+      await confirmRole(held)
+      if (await mayHoldUniqueData(held)) throw new Error('a mirror would overwrite snapshots that only this node has')
+      await held.image.note({ keptFor: name })
+      await held.giveUp('setAside')
     } else {
       // A resync overwrites a copy's snapshots, and a former mirror may be partly resynchronized.
       if (!(await isPrimaryServing(held)))
@@ -35,7 +72,8 @@ export async function provideImage(held: HeldState): Promise<void> {
   if (held.record || status.trashedAt) return
   if (role === 'primary' && status.populated) throw missingData(held)
   const { mode, claim, sizeBytes } = spec
-  await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered })
+  const isNewMirror = (mode === 'copied' && role === 'mirror') || undefined
+  await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered, isNewMirror })
   held.startHooks()
 }
 
@@ -44,7 +82,7 @@ async function isPrimaryServing(held: HeldState): Promise<boolean> {
   return (await held.askOthers()).some(({ primaryEpoch, missing }) => primaryEpoch === epoch && !missing)
 }
 
-async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
+export async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
   const { image, volume, parts } = held
   const { isLayered, primaryEpoch, sealedAt } = image.record
   if (isLayered) return primaryEpoch !== undefined && sealedAt === undefined
@@ -56,10 +94,14 @@ async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
 /** Brings up the image of a node that is not the primary. */
 export async function follow(held: HeldState): Promise<void> {
   const { image, layer, role } = held
-  const formerPrimary = { primaryEpoch: undefined, sealedAt: undefined }
+  const formerPrimary = { primaryEpoch: undefined, sealedAt: undefined, isDuplicate: undefined }
   if (layer) {
     await held.unmount()
     if (role !== 'mirror') return layer.down()
+    if (await layer.isMissing()) {
+      if (held.volume.spec.mode === 'copied') return
+      throw new Error('this node cannot use DRBD, so its mirror receives no writes; see `skein check`')
+    }
     await layer.up(await image.attach())
     await layer.demote()
     const { mirror, epoch } = held.volume.status

@@ -104,7 +104,8 @@ export class NodeHolders {
   /** The images that the holders' `reports` do not cover. */
   #orphans(reports: readonly HolderReport[]): HolderReport[] {
     const { images, nodeName: node } = this.parts
-    const readable = images.list().filter((image) => !this.#isShownAsDiverged(image, reports))
+    const isKept = ({ record }: Image): boolean => this.holders.get(record.keptFor ?? '')?.record !== undefined
+    const readable = images.list().filter((image) => !isKept(image) && !this.#isShownAsDiverged(image, reports))
     return [
       ...readable.map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
         volume,

@@ -49,6 +49,15 @@ export interface HeldVolume {
 
 /** A block device between the loop device and btrfs, on the primary and the mirror of a `mirrored` volume. All are idempotent. */
 export interface BlockLayer {
+  /** `complete` once the image has the volume's data, also after a power cut. */
+  readonly progress: 'none' | 'connected' | 'complete'
+  /** Whether this host cannot provide the device. Always false below feature level 10, at which a volume waits for DRBD. */
+  isMissing(): Promise<boolean>
+  /**
+   * Turns the unmounted image into a plain one. A primary first gives up its peer, or throws. Another node changes nothing and
+   * returns false if its image is no consistent version.
+   */
+  remove(): Promise<boolean>
   /** Called first in every run, also after the loop device has grown. */
   up(loopDevice: string): Promise<void>
   /** Called in every run on the primary. Returns the writable device, grown if the peer allows it, or throws why not. */

@@ -1,6 +1,6 @@
 /** The steps of the node that a Volume names as its primary. Each can be repeated after a crash at any point. */
 
-import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { cancelHandover, markFlushed } from '../decision/handover.ts'
 import type { HeldState } from './held-state.ts'
 import { missingData } from './image-steps.ts'
@@ -11,9 +11,10 @@ export async function lead(held: HeldState): Promise<number | undefined> {
   const { image, layer } = held
   const { epoch, populated } = held.volume.status
   if (held.role !== 'primary') return undefined
-  if (layer) await checkStart(held)
+  const isMirror = layer && modeOf(held.volume) === 'mirrored'
+  if (isMirror) await checkStart(held)
   await layer?.up(await image.attach())
-  if (layer && held.seal) return undefined
+  if (isMirror && held.seal) return undefined
   const device = await layer?.promote()
   // A mirror got its filesystem from the other node.
   if (layer && populated) await image.note({ isFormatted: true })
@@ -22,7 +23,7 @@ export async function lead(held: HeldState): Promise<number | undefined> {
     held.isMissing = populated === true
     throw error
   })
-  if (!layer) await checkStart(held)
+  if (!isMirror) await checkStart(held)
   const snapshot = populated && !image.hasData() ? await newestSnapshot(held) : undefined
   if (image.record.primaryEpoch !== epoch) await image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined })
   if (!image.hasData()) {
@@ -68,7 +69,7 @@ export async function seal(held: HeldState): Promise<void> {
     const suffix = siteOwnerOf(held.volume) ? `.${status.epoch}` : ''
     await held.image.note({ sealedAt: metadata!.resourceVersion! + suffix })
   }
-  if (!held.seal || !held.layer) return
+  if (!held.seal || !held.layer || modeOf(held.volume) === 'copied') return
   await held.unmount()
   await held.layer.demote()
 }

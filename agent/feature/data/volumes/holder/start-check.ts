@@ -1,4 +1,6 @@
 /** A disk can go back in time, and so can the cluster. These steps keep a primary from serving older data than another holder has. */
+
+import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { askText, waitText } from '../decision/choice.ts'
 import { chooseAtStart, isPrimaryChecked } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
@@ -7,9 +9,10 @@ import type { HeldState } from './held-state.ts'
 export async function checkStart(held: HeldState): Promise<void> {
   const { image, name, parts, volume } = held
   const { status, spec } = volume
+  const isMirror = image.record.isLayered && modeOf(volume) === 'mirrored'
   // Running pods have outlived only the agent, unless they were started before a rollback was noticed. A mirror that is in use
   // needs its agent to fence.
-  const isRunning = parts.users.isUsed(name) && (image.record.uncheckedEpoch === undefined || image.record.isLayered)
+  const isRunning = parts.users.isUsed(name) && (image.record.uncheckedEpoch === undefined || isMirror)
   if (status.populated && held.servedEpoch === undefined && !isRunning) {
     // A promotion that this node has just learned of is not stale, and must not wait for the dead primary to answer.
     const isPromoted = status.promotion !== undefined && image.record.primaryEpoch !== status.epoch
@@ -18,7 +21,7 @@ export async function checkStart(held: HeldState): Promise<void> {
     const { reports, silent } = isPromoted && isChecked ? nobody : await held.hearOthers(possibleHolders)
     const later = reports.find((report) => report.epoch > status.epoch)
     if (later) throw new Error(`node ${later.node} knows of a later primary; waiting for the cluster's state`)
-    const version = image.record.isLayered ? undefined : await held.hooks?.find((hooks) => hooks.version)?.version?.()
+    const version = isMirror ? undefined : await held.hooks?.find((hooks) => hooks.version)?.version?.()
     const isAwaited = (node: string) => silent.includes(node) && parts.isKnown(node)
     const evidence = { volume: name, state: status, reports, possibleHolders, isAwaited }
     const choice = chooseAtStart(evidence, image.record, version)

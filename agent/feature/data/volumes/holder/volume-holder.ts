@@ -7,7 +7,9 @@ import { mountRefusal, withDiskEpoch } from './decisions.ts'
 import { allocate, applySize } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
-import { announce, finishHandover, lead, seal } from './primary-steps.ts'
+import { PrimaryMode } from './primary-mode.ts'
+import { announce, finishHandover, seal } from './primary-steps.ts'
+import { dropKeptCopy, ReplicaMode } from './replica-mode.ts'
 import type { HolderReport } from './report.ts'
 import { ReportCache } from './report-cache.ts'
 import { correctRestoredVolume, isWronglyTrashed, logNote, timelineNote } from './restored-cluster.ts'
@@ -20,6 +22,8 @@ const quietFailures = 3
 export class VolumeHolder extends HeldState {
   readonly reports = new ReportCache(this, () => this.#error)
   #error: string | undefined
+  readonly #asPrimary = new PrimaryMode(this)
+  readonly #asReplica = new ReplicaMode(this)
   #failures = 0
   #wasMountable = false
   /** For steps that wait for another node, which does not announce its progress. */
@@ -65,6 +69,7 @@ export class VolumeHolder extends HeldState {
     const refusal = this.#refusal()
     if (!refusal) return this.image.dataPath
     this.#wasMountable = false
+    if (this.#asPrimary.delaysMounts) this.wake()
     const error = this.role === 'primary' ? this.#error : undefined
     throw new SetupError(`volume ${this.name} cannot be mounted: ${error ?? refusal}`, error ? 'failed' : 'waiting')
   }
@@ -81,7 +86,7 @@ export class VolumeHolder extends HeldState {
     if (this.parts.isShuttingDown?.()) return 'the server is shutting down'
     return (
       mountRefusal(this.volume.status, this.parts.nodeName, this.record) ??
-      (this.isPrimary ? undefined : 'its image is being mounted')
+      (this.isPrimary && !this.#asPrimary.delaysMounts ? undefined : 'its image is being mounted')
     )
   }
 
@@ -133,9 +138,11 @@ export class VolumeHolder extends HeldState {
       await attempt(() => this.update((state) => withDiskEpoch(state, this.parts.nodeName, this.record)))
     }
     if (this.record && (isUp || this.isWaiting)) await attempt(() => correctRestoredVolume(this))
+    await attempt(() => this.#asReplica.review())
     if (!isUp) return
-    for (const step of this.record ? [checkFollower, announce, finishHandover, allocate] : [])
+    for (const step of this.record ? [checkFollower, announce, finishHandover, allocate, dropKeptCopy] : [])
       await attempt(() => step(this))
+    await attempt(() => (this.role === 'primary' ? this.#asPrimary.publish() : this.#asReplica.offer()))
     if (this.role === 'retiring') await attempt(() => retire(this))
   }
 
@@ -158,7 +165,7 @@ export class VolumeHolder extends HeldState {
     })
     // The change has asked for another run.
     if (role !== this.role) return undefined
-    if (role === 'primary') return lead(this)
+    if (role === 'primary') return this.#asPrimary.lead()
     await follow(this)
     return undefined
   }

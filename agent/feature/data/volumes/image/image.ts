@@ -34,6 +34,12 @@ export interface ImageRecord {
   isFormatted?: boolean
   /** The file is below a mirror, and must not be mounted directly. */
   isLayered?: boolean
+  /** The mirror of a `copied` volume, until its first resync has finished. */
+  isNewMirror?: boolean
+  /** The volume whose copy this was. It is set aside until that volume's new mirror is complete. */
+  keptFor?: string
+  /** `data` is that of a former mirror, and has no write that the primary lacks. */
+  isDuplicate?: boolean
   /** The image is still being allocated or filled. The next start deletes it. */
   isUnfinished?: boolean
   /** Durable state of the plug-ins, by their names. */
@@ -115,7 +121,10 @@ export interface Image {
   discardVersion(name: string): Promise<void>
 }
 
-export type NewImage = Pick<ImageRecord, 'volume' | 'mode' | 'claim' | 'sizeBytes' | 'epoch' | 'isLayered'>
+export type NewImage = Pick<
+  ImageRecord,
+  'volume' | 'mode' | 'claim' | 'sizeBytes' | 'epoch' | 'isLayered' | 'isNewMirror'
+>
 
 export interface ImageStore {
   list(): Image[]
@@ -125,6 +134,8 @@ export interface ImageStore {
   remove(volume: string): Promise<void>
   /** Closes the image and keeps it as an orphan under another name, so that the volume can get a new image. */
   setAside(volume: string): Promise<void>
+  /** Undoes `setAside`. Rejects if the volume has an image. */
+  putBack(orphan: string, volume: string): Promise<void>
   /** The images whose records cannot be read, with the reasons, by volume. Only `remove` touches them. */
   readonly unreadable: ReadonlyMap<string, string>
   /**

@@ -76,6 +76,15 @@ export class DiskImageStore implements ImageStore {
     this.#images.delete(volume)
   }
 
+  async putBack(orphan: string, volume: string): Promise<void> {
+    const image = this.#images.get(orphan)
+    if (!image || this.#images.has(volume) || this.unreadable.has(volume))
+      throw new Error(`${orphan} cannot become the image of ${volume}`)
+    await image.note({ volume, keptFor: undefined })
+    this.#images.delete(orphan)
+    this.#images.set(volume, image)
+  }
+
   replace(volume: string, fill: (second: Image) => Promise<void>): Promise<Image> {
     return this.#mutex.run(volume, async () => {
       const first = this.#images.get(volume)

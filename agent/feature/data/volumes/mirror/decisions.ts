@@ -4,6 +4,7 @@
  */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { withPrimary } from '../decision/primary-change.ts'
+import type { DiskState } from '../holder/decisions.ts'
 
 /** The kernel's state on one node. */
 export interface MirrorDevice {
@@ -49,12 +50,12 @@ export type PrimaryStep =
 export const isConnected = ({ link }: MirrorDevice): boolean => link !== 'down' && link !== 'waiting'
 
 /** Whether this node knows of no acknowledged write that it lacks. The Volume must also call it `current`. */
-export function mayPromote(device: MirrorDevice, note: MirrorNote): boolean {
+export function mayPromote(device: Pick<MirrorDevice, 'disk'>, note: MirrorNote): boolean {
   return device.disk === 'consistent' && note.ticket === undefined
 }
 
 /** An outdated disk is a crash-consistent earlier version. A partly resynchronized disk is no version at all. */
-export function mayForce({ disk }: MirrorDevice): boolean {
+export function mayForce({ disk }: Pick<MirrorDevice, 'disk'>): boolean {
   return disk === 'consistent' || disk === 'outdated'
 }
 
@@ -86,7 +87,7 @@ export function sealedStep({ handover, mirror }: VolumeState, device: MirrorDevi
 
 const isUnaccepted = ({ promotion }: VolumeState): boolean => promotion !== undefined && !promotion.accepted
 
-function isFit(state: VolumeState, device: MirrorDevice, note: MirrorNote): boolean {
+export function isFit(state: VolumeState, device: Pick<MirrorDevice, 'disk'>, note: MirrorNote): boolean {
   return state.promotion?.forced || note.forcedEpoch === state.epoch ? mayForce(device) : mayPromote(device, note)
 }
 
@@ -157,6 +158,22 @@ export function force(
   if (!mayForce(device)) return { refusal: `the mirror on ${self} is incomplete; bring the other node back` }
   const epoch = self === state.primary ? state.epoch : state.epoch + 1
   return { epoch, note: { forcedEpoch: epoch, aloneEpoch: epoch, ticket: undefined } }
+}
+
+/** Whether a former half of a mirror is known to have no acknowledged write that the present primary lacks. */
+export function isDuplicate(
+  { promotion, confirmedEpoch = 0 }: VolumeState,
+  self: string,
+  { primaryEpoch, sealedAt, uncheckedEpoch }: DiskState,
+  note: MirrorNote,
+): boolean {
+  if (promotion?.forced || uncheckedEpoch !== undefined || note.peer === undefined) return false
+  if (primaryEpoch === undefined) return true
+  return (
+    note.aloneEpoch === undefined &&
+    confirmedEpoch <= primaryEpoch &&
+    (sealedAt !== undefined || promotion?.from === self)
+  )
 }
 
 /** DRBD's names for the versions of a disk. A node begins a new generation when it starts to write alone. */

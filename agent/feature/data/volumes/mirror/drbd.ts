@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { join } from 'node:path'
 import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { DrbdPrograms } from '../../../../payload/drbd-programs.ts'
@@ -9,6 +8,7 @@ import { allocateFile, attachLoop } from '../image/loop.ts'
 import type { Generations } from './decisions.ts'
 import type { Endpoints } from './endpoints.ts'
 import { readProcDrbd } from './host.ts'
+import { metadataFileIn } from './metadata.ts'
 import { type DeviceStatus, parseGenerations, parseStatus } from './status.ts'
 
 const mebibyte = 2 ** 20
@@ -40,7 +40,7 @@ export class Drbd {
     this.minor = Number(loop.slice('/dev/loop'.length))
     this.path = `/dev/drbd${this.minor}`
     this.#resource = `skein-${this.minor}`
-    this.#metadataFile = join(directory, 'mirror-metadata')
+    this.#metadataFile = metadataFileIn(directory)
   }
 
   status(): DeviceStatus | undefined {

@@ -1,6 +1,7 @@
 /** The kernel's DRBD module, which all programs of a host share. */
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
+import { release } from 'node:os'
 import { runProgram } from '../../../../../mesh/program/program.ts'
 import { succeeds } from '../image/program.ts'
 
@@ -72,6 +73,27 @@ export async function loadModule(): Promise<void> {
   await writeFile(helperParameter, helper)
   // DRBD's tools lock files in /var/lock, which is usually a link to /run/lock. They report it themselves if it is missing.
   for (const path of ['/run/lock', '/var/lock']) await succeeds(mkdir(path))
+}
+
+let lastProbe: { stamp: string; isUsable: Promise<boolean> } | undefined
+
+/** Like `mirrorObstacle`, but it runs no program until a package or an administrator has changed the modules. */
+export function isDrbdUsable(): Promise<boolean> {
+  const paths = [`/lib/modules/${release()}/modules.dep`, '/etc/modprobe.d', '/etc/drbd.d']
+  const stamp = [
+    textOf(helperParameter),
+    ...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
+  ].join()
+  if (lastProbe?.stamp !== stamp) lastProbe = { stamp, isUsable: mirrorObstacle().then((obstacle) => !obstacle) }
+  return lastProbe.isUsable
+}
+
+/** A module that is installed but does not load, as with Secure Boot or a blacklist, is unusable from then on. */
+export async function tryLoadModule(): Promise<boolean> {
+  if (!(await isDrbdUsable())) return false
+  if (isModuleOurs() || (await succeeds(loadModule()))) return true
+  lastProbe!.isUsable = Promise.resolve(false)
+  return false
 }
 
 /** Otherwise the fencing handlers of DRBD's next user would never run. */

@@ -1,16 +1,22 @@
 import { dirname } from 'node:path'
+import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
-import { isConnected } from './decisions.ts'
+import { isConnected, isDuplicate, mayForce, mayPromote } from './decisions.ts'
+import type { StoredDisk } from './metadata.ts'
 import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
+
+const maxDiscarded = 16
 
 /** The device's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
   /** The image size for which this process has set the device up. */
   #upBytes: number | undefined
   #isShutDown = false
+  /** What the metadata says, while this host has no DRBD. */
+  stored: StoredDisk | undefined
 
   constructor(
     private readonly side: Side,
@@ -20,6 +26,44 @@ export class MirrorLayer implements BlockLayer {
 
   get isUp(): boolean {
     return this.#upBytes !== undefined && this.side.status() !== undefined
+  }
+
+  get progress(): BlockLayer['progress'] {
+    const device = this.side.status()
+    if (device && mayPromote(device, this.side.note)) return 'complete'
+    return device && isConnected(device) ? 'connected' : 'none'
+  }
+
+  async isMissing(): Promise<boolean> {
+    const isMissing = !this.isUp && (await this.side.node.lacksDrbd())
+    this.stored = isMissing ? await this.side.storedDisk() : undefined
+    return isMissing
+  }
+
+  async remove(): Promise<boolean> {
+    const { side } = this
+    const { image, role, volume } = side.held
+    await this.down()
+    return side.locked(async () => {
+      const { disk = 'inconsistent', generations } = (await side.storedDisk()) ?? {}
+      const { note } = side
+      if (role !== side.held.role) throw new Error("this node's role has changed")
+      if (role === 'primary') await this.primary.giveUpPeer(disk)
+      else if (note.peer === undefined ? !image.record.isFormatted : note.ticket || !mayForce({ disk })) return false
+      const known = generations && note.peer ? [generations.current, ...generations.earlier] : []
+      const discarded = [...known, ...(note.discarded ?? [])].slice(0, maxDiscarded)
+      const hasNothingNew = role !== 'primary' && isDuplicate(side.state, side.node.name, image.record, note)
+      // One write, because metadata that survived a plain mount would call different disks equal.
+      await image.note({
+        isLayered: false,
+        isNewMirror: undefined,
+        isFormatted: image.record.isFormatted || volume.status.populated,
+        notes: { mirror: volume.spec.mode === 'mirrored' ? { discarded } : undefined },
+        ...(hasNothingNew && { isDuplicate: true, primaryEpoch: undefined, sealedAt: undefined }),
+      })
+      this.stored = undefined
+      return true
+    })
   }
 
   async up(): Promise<void> {
@@ -51,6 +95,8 @@ export class MirrorLayer implements BlockLayer {
     await side.open()
     await side.locked(async () => {
       if (!side.status()?.isPrimary) return
+      // Without a peer nothing blocks, and the last writes must reach the disk as they do without DRBD.
+      if (modeOf(side.held.volume) === 'copied' && side.device.link === 'down' && !side.device.isFrozen) return
       this.#upBytes = undefined
       await side.disconnect()
       const users = side.held.users()
@@ -72,7 +118,7 @@ export class MirrorLayer implements BlockLayer {
 
   async down(): Promise<void> {
     const { side } = this
-    if (!side.note.hasMetadata) return
+    if (!side.note.hasMetadata || (await this.isMissing())) return side.close()
     await side.open()
     await side.locked(async () => {
       this.#upBytes = undefined
@@ -116,8 +162,7 @@ export class MirrorLayer implements BlockLayer {
   async #attach(): Promise<void> {
     const { side } = this
     if (!side.note.hasMetadata) {
-      const isOrigin = side.held.role === 'primary' && (!side.state.populated || side.held.image.record.isFormatted)
-      await side.drbd.createMetadata(isOrigin ? 'origin' : 'empty')
+      await side.drbd.createMetadata(side.isOrigin ? 'origin' : 'empty')
       await side.write({ hasMetadata: true })
     }
     const device = side.status()

@@ -1,10 +1,11 @@
+import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import type { HeldVolume, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { succeeds } from '../image/program.ts'
-import { force, mayPromote } from './decisions.ts'
+import { force, mayForce, mayPromote } from './decisions.ts'
 import { divergedVersions, keepDiverged, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
 import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
@@ -102,7 +103,13 @@ export class MirroredVolume implements VolumeHooks {
     const device = side.status()
     const diverged = divergedVersions(side.node.images, side.held.name)
     const kept = diverged.length > 0 ? { diverged } : {}
-    if (!device || !this.layer.isUp) return kept
+    const { stored } = this.layer
+    if (stored)
+      return {
+        mirror: { state: mayForce(stored) ? 'disconnected' : 'resyncing', isBehind: !mayPromote(stored, side.note) },
+        ...kept,
+      }
+    if (!device || !this.layer.isUp || modeOf(side.held.volume) === 'copied') return kept
     const error = this.#error ?? this.#primary.pairingError
     const state = this.#isDiverged ? 'split-brain' : reportedState(device)
     const mirror = { state, resyncPercent: device.resyncPercent, isBehind: !mayPromote(device, side.note) } as const

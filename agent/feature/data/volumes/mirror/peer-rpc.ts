@@ -11,6 +11,8 @@ export interface Offer {
   /** New for each offer, so that no connection comes about without one. It is never stored. */
   secret: string
   generations: Generations
+  /** See `StoredNote.discarded`. */
+  discarded?: string[] | undefined
   sizeBytes: number
 }
 

@@ -1,6 +1,7 @@
 /** Connects mirrored volumes to the node. Nothing is loaded, unpacked or started until the node holds one. */
 import { networkInterfaces } from 'node:os'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
+import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { peerOf } from '../../../../network/inter-node/peer.ts'
 import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.ts'
 import { type DrbdPrograms, unpackDrbd } from '../../../../payload/drbd-programs.ts'
@@ -8,7 +9,8 @@ import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { Drbd } from './drbd.ts'
 import { chooseEndpoints, type Endpoints } from './endpoints.ts'
 import { followEvents } from './events.ts'
-import { loadModule } from './host.ts'
+import { loadModule, tryLoadModule } from './host.ts'
+import { readMetadata } from './metadata.ts'
 import { MirroredVolume } from './mirrored-volume.ts'
 import { forceMirrorCall, mirrorCall } from './peer-rpc.ts'
 import { PortGuard } from './port-guard.ts'
@@ -41,6 +43,8 @@ export function startMirrors(context: HolderContext): HolderPlugin {
     name: nodeName,
     images,
     deviceOf: async (image) => new Drbd(await mutex.run('host', prepare), await image.attach(), image.directory),
+    lacksDrbd: async () => context.node.cluster.levels.has(guardGrantsLevel) && !(await tryLoadModule()),
+    readMetadata,
     async ask(to, volume, message) {
       const member = peers.members().find(({ name }) => name === to)
       if (!member) throw new Error(`node ${to} has left the cluster`)
@@ -69,7 +73,8 @@ export function startMirrors(context: HolderContext): HolderPlugin {
   forceMirrorCall.serve(peers.tunnels, async ({ volume }) => volumeNamed(volume).force())
   return {
     hold(held) {
-      if (held.volume.spec.mode !== 'mirrored') return {}
+      // Forgets the volumes that have left.
+      changed()
       const volume = new MirroredVolume(node, held)
       volumes.set(held.name, volume)
       return volume

@@ -3,11 +3,14 @@ import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
+import { withoutDrbd } from '../decision/mode.ts'
 import { withDiskEpoch } from '../holder/decisions.ts'
 import {
   decline,
   fence,
   isConnected,
+  isFit,
+  type MirrorDevice,
   markCurrent,
   mayForce,
   mayOffer,
@@ -53,7 +56,7 @@ export class Primary {
     for (let steps = 0; steps < maxSteps; steps++) {
       const [step, seen] = [this.#step(), side.state]
       if (step === 'disconnect') await side.disconnect()
-      else if (step === 'decline') await this.#decline(seen)
+      else if (step === 'decline') await this.#decline(seen, side.device.disk)
       else if (step === 'fence') await this.#fence(seen)
       else if (step === 'resume') await side.drbd.resume()
       else if (step !== 'promote') return
@@ -61,10 +64,20 @@ export class Primary {
     }
   }
 
+  /** Makes sure that this node may write without DRBD, and that the peer cannot take over as a mirror. Throws otherwise. */
+  async giveUpPeer(disk: MirrorDevice['disk']): Promise<void> {
+    const { state, note, held, isOrigin } = this.side
+    if (isOrigin && note.peer === undefined) return
+    const change: typeof fence = (stored, seen) => fence(stored, seen) && withoutDrbd(stored, held.volume.spec)
+    if (!isFit(state, { disk }, note)) await this.#decline(state, disk)
+    else if (await this.#store(change, state)) return
+    throw new Error('the volume has a new epoch')
+  }
+
   #step(): PrimaryStep {
     const { side } = this
     if (!this.isActive() || side.held.role !== 'primary') return 'wait'
-    return (side.held.seal ? sealedStep : primaryStep)(side.state, side.device, side.note)
+    return (side.isSealed ? sealedStep : primaryStep)(side.state, side.device, side.note)
   }
 
   async #promote(): Promise<void> {
@@ -95,9 +108,9 @@ export class Primary {
     held.event('Warning', 'MirrorOutdated', `Writes continue without the mirror on node ${seen.mirror.peer}.`)
   }
 
-  async #decline(seen: VolumeState): Promise<void> {
-    const { held, node, device } = this.side
-    const problem = `the mirror on node ${node.name} ${device.disk === 'failed' ? 'has a disk error' : 'may lack acknowledged writes'}`
+  async #decline(seen: VolumeState, disk: MirrorDevice['disk']): Promise<void> {
+    const { held, node } = this.side
+    const problem = `the mirror on node ${node.name} ${disk === 'failed' ? 'has a disk error' : 'may lack acknowledged writes'}`
     if (!(await this.#store(decline, seen)))
       throw new Error(`${problem}; choose a node with \`skein volumes promote --force\`, or restore a backup`)
     held.event('Warning', 'MirrorDeclined', `Node ${seen.mirror?.peer} is the primary, because ${problem}.`)
@@ -146,7 +159,11 @@ export class Primary {
     const secret = randomBytes(24).toString('hex')
     this.isConfirmed = false
     await side.disconnect()
-    const disk = { generations: await side.drbd.generations(), sizeBytes: side.drbd.sizeBytes }
+    const disk = {
+      generations: await side.drbd.generations(),
+      sizeBytes: side.drbd.sizeBytes,
+      discarded: side.note.discarded,
+    }
     await side.ask(peer, { kind: 'offer', epoch, endpoints: { local: remote, remote: local, port }, secret, ...disk })
     // The peer's ticket now keeps it from being promoted. DRBD would complete the frozen writes before the resync anyway.
     if (side.device.isFrozen && side.note.peer === peer) await side.drbd.resume()

@@ -20,7 +20,7 @@ export async function answerOffer(side: Side, from: string, offer: Offer): Promi
   if (drbd.imageBytes < offer.sizeBytes) throw new Error(`the image on node ${name} has not grown yet`)
   await side.disconnect()
   const own = await drbd.generations()
-  if (hasDiverged(side.device, own, offer.generations)) return 'diverged'
+  if (hasDiverged(side.device, own, offer.generations) && !offer.discarded?.includes(own.current)) return 'diverged'
   await side.write({ ticket: crypto.randomUUID(), aloneEpoch: undefined, forcedEpoch: undefined })
   // DRBD would refuse to add to half a resync from another primary.
   const isUnrelated = own.current !== justCreated && !descendsFrom(offer.generations, own)

@@ -1,10 +1,11 @@
-import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { Image, ImageStore } from '../image/image.ts'
 import type { MirrorNote } from './decisions.ts'
 import type { Drbd } from './drbd.ts'
 import type { Endpoints } from './endpoints.ts'
+import type { StoredDisk } from './metadata.ts'
 import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
 import type { DeviceStatus } from './status.ts'
 
@@ -14,6 +15,9 @@ export interface MirrorNode {
   images: ImageStore
   /** Prepares the host at first use. */
   deviceOf(image: Image): Promise<Drbd>
+  /** See `BlockLayer.isMissing`. */
+  lacksDrbd(): Promise<boolean>
+  readMetadata(image: Image): Promise<StoredDisk>
   ask(node: string, volume: string, message: MirrorMessage): Promise<MirrorResponse>
   /** Throws if the two nodes have no suitable addresses. */
   endpointsTo(node: string, slot: number): Endpoints
@@ -23,6 +27,8 @@ export interface MirrorNode {
 
 export interface StoredNote extends MirrorNote {
   hasMetadata?: boolean
+  /** The generations of discarded metadata. The data still descends from them, although DRBD does not know how. */
+  discarded?: string[]
   /** A resync was cut short by a reboot or a disk error, which may have lost blocks that DRBD counts as copied. */
   needsFullResync?: boolean | undefined
   endpoints?: Endpoints | undefined
@@ -68,6 +74,20 @@ export class Side {
 
   get state(): VolumeState {
     return this.held.volume.status
+  }
+
+  /** A handover to a copy needs the filesystem for the last transfer, so the device stays writable. */
+  get isSealed(): boolean {
+    return this.held.seal !== undefined && modeOf(this.held.volume) === 'mirrored'
+  }
+
+  /** Whether the image has the volume's data even without a resync. */
+  get isOrigin(): boolean {
+    return this.held.role === 'primary' && (!this.state.populated || this.held.image.record.isFormatted === true)
+  }
+
+  async storedDisk(): Promise<StoredDisk | undefined> {
+    return this.note.hasMetadata ? this.node.readMetadata(this.held.image) : undefined
   }
 
   get note(): StoredNote {

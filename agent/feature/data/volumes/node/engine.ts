@@ -8,6 +8,7 @@ import { siteOf } from '../../../../../api/object/site.ts'
 import { type ReplicatedVolume, replicatedVolumes, volumeRecordPrefix } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
@@ -72,6 +73,8 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       timeline,
       logId,
       isKnown,
+      suspension: users.shutdown,
+      freeBytes: () => volumeSupportOf({ metadata: nodeOf(nodeName)?.metadata }).freeBytes,
       isShuttingDown: (): boolean => shutdown.isShuttingDown,
       possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     },
@@ -88,7 +91,14 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   }
   const shutdown = new VolumeShutdown(context, own.holders)
   for (const start of starters) plugins.push(await start(context))
-  const support = supportPublisher(node, client, () => nodeOf(nodeName))
+  const support = supportPublisher(
+    node,
+    client,
+    () => nodeOf(nodeName),
+    () => {
+      for (const held of own.holders.values()) held.wake()
+    },
+  )
   const changed = ({ metadata }: ReplicatedVolume) => {
     own.changed(metadata!.name!)
     const held = own.holders.get(metadata!.name!)

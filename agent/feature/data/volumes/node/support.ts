@@ -8,24 +8,22 @@ import { thresholdQuantity } from '../../../../worker/model/eviction-thresholds.
 import { publishedFreeBytes } from '../holder/decisions.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
-import { mirrorObstacle } from '../mirror/host.ts'
-
-async function supportedModes({ payload }: HolderNeeds): Promise<VolumeMode[]> {
-  if (!payload || (await imageObstacle())) return []
-  return (await mirrorObstacle()) ? ['copied'] : ['copied', 'mirrored']
-}
+import { isDrbdUsable } from '../mirror/host.ts'
 
 /** Keeps this node's support annotation current when woken. Images are not offered the room whose use would evict pods. */
 export function supportPublisher(
   node: HolderNeeds,
   client: Client,
   ownNode: () => KubernetesObject | undefined,
+  published: () => void,
 ): Reconciler {
-  let modes: VolumeMode[] | undefined
+  let holdsImages: boolean | undefined
   let freeBytes: number | undefined
   return new Reconciler({
     async reconcile() {
-      modes ??= await supportedModes(node)
+      holdsImages ??= node.payload !== undefined && !(await imageObstacle())
+      const modes: VolumeMode[] = holdsImages ? ['copied'] : []
+      if (holdsImages && (await isDrbdUsable())) modes.push('mirrored')
       const { bavail, blocks, bsize } = await statfs(node.directory.volumeImages)
       const reserves = node.replicatedUsers.evictionThresholds
         .filter(({ signal }) => signal.endsWith('fs.available'))
@@ -35,6 +33,7 @@ export function supportPublisher(
       if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return
       const patch = { metadata: { annotations: { [volumeSupportAnnotation]: text } } }
       await client.resource(nodes).patch(node.assignment.nodeName, patch, { type: 'merge' })
+      published()
     },
     failed: ({ message }) => node.log.debug('the room for volumes was not published; trying again', { error: message }),
     retry: { firstMs: 1000, maxMs: 60_000 },

@@ -1,7 +1,13 @@
 /** The problems of replicated volumes. Each follows from stored objects or from one node's report, so no node polls another. Pure. */
 
 import { singleServerAnnotation, verdictOf } from '../../../../../api/object/site.ts'
-import { holdersOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import {
+  holdersOf,
+  modeOf,
+  type ReplicatedVolume,
+  siteOwnerOf,
+  wantedCopies,
+} from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { failureTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
@@ -59,14 +65,14 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
   if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))
-  if (length < spec.policy.copies)
+  if (length < wantedCopies(volume))
     yield warn.volumeWithoutCopy(
       pvc,
       length,
-      spec.policy.copies,
+      wantedCopies(volume),
       status.copies.filter((name) => nodeOf(name) && isDead(name)),
     )
-  if (spec.mode === 'mirrored' && status.mirror?.state !== 'current')
+  if (modeOf(volume) === 'mirrored' && status.mirror?.state !== 'current')
     yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
 }
 

@@ -1,4 +1,4 @@
-import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { modeOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { MetricSample } from '../../../../../api/server/metrics.ts'
 import { gauge } from '../../../../framework/metrics.ts'
 import type { HolderReport } from '../holder/report.ts'
@@ -18,8 +18,8 @@ export function volumeMetrics(volumes: readonly ReplicatedVolume[], own: readonl
   return [...counts, ...[...unique.values()].sort((a, b) => a.name.localeCompare(b.name))]
 }
 
-function* samplesOf({ spec }: ReplicatedVolume, report: HolderReport): Generator<MetricSample> {
-  const { namespace, name: persistentvolumeclaim } = spec.claim
+function* samplesOf(volume: ReplicatedVolume, report: HolderReport): Generator<MetricSample> {
+  const { namespace, name: persistentvolumeclaim } = volume.spec.claim
   const { usedBytes, capacityBytes, copies = [], transfers = [], diverged = [], mirror } = report
   yield gauge(
     'skein_volume_diverged_versions',
@@ -54,7 +54,7 @@ function* samplesOf({ spec }: ReplicatedVolume, report: HolderReport): Generator
       persistentvolumeclaim,
       holder,
     })
-  if (spec.mode === 'mirrored')
+  if (modeOf(volume) === 'mirrored')
     yield gauge(
       'skein_volume_mirror_in_sync',
       'Whether the mirror has every acknowledged write.',

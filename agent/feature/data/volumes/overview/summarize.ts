@@ -1,10 +1,11 @@
 /** Combines the stored objects with what the nodes have reported. Pure. */
-import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, modeOf, type ReplicatedVolume, wantedCopies } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { trashLeftMs } from '../control/trash.ts'
 import { possibleLossSeconds } from '../decision/loss.ts'
+import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
@@ -81,12 +82,13 @@ export function summarizeReplicated(
     namespace: stored?.namespace || spec.claim.namespace,
     pvc: stored?.pvc || spec.claim.name,
     storageClass: stored?.storageClass ?? '',
-    mode: spec.mode,
+    mode: modeOf(volume),
     state: stateOf(),
     primary: status.primary,
     movingTo: status.handover?.to,
     epoch: status.epoch,
-    policy: spec.policy,
+    policy: { ...spec.policy, copies: wantedCopies(volume) },
+    notMirrored: spec.prefersMirror ? whyNotMirrored(status, nodes)?.reason : undefined,
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,
     copies: [
@@ -128,7 +130,7 @@ export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVol
     name: metadata!.name!,
     namespace: spec.claim.namespace,
     pvc: spec.claim.name,
-    mode: spec.mode,
+    mode: modeOf({ spec, status }),
     nodes: holdersOf(status),
     namespaceUid: spec.origin?.namespaceUid,
     deletedAt: status.trashedAt,

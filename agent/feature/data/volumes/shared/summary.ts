@@ -36,6 +36,8 @@ export interface VolumeSummary extends Claimed {
   movingTo?: string
   epoch?: number
   policy?: CopyPolicy
+  /** Why a volume that prefers a mirror has none. */
+  notMirrored?: string
   sizeBytes: number
   usedBytes?: number
   copies: CopySummary[]

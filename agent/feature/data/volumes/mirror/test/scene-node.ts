@@ -13,6 +13,7 @@ import { loopsBelow, releaseImages } from '../../image/loop.ts'
 import { DiskImageStore } from '../../image/store.ts'
 import { hostPrograms } from '../../image/test/real-images.ts'
 import { Drbd } from '../drbd.ts'
+import { readMetadata } from '../metadata.ts'
 import { MirroredVolume } from '../mirrored-volume.ts'
 import type { MirrorNode } from '../side.ts'
 import type { MirrorScene } from './scene.ts'
@@ -176,6 +177,8 @@ export class SceneNode {
       name: this.name,
       images: this.images,
       deviceOf: async (image) => new Drbd(scenePrograms, await image.attach(), image.directory),
+      lacksDrbd: async () => false,
+      readMetadata,
       ask: async (node, _volume, message) => this.#reach(node).volume!.answer(this.name, message),
       endpointsTo: (node) => ({ local: this.address, remote: this.scene.node(node).address, port: 29000 }),
       guardPorts: async () => this.cacheWrites(),

@@ -11,6 +11,8 @@ export class Drbd implements MirrorDevice {
   isFrozen = false
   generations: Generations = { current: 'empty', earlier: [] }
   data: Writes = 0n
+  /** Written below DRBD, so that only a full resync transfers them. */
+  untracked: Writes = 0n
   /** Written to this disk, and not yet completed. */
   inFlight: Writes = 0n
   /** Only devices with the same secret connect. */
@@ -108,7 +110,7 @@ export class Drbd implements MirrorDevice {
   finishResync(): void {
     const source = this.peer
     if (source?.peer !== this || this.disk !== 'inconsistent') return
-    this.data = source.data
+    this.data = source.data & (this.generations.current === 'empty' ? -1n : ~source.untracked)
     this.generations = source.generations
     this.disk = 'consistent'
     this.link = source.link = 'in-sync'

@@ -21,13 +21,14 @@ export function holdCopies(held: HeldVolume, links: Links): VolumeHooks {
 
   snapshotCall.serve(links as never, async (snapshot, from) => {
     const { primary, epoch } = held.volume.status
-    if (from !== primary || snapshot.version.epoch !== epoch || image.hasData()) throw new Error('it is not my primary')
+    if (from !== primary || snapshot.version.epoch !== epoch || image.hasData() || held.role !== 'copy')
+      throw new Error('it is not my primary')
     image.newest = snapshot
     times.hear(snapshot.freshness, performance.now())
   })
   const sender = new Reconciler({
     async reconcile() {
-      if (!held.isPrimary) return undefined
+      if (!held.isPrimary || held.volume.status.mirror) return undefined
       const [{ seal }, { epoch, copies }, nowMs] = [held, held.volume.status, Date.now()]
       const version = nextVersion(image.newest?.version, { node: links.self, run: '', epoch, takenAtMs: nowMs })
       const freshness = { epoch, nowMs, current: version.name, currentUntilMs: { [version.name]: nowMs } }
@@ -51,13 +52,15 @@ export function holdCopies(held: HeldVolume, links: Links): VolumeHooks {
       situation = now
     },
     async demoted() {
+      const version = nextVersion(undefined, { node: links.self, run: '', epoch: 0, takenAtMs: Date.now() })
+      image.newest ??= { version, writes: image.data! }
       image.data = undefined
     },
     promoteFrom: async () => image.newest?.version.name,
     version: async () => image.newest?.version ?? noVersion,
     isFlushed: (to) => sealOf.get(to) === held.seal,
     report() {
-      if (held.role === 'primary' || !image.newest) return {}
+      if (held.role === 'primary' || held.role === 'mirror' || !image.newest) return {}
       const [{ version, freshness }, { epoch }] = [image.newest, held.volume.status]
       const lagSeconds = lossBoundSeconds({ version, freshness, epoch, ...policy, nowMs: Date.now() })
       return { newest: version, lagSeconds, currentAgoMs: times.agoMs(version.name, epoch, performance.now()) }

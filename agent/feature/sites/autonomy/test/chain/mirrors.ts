@@ -32,9 +32,9 @@ export class MirrorDevice implements Partial<Device> {
   }
 
   async createMetadata(kind: 'origin' | 'empty'): Promise<void> {
-    this.kernel = newDrbd()
+    this.kernel = Object.assign(newDrbd(), { data: this.kernel.data })
     if (kind === 'origin')
-      Object.assign(this.kernel, { disk: 'consistent', generations: { current: 'origin', earlier: [] } })
+      Object.assign(this.kernel, { disk: 'consistent', generations: { current: crypto.randomUUID(), earlier: [] } })
   }
 
   async attach(): Promise<void> {
@@ -94,7 +94,10 @@ export function mirrorPlugin({ name, images, links, process }: Server): HolderPl
   const node: MirrorNode = {
     name,
     images: images as never,
+    lacksDrbd: async () => !images.hasDrbd,
+    readMetadata: async (image) => (image as unknown as MemoryImage).device.kernel,
     async deviceOf(image) {
+      if (!images.hasDrbd) throw new Error('this machine lacks the kernel module drbd')
       const { device } = image as unknown as MemoryImage
       device.changed = () => process!.deliver(() => mirror?.deviceChanged())
       return device as never
@@ -109,7 +112,6 @@ export function mirrorPlugin({ name, images, links, process }: Server): HolderPl
   })
   return {
     hold(held) {
-      if (held.volume.spec.mode !== 'mirrored') return {}
       mirror = new MirroredVolume(node, held)
       return mirror
     },

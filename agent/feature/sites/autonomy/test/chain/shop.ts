@@ -3,6 +3,7 @@ import { SiteSwitch } from '../../../../../../api/client/site-switch.ts'
 import { boundSiteLabel, siteLabel } from '../../../../../../api/object/site.ts'
 import { sites } from '../../../../../../api/object/site-kind.ts'
 import {
+  modeOf,
   protectedClassName,
   type ReplicatedVolume,
   replicatedVolumes,
@@ -57,6 +58,7 @@ export class Shop {
     this.site = world.addSite('shop', sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
     if (shape.lease === 'arp') for (const server of [this.office, ...this.servers]) server.featureLevel = siteLogLevel
+    for (const { images } of this.servers) images.hasDrbd = shape.mode === 'mirrored'
     if (shape.hasClockErrors)
       for (const server of this.servers) server.clockRate += random.pick([-clockError, 0, clockError])
   }
@@ -170,14 +172,16 @@ export class Shop {
       .patch(namespace, { metadata: { labels } }, { type: 'merge' })
   }
 
-  async deploy(): Promise<void> {
+  async deploy(storageClassName = protectedClassName): Promise<void> {
     const admin = this.world.api.client('admin')
     await this.bind()
-    await admin.resource(refs.storageclasses).create(structuredClone(builtInClasses.at(-1)!))
+    await admin
+      .resource(refs.storageclasses)
+      .create(structuredClone(builtInClasses.find(({ metadata }) => metadata?.name === storageClassName)!))
     await admin.resource(refs.persistentvolumeclaims, namespace).create({
       metadata: { name: 'data' },
       spec: {
-        storageClassName: protectedClassName,
+        storageClassName,
         accessModes: ['ReadWriteOnce'],
         resources: { requests: { storage: '1Gi' } },
       },
@@ -218,10 +222,10 @@ export class Shop {
     if (!client.isServed) return 'the client is not served'
     if (!volume || !siteOwnerOf(volume) || volume.status.primary !== this.primary.name)
       return 'main has an outdated Volume'
-    if (volume.spec.mode !== this.shape.mode) return `the volume is ${volume.spec.mode}`
-    const hasReplica =
-      volume.status.mirror?.state === 'current' ||
-      this.standby?.images.list()[0]?.newest?.version.epoch === volume.status.epoch
+    if (modeOf(volume) !== this.shape.mode) return `the volume is ${modeOf(volume)}`
+    const hasReplica = volume.status.mirror
+      ? volume.status.mirror.state === 'current'
+      : this.standby?.images.list()[0]?.newest?.version.epoch === volume.status.epoch
     if (!hasReplica || volume.status.handover) return 'the volume has no replica'
     if (
       servers.some(
@@ -237,7 +241,7 @@ export class Shop {
 
   #tick(): void {
     const { servers, world, client } = this
-    if (this.shape.mode === 'mirrored')
+    if (servers.some(({ images }) => images.hasDrbd))
       for (const server of servers) {
         const reachable = server.others
           .filter((other) => server.exchangesPacketsWith(other))

@@ -14,7 +14,7 @@ export interface History {
   /** The seed chooses among these, and among all values of the other properties. */
   shapes?: { [Key in keyof Shape]?: readonly Shape[Key][] } | undefined
   lease?: Shape['lease']
-  run(shop: Shop): Promise<void>
+  run(shop: Shop, seed: number): Promise<void>
 }
 
 /** The same seed gives the same history. */
@@ -43,7 +43,7 @@ export async function simulate(
     await createCluster(world)
     new SimulatedWorker(shop.office, new SiteSwitch(world.api.client))
     await shop.start()
-    await run(shop)
+    await run(shop, seed)
   } catch (error) {
     world.failure ??= `no errors: ${(error as Error).stack}`
   }
