@@ -54,15 +54,15 @@ export class PodSuspension {
     await Promise.all(this.#workersOf(pods).map(suspend))
   }
 
-  /** Deletes the pods, so that their controllers replace them. Repeat it until it returns true. */
+  /** Deletes suspended pods at once, so that their controllers replace them during the cleanup. Repeat it until it returns true. */
   async remove(pods: readonly Pod[]): Promise<boolean> {
     const left = this.#workersOf(pods).filter(({ isGone }) => !isGone)
     await Promise.allSettled(
       left.map(async ({ uid, pod: { metadata } }) => {
-        if (metadata!.deletionTimestamp) return
+        if (metadata!.deletionGracePeriodSeconds === 0) return
         await this.parts.client
           .resource(podsRef, metadata!.namespace)
-          .delete(metadata!.name!, { preconditions: { uid } })
+          .delete(metadata!.name!, { gracePeriodSeconds: 0, preconditions: { uid } })
       }),
     )
     return left.length === 0

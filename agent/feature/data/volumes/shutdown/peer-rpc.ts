@@ -9,6 +9,8 @@ export interface StopState {
   isReceiving?: boolean
   /** The node may commit a handover although the caller has just begun to stop. */
   isCommitting?: boolean
+  /** The volumes that it holds, but that no ready pod uses there. */
+  unserved?: string[]
 }
 
 export const stopStateCall = new PeerCall<null, StopState>('volume-stop-state', 3000)

@@ -1,6 +1,7 @@
 /** The order and the time limits of a shutdown. See DESIGN.md. */
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { type StopState, stopStateCall } from './peer-rpc.ts'
 import type { Group } from './plan.ts'
 
@@ -47,12 +48,19 @@ export interface ShutdownTime {
 /** The pods stop meanwhile. After this time, the site is assumed to have no quorum. */
 const announceMs = 10_000
 const catchUpMs = 2000
+/** For the long waits, during which the neighbour has other work. */
+const askEveryMs = 500
+const successorMs = 15_000
 /** Shorter steps are not logged. */
 const notableMs = 100
 
-export async function until(holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<void> {
+export async function until(
+  holds: () => boolean | Promise<boolean>,
+  signal: AbortSignal,
+  everyMs = 100,
+): Promise<void> {
   for (signal.throwIfAborted(); !(await holds()); signal.throwIfAborted())
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await new Promise((resolve) => setTimeout(resolve, everyMs))
 }
 
 /** Lets the pods serve while a neighbour stays on, for at most this long. */
@@ -60,7 +68,7 @@ export async function linger({ neighbours, ask }: ShutdownSteps, limitMs: number
   const isRunning = async (node: string) => (await ask(node).catch(() => undefined))?.phase === 'running'
   const endMs = performance.now() + limitMs
   while (performance.now() < endMs && (await Promise.all(neighbours.map(isRunning))).includes(true))
-    await new Promise((resolve) => setTimeout(resolve, 250))
+    await new Promise((resolve) => setTimeout(resolve, askEveryMs))
 }
 
 /** Never rejects, and ends within `totalMs`. */
@@ -121,13 +129,23 @@ export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Pro
       steps.publish({ isCommitting: --commits > 0 })
     }
   }
+  /** This node's stop would delay the new pods: it may run the controllers, and the successor is still talking to its replica. */
+  const replacePods = async (group: Group, to: string): Promise<undefined> => {
+    await run('delete pods', 1, (signal) => steps.deletePods(group, signal))
+    const hasEnded = async (): Promise<boolean> => {
+      const state = await ask(to)
+      return state?.phase !== 'running' || !group.volumes.some((volume) => state.unserved?.includes(nameOf(volume)))
+    }
+    if (group.pods.length > 0)
+      await run('await new pods', 1, (signal) => until(hasEnded, signal, askEveryMs), successorMs)
+  }
   const handOver = async (group: Group): Promise<Stay | undefined> => {
     const to = group.successors.find(isRunning) ?? group.successors.find(isReceiving)
     const announced = to && run('announce', 3, (signal) => steps.announce(group, to, signal), announceMs)
     await run('first copy', 3, (signal) => steps.copy(group, signal), shareMs)
     await run('stop pods', 3, () => steps.stopPods(group, time.podsMs))
     if (to && (await announced) && (await run('flush', 2, (signal) => steps.untilFlushed(group, signal))))
-      return commit(group, to)
+      return (await commit(group, to)) ?? replacePods(group, to)
     await run('last copy', 1, (signal) => steps.copy(group, signal))
     if (to) return { reason: `the handover to ${to} was cancelled or took too long`, isExpected: false }
     const obstacle = group.successors.length === 0 && group.obstacles[0]
@@ -139,7 +157,6 @@ export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Pro
   await Promise.all(
     steps.plan().map(async (group) => {
       const stay = await handOver(group)
-      if (!stay) await run('delete pods', 1, (signal) => steps.deletePods(group, signal))
       await run('report', 0.5, () => steps.report(group, stay))
     }),
   )

@@ -132,6 +132,16 @@ test('a failed handover is a warning for three days, or until the next handover'
   expect(handoverWarnings(context)).toEqual([])
 })
 
+test('the former primary stays until the new pods are ready', async () => {
+  const responses = [['data'], ['data'], ['wal', 'idle'], ['idle']]
+  const left: number[] = []
+  await play([], {
+    ask: async () => ({ phase: 'running', primaries: 0, unserved: responses.shift() }),
+    disconnectMirrors: async () => void left.push(responses.length),
+  })
+  expect(left).toEqual([0, 0])
+})
+
 test('steps that hang prevent the handover, but not the rest', async () => {
   const hang = () => new Promise<void>(() => {})
   expect(await play(['running'], { stopPods: hang, untilFlushed: hang }, 100)).toBe(

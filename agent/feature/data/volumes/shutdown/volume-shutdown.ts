@@ -17,6 +17,7 @@ import type {
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
+import { isReady } from '../../../../control/object/pod.ts'
 import { isMachineStopping } from '../../../../worker/shutdown/inhibitor-lock.ts'
 import type { HolderContext } from '../holder/plugin.ts'
 import type { VolumeHolder } from '../holder/volume-holder.ts'
@@ -112,7 +113,11 @@ export class VolumeShutdown {
 
   #state(): StopState {
     const { length } = this.#primaries().filter(siteOwnerOf)
-    return { ...this.#published, primaries: length < this.#primariesBefore ? 0 : length }
+    const ready = this.context.node.replicatedUsers.shutdown.pods().filter(isReady)
+    const unserved = this.#volumes()
+      .filter((volume) => !ready.some((pod) => usesAny(pod, [volume])))
+      .map(nameOf)
+    return { ...this.#published, unserved, primaries: length < this.#primariesBefore ? 0 : length }
   }
 
   /** The other holders in this site. Copies in other sites are not worth a delay. */
