@@ -31,6 +31,9 @@ export async function heal(world: World): Promise<void> {
         ...(await unsettledVolumes(world)),
         ...(await openIncidents(world)),
       )
+    // Advice that deletes data has waited for this.
+    if (outages.length === 0 && round.unhealed.outages.length > 0)
+      for (const key of followedMs.keys()) if (key.startsWith('[volume-diverged')) followedMs.set(key, 0)
     round.unhealed = { outages, warnings: [...warnings.values()].map(({ text }) => text), tasks: [...tasks.keys()] }
     const waiting = [...tasks.keys(), ...warnings.keys(), ...outages].join('; ')
     if (waiting === '') return log('the cluster is healthy')

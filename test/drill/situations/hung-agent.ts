@@ -11,7 +11,7 @@ export const step: Step = situation('binding', async (pair, { random }) => {
     await pair.expectSameContainers(random.integer(50_000, 60_000))
   })
   await primary.powerOff()
-  await world.sleep(beyondFenceMs)
+  await world.sleep(1.5 * beyondFenceMs)
   await primary.boot()
   await pair.expectServiceOn(primary, standby)
 })

@@ -11,6 +11,8 @@ import type { World } from './world.ts'
 
 /** The site to which the applications are bound. Its witness, if it has one, runs on the router. */
 export class BoundSite {
+  /** When a situation last made a server yield. */
+  yieldedMs = 0
   readonly #world: World
   readonly #witnessFaults = new FaultLog()
   #witness: Bun.Subprocess | undefined
