@@ -51,6 +51,7 @@ import { autonomy } from '../feature/sites/autonomy/feature.ts'
 import { edge, edgeLinks } from '../feature/sites/edge/feature.ts'
 import { failover, neighbours } from '../feature/sites/failover/feature.ts'
 import { fencing } from '../feature/sites/fencing/feature.ts'
+import { yielding } from '../feature/sites/fencing/yield/feature.ts'
 import { siteDeployment } from '../feature/sites/site-deployment/feature.ts'
 import { siteLog } from '../feature/sites/site-log/feature.ts'
 import { sites } from '../feature/sites/sites/feature.ts'
@@ -131,6 +132,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(core.bootstrap)
   .optional(core.leaderHandover)
   .optional(sites)
+  .optional(yielding, sites)
   .optional(witness)
   .optional(siteDeployment)
   .optional(helm)

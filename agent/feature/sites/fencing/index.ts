@@ -1,4 +1,4 @@
-export { hearsGuardOf } from './grants/contacts.ts'
+export { hasFailedDisk, hearsGuardOf } from './grants/contacts.ts'
 export { GuardFiles } from './guard/files.ts'
 export { guardReasons, hasOnlyPromotedMirrors, isPinned } from './guarded-pods.ts'
 export { fenceWaitsOf, guardPrefix, isSoleVoter } from './protocol/records.ts'

@@ -2,7 +2,7 @@
 
 import { type VolumeRecord, type VolumeState, volumeRecordPrefix } from '../../../../api/object/volume-kind.ts'
 import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
-import { fenceWaitsOf, type GuardFiles, hearsGuardOf } from '../fencing/index.ts'
+import { fenceWaitsOf, type GuardFiles, hasFailedDisk, hearsGuardOf } from '../fencing/index.ts'
 
 type Records = OwnSiteLog['records']
 
@@ -20,7 +20,7 @@ export function keepsVote(records: Records, node: string): boolean {
 /** See `SiteLogOptions.defersTo`. */
 export function defersTo(partner: string, self: string, records: Records, guard: GuardFiles): boolean {
   if (!keepsVote(records, partner)) return false
-  if (hearsGuardOf(guard, partner)) return true
+  if (hearsGuardOf(guard, partner) && !hasFailedDisk(guard, partner)) return true
   // Without the partner's grants, this server's own pods need the vote.
   if (guard.order?.pods.length || volumesOn(records, self).length > 0) return false
   return !volumesOn(records, partner).some(({ mirror, copies }) =>

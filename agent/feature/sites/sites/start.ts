@@ -38,7 +38,11 @@ interface Needs {
   log: Logger
 }
 
-export async function start({ mesh, localApi, ...node }: Needs): Promise<Started> {
+interface Gives {
+  takeoverObstacle(site: string, node: string): Promise<string | undefined>
+}
+
+export async function start({ mesh, localApi, ...node }: Needs): Promise<Started<Gives>> {
   const log = node.log.child('sites')
   const client = localApi.client('system:skein:sites')
   const settings = new SiteSettings(node.declared.siteReferences, localApi.registry.view())
@@ -82,6 +86,9 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const admin = () => import('./admin.ts')
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
+    gives: {
+      takeoverObstacle: async (site, name) => (await import('./run-check.ts')).takeoverObstacle(inSite, site, name),
+    },
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     stop: async () => standby.stop(),
     warnings: () => [

@@ -84,7 +84,7 @@ export class GuardPaths {
     this.#rules = rules
     const [{ report }, { neighbours }] = [this.files, this.node]
     const linked = this.#linked.filter((name) => peers?.others[name])
-    const blocked = linked.filter((name) => !report?.frozen.length && !this.#isGranting(report, name))
+    const blocked = linked.filter((name) => !report?.frozen.length && !report?.fault && !this.#isGranting(report, name))
     this.#blockedMs = new Map(blocked.map((name) => [name, this.#blockedMs.get(name) ?? performance.now()]))
     // The router's vote would otherwise come after the lease. A link that outlasts the lease shows that only the port is blocked.
     const isMissed = (name: string): boolean => {

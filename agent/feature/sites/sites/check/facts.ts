@@ -36,6 +36,8 @@ export interface ClusterFacts {
   /** Mutating and validating. */
   webhooks: readonly ValidatingWebhook[]
   voters: readonly string[]
+  /** A copy counts as a replica as long as it is within `maxLoss`. */
+  acceptsStaleCopies?: boolean
   failover: FailoverSettings
   /** By NAMESPACE/NAME. */
   storage: ReadonlyMap<string, Storage>

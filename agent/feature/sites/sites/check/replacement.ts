@@ -97,7 +97,8 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   const hasOnlyMirrors = !set.some(awaitsFence) && set.length === claimNamesOf(pod).length
   const grantedMs = waitsOnlyForFence ? grantedRecoveryMs(scenario, hasOnlyMirrors) : undefined
   return {
-    ...(forecast.isStale && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
+    ...(forecast.isStale &&
+      !facts.acceptsStaleCopies && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
     ...recoversAfter(grantedMs ?? (isFast ? reactionMs : gracePeriodMs) + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],

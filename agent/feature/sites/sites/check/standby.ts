@@ -90,7 +90,7 @@ function voteGaps(server: Node, site: string, facts: ClusterFacts): StandbyGap[]
   return [{ ...finding(hasSiteQuorum === undefined ? 'no-site-log' : 'vote-unavailable', subject, text), node }]
 }
 
-const asReady = ({ metadata, status }: Node): Node => ({
+export const asReady = ({ metadata, status }: Node): Node => ({
   metadata: { ...metadata, annotations: { ...metadata?.annotations, [verdictAnnotation]: '' } },
   status: { ...status, conditions: [{ type: 'Ready', status: 'True' }] },
 })

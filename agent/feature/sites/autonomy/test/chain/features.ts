@@ -31,7 +31,7 @@ export async function startFeatures(
     startRunnables(runnables, { follow: async () => {} }, stop)
   let isStopping = false
   const devices = {
-    disk: siteLogDisk.open(),
+    disk: server.faults.affecting(siteLogDisk.open()),
     transport: links,
     guard: guard.files,
     isStayingDown: async () => isStopping || server.isServiceStopped,
@@ -48,10 +48,14 @@ export async function startFeatures(
   const stopFencing = await run(fencing)
   const peers = { tunnels: links as never, members: () => node.cluster.membership.members }
   const holders = serveHolderRoutes(name, peers)
-  const stopHolders = await startHolders(server, { ...node, peers, siteLogs, holderReports: holders })
+  await run(await server.faults.startYield({ ...node, siteLogs } as never, holders))
+  const stopHolders =
+    server.faults.pods === 'runtime'
+      ? undefined
+      : await startHolders(server, { ...node, peers, siteLogs, holderReports: holders })
   server.stopFeatures = async (how) => {
     isStopping = how !== 'agent stopping'
-    await stopHolders(how)
+    await stopHolders?.(how)
     // systemd stops other units first.
     if (isStopping) await server.world.wait(0, server.world.random.pick([100, 8000]))
     await stopFencing()
@@ -83,6 +87,7 @@ function needsOf(server: Server, parts: AgentParts) {
   }
   return {
     ...parts,
+    log: server.faults.tolerating(parts.log),
     assignment: { nodeName: name },
     keyring: { operations: { generation: 1 } },
     liveKeyring: { current: { clusterSeed: '00' } },

@@ -47,7 +47,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
       users,
       events: { record() {} },
       plugins: [
-        { hold: (held) => holdCopies(held, links!) },
+        { hold: (held) => holdCopies(server.faults.affectingVolume(held), links!) },
         mirrorPlugin(server),
         await startContacts({ node } as never),
       ],
@@ -100,13 +100,18 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
 function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide'> {
   const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).length > 0)
   const local = () => podGates.worker?.localPods()?.flatMap(({ pod }) => pod ?? []) ?? []
+  const suspension = { hold: () => ({ reason: 'NodeShutdown', message: '' }) }
   const shutdown: Partial<PodSuspension> = {
     pods: local,
     async suspend(some) {
-      podGates.gates.add({ hold: () => ({ reason: 'NodeShutdown', message: '' }) })
+      podGates.gates.add(suspension)
       await Bun.sleep(500)
       for (const pod of some) server.stopContainer(uidOf(pod))
       podGates.podsChanged()
+    },
+    resume() {
+      podGates.gates.delete(suspension)
+      podGates.worker?.wakeHeld()
     },
     async remove(some) {
       const stored = siteSwitch.client(`system:node:${server.name}`).resource(pods, namespace)

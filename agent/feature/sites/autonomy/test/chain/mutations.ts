@@ -1,5 +1,6 @@
 import type { Edit } from '../simulator/mutations.ts'
 import { stopMutations } from './scenes/stop-mutations.ts'
+import { yieldMutations } from './scenes/yield-mutations.ts'
 
 /** A safeguard removed from the source. */
 interface Mutation extends Edit {
@@ -22,6 +23,7 @@ const timing = 'agent/control/object/failover-timing.ts'
 
 // biome-ignore format: a table
 export const mutations: Mutation[] = [
+  ...yieldMutations,
   ...stopMutations,
   { name: 'the end of the lease also releases the copies', scene: 'slow-watchdog/copied', violates: 'one writer',
     file: fencer, from: 'provenMs >= waitMs', to: 'provenMs >= leaseEndedAfterMs' },

@@ -1,4 +1,5 @@
 /** Faults of the guards' heartbeats, and the switch from ARP. */
+
 import { guardGrantsLevel, siteLogLevel } from '../../../../../../../mesh/log/codec/feature-level.ts'
 import type { Scene } from '../scene.ts'
 import type { Server } from '../server.ts'
@@ -6,6 +7,7 @@ import type { Shop } from '../shop.ts'
 import { overload } from './overload.ts'
 import { pair } from './situation.ts'
 import { situations } from './situations.ts'
+import { yieldScenes } from './yield-scenes.ts'
 
 const guardedPair = { ...pair, kind: ['StatefulSet'] } as const
 
@@ -20,6 +22,7 @@ async function expectWarning({ world, process, fencingWarnings }: Server): Promi
 }
 
 export const grantScenes: Record<string, Scene> = {
+  ...yieldScenes,
   ...overload,
   'router-firmware-arp': { ...situations['firmware-arp'], result: 'waits', shapes: { thirdVote: ['router'] } },
   'router-arp-proxy': {

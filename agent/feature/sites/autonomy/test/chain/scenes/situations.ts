@@ -1,4 +1,5 @@
 /** The manual's table of failures. `scripts/reference` generates it from this list, and the simulator asserts each result. */
+
 import { plannedStops } from './planned-stops.ts'
 import {
   blackout,
@@ -10,6 +11,7 @@ import {
   withoutRouter,
   withRouter,
 } from './situation.ts'
+import { yields } from './yield-scenes.ts'
 
 export const situations = {
   'power-cut': {
@@ -206,6 +208,7 @@ export const situations = {
       return blackout(shop.world.random.pick(shop.servers))
     },
   },
+  ...yields,
   ...plannedStops,
   'only-the-router': {
     situation: 'With `tieBreaker: router`, both servers reach the router but not each other',
