@@ -99,7 +99,8 @@ export async function start(
       supervision.update({ hasSiteLog: siteLogs.own !== undefined, hasGuard: server.needsGuard })
       if (!server.needsGuard || server.launcher.isWorking) workedMs = performance.now()
       const pods = namesOf(server.frozen).join(' ')
-      if (pods && !wasFrozen) log.warn('pods are frozen, because this server is isolated from its site', { pods })
+      if (pods && !wasFrozen && !server.hasFault)
+        log.warn('pods are frozen, because this server is isolated from its site', { pods })
       wasFrozen = pods !== ''
       if (gate.hasChanged()) podGates.worker?.wakeHeld()
       cleaner.wake()
@@ -173,7 +174,12 @@ export async function start(
       supervision.stop()
     },
     status: () => ({ fencing: status() }),
-    warnings: () => [...warningsOf(status()), ...paths.warnings, ...reportFailure.warnings, ...cleanupFailure.warnings],
+    warnings: () => [
+      ...warningsOf(status(), server.hasFault),
+      ...paths.warnings,
+      ...reportFailure.warnings,
+      ...cleanupFailure.warnings,
+    ],
     metrics: () => [
       gauge('skein_fencing_frozen_pods', 'Pods that are frozen because this node is isolated.', server.frozen.length),
     ],

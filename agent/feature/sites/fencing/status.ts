@@ -41,14 +41,13 @@ export function statusRows({ fencing }: NodeStatus): string[][] {
   return [['fencing', 'ready', `guarded pods: ${guarded.length}; watchdog: ${watchdog}${exemption}`]]
 }
 
-export function warningsOf({
-  frozen = [],
-  waiting = [],
-  error,
-  watchdogProblem,
-  isExempt,
-}: Partial<FencingStatus> = {}): Warning[] {
+/** @param isYielding its pods are then held on purpose, and a takeover would be the wrong remedy */
+export function warningsOf(
+  { frozen = [], waiting = [], error, watchdogProblem, isExempt }: Partial<FencingStatus> = {},
+  isYielding = false,
+): Warning[] {
   if (error !== undefined) return [guardFailing(error)]
+  if (isYielding) return []
   if (frozen.length > 0) return [podsFenced(frozen, true)]
   if (waiting.length > 0) return [podsFenced(waiting, false)]
   return watchdogProblem && !isExempt ? [noWatchdog(watchdogProblem)] : []

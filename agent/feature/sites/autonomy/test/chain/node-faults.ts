@@ -9,6 +9,7 @@ import { start } from '../../../fencing/yield/start.ts'
 import type { Sources } from '../../../sites/read-facts.ts'
 import { takeoverObstacle } from '../../../sites/run-check.ts'
 import type { AgentParts } from '../simulator/agent.ts'
+import { after } from './process.ts'
 import type { Server } from './server.ts'
 
 export class NodeFaults {
@@ -103,10 +104,18 @@ export class NodeFaults {
     const started = await start(needs as never, {
       files: guard.files,
       hasContainer: (uid) => containers.has(uid),
-      exit: () => this.server.killAgent(),
+      exit: () => {
+        this.server.killAgent()
+        this.#restartAgent()
+      },
     })
     this.warnings = started.warnings
     return started
+  }
+
+  /** systemd keeps trying, and succeeds once the disk works. */
+  #restartAgent(): void {
+    after(5000, () => (this.isDiskDown ? this.#restartAgent() : this.server.hasPower && this.server.start()))
   }
 
   repair(): void {
