@@ -3,10 +3,12 @@ import { bindingLabels, boundSiteOf } from '../../../../api/object/site.ts'
 import { protectedClassName, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { ingresses, namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { LevelGate } from '../../../cluster/level-gate.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { AdminRefusal, type AdminRegistry, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import { announcedStores, volumeScheduleCall } from '../../data/backup/index.ts'
+import { modeChangesUse } from '../../data/volumes/index.ts'
 import { siteNamed } from './admin.ts'
 import { addressChange, isExposed } from './binding-rules.ts'
 import type { ClusterFacts } from './check/facts.ts'
@@ -21,7 +23,7 @@ type Admin = Pick<AdminRegistry, 'call'>
 
 export async function protect(
   sources: Sources,
-  { admin, log }: { admin: Admin; log: Logger },
+  { admin, levels, log }: { admin: Admin; levels: LevelGate; log: Logger },
   request: RequestOf<typeof protectCall>,
   dryRun: boolean,
 ): Promise<Protection> {
@@ -41,6 +43,10 @@ export async function protect(
     site,
     storageClass,
     await withResponses(sources, facts, site),
+    await levels.assertPossible(modeChangesUse).then(
+      () => undefined,
+      ({ message }: Error) => message,
+    ),
   )
   if (!boundSiteOf(facts.namespaces.get(namespace))) {
     plan.notes.push('A binding prevents renaming the site, and a downgrade to release 0.3.')
@@ -54,6 +60,12 @@ export async function protect(
   }
   for (const [name, policy] of policies)
     await client.resource(replicatedVolumes).patch(name, { spec: { policy } }, { type: 'merge', dryRun }).catch(refuse)
+  for (const name of dryRun ? [] : plan.mirrors) {
+    await levels.require(modeChangesUse)
+    // The volume's primary does the rest, whether or not this node and the command keep running.
+    const spec = { prefersMirror: true, mirrorRequest: crypto.randomUUID() }
+    await client.resource(replicatedVolumes).patch(name, { spec }, { type: 'merge' }).catch(refuse)
+  }
   plan.notes.push(await backupNote(admin, facts))
   const report = checkSite(summary, after)
   const remainder = remainderOf(report)

@@ -3,6 +3,7 @@ import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
 import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { LevelGate } from '../../../cluster/level-gate.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
@@ -27,6 +28,7 @@ import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
   mesh: Mesh
+  cluster: { levels: LevelGate }
   declared: DeclaredState
   localApi: LocalApi
   running: RunningNode
@@ -81,7 +83,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     async (site) => (await import('./run-check.ts')).ownGaps(inSite, site, assignment.nodeName, siteSwitch.isOnBranch),
     log,
   )
-  const services = { admin: node.running.admin, log }
+  const services = { admin: node.running.admin, levels: node.cluster.levels, log }
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true

@@ -2,13 +2,11 @@
 import {
   preferMirrorAnnotation,
   protectedClassName,
+  type ReplicatedVolume,
   type VolumeMode,
   volumeDriver,
-  volumeSupportAnnotation,
 } from '../../../../../api/object/volume-kind.ts'
-import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
-import { nameOf } from '../../../../control/object/meta.ts'
 import { type Nodes, shareNetwork } from '../decision/node-facts.ts'
 
 const common = {
@@ -30,23 +28,6 @@ export const builtInClasses: StorageClass[] = [
 export const prefersMirror = ({ metadata }: StorageClass): boolean =>
   metadata?.annotations?.[preferMirrorAnnotation] === 'true'
 
-/** A feature that fails on a slow new server is retried. One that stays down must not block the site's volumes. */
-const holderStartMs = 300_000
-
-/**
- * The ready nodes of the site that have yet to publish their support. They do so only once the cluster uses replicated volumes, so the
- * first volume can be ahead of them.
- */
-export function pendingSupport(nodes: readonly Node[], facts: Nodes, site: string | undefined): string[] {
-  return nodes
-    .filter((node) => !node.metadata?.annotations?.[volumeSupportAnnotation])
-    .flatMap((node) => facts.get(nameOf(node)) ?? [])
-    .filter(
-      (node) => node.site === site && node.health === 'ready' && (!node.isHolderDown || node.forMs < holderStartMs),
-    )
-    .map(({ name }) => name)
-}
-
 /** A class with a fixed mode is returned unchanged. */
 export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageClass {
   return prefersMirror(storageClass)
@@ -54,7 +35,7 @@ export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageC
     : storageClass
 }
 
-/** Why a volume with this primary does not become a mirror automatically. A neighbour that is down counts, because the mode is permanent. */
+/** Why a volume with this primary does not become a mirror automatically. A neighbour that is down counts. */
 export function mirrorRefusal(primary: string, nodes: Nodes): string | undefined {
   const able = [...nodes.values()].filter(({ modes }) => modes.includes('mirrored'))
   const own = able.find(({ name }) => name === primary)
@@ -66,7 +47,12 @@ export function mirrorRefusal(primary: string, nodes: Nodes): string | undefined
   return encrypting && `${encrypting.name} runs with --encrypt always, and mirror traffic is not encrypted`
 }
 
-/** The class as it applies to a volume with this primary. */
+/** The class as it applies to a volume with this primary below feature level 10, where the mode cannot change. */
 export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
   return mirrorRefusal(primary, nodes) ? storageClass : withMode(storageClass, 'mirrored')
+}
+
+/** Needs `modeChangesUse`. The volume is a mirror whenever its servers allow that, so their present support does not matter. */
+export function withMirrorPreference(volume: ReplicatedVolume): ReplicatedVolume {
+  return volume.spec.mode === 'copied' ? { ...volume, spec: { ...volume.spec, prefersMirror: true } } : volume
 }

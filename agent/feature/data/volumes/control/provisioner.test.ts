@@ -81,41 +81,45 @@ test('PVCs that cannot be served stay Pending and say why', async () => {
 })
 
 test.each([
-  [['copied', 'mirrored'], { spec: { mode: 'mirrored' }, status: { copies: [], mirror: { peer: 'node-1' } } }],
+  [['copied', 'mirrored'], { spec: { prefersMirror: true }, status: { copies: [], mirror: { peer: 'node-1' } } }],
   [['copied'], { spec: { mode: 'copied', policy: { everySeconds: 10 } }, status: { copies: ['node-1'] } }],
-])('a protected volume waits until the neighbour has published its modes %j', async (modes, expected) => {
-  scene = await VolumeScene.start(['a', 'a'])
-  const publish = (text: string | null) =>
-    scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
-  await publish(null)
-  await scene.run('skein-protected')
-  await scene.pass(90)
-  expect(await scene.events()).toContain('Waiting for node-1 to report')
-  await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
-  await scene.pass(10)
-  expect(await scene.volume()).toMatchObject(expected)
-  expect((await scene.volume()).spec.policy.failover).toBe('auto')
-  expect((await scene.events()).includes('NotMirrored')).toBe(!modes.includes('mirrored'))
-})
+])(
+  'a protected volume starts at once, and gets its replica when the neighbour publishes its modes %j',
+  async (modes, expected) => {
+    scene = await VolumeScene.start(['a', 'a'])
+    const publish = (text: string | null) =>
+      scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
+    await publish(null)
+    await scene.run('skein-protected')
+    expect(await scene.podNode()).toBe('node-0')
+    await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
+    await scene.pass(10)
+    expect(await scene.volume()).toMatchObject(expected)
+    expect((await scene.volume()).spec.policy.failover).toBe('auto')
+    expect(await scene.events()).not.toContain('NotMirrored')
+  },
+)
 
 test('a protected volume is not mirrored to a server that encrypts its traffic on the LAN', async () => {
   scene = await VolumeScene.start(['a', 'a'])
   await scene.patch(nodes, 'node-1', { metadata: { annotations: { 'skein.local/shared-flags': 'encrypt=always' } } })
   await scene.run('skein-protected')
   await scene.pass(10)
-  expect((await scene.volume()).spec.mode).toBe('copied')
+  expect((await scene.volume()).status.mirror).toBeUndefined()
   expect(await scene.events()).toContain('node-1 runs with --encrypt always')
 })
 
-test('a protected volume waits five minutes for a new neighbour whose volume holder has failed', async () => {
+test('a cluster that cannot change modes yet chooses the mode once, but a new binding waits for the level', async () => {
   scene = await VolumeScene.start(['a', 'a'])
-  const annotations = { [volumeSupportAnnotation]: null, 'skein.local/capabilities': 'volume-holder=failed' }
-  await scene.patch(nodes, 'node-1', { metadata: { annotations } })
+  scene.modeChangesUpgrade = 'upgrade node-1'
   await scene.run('skein-protected')
-  await scene.pass(90)
-  expect((await scene.of(replicatedVolumes).list()).items).toEqual([])
-  await scene.pass(240)
-  expect((await scene.volume()).spec.mode).toBe('copied')
+  const { mode, prefersMirror } = (await scene.volume()).spec
+  expect([mode, prefersMirror]).toEqual(['mirrored', undefined])
+  await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })
+  await scene.run('skein-protected', ['uploads'], {}, 'files')
+  scene.modeChangesUpgrade = undefined
+  await scene.pass(10)
+  expect((await scene.volume('uploads')).spec).toMatchObject({ mode: 'copied', prefersMirror: true })
 })
 
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {

@@ -1,7 +1,13 @@
 /** Creates a PVC's Volume, and its PersistentVolume once the first content is on disk. */
 
-import { boundSiteOf } from '../../../../../api/object/site.ts'
-import { imageBytesFor, type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
+import {
+  imageBytesFor,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  volumeSupportAnnotation,
+} from '../../../../../api/object/volume-kind.ts'
 import {
   namespaces,
   nodes,
@@ -29,10 +35,11 @@ import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import { classOn, mirrorRefusal, pendingSupport, prefersMirror } from './classes.ts'
+import { classOn, mirrorRefusal, prefersMirror, withMirrorPreference } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
 import type { VolumeServices } from './services.ts'
+import { modeChangesUse } from './settings.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
@@ -75,7 +82,13 @@ export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): C
       const volume = view.volumes.get(name)
       if (volume) return finish(request, volume)
       // The installer reports the nodes to upgrade.
-      return (await raiseLevel()) ? retryMs : create(request, name)
+      if (await raiseLevel()) return retryMs
+      if (!prefersMirror(storageClass)) return create(request, name, false)
+      const obstacle = await raiseLevel(modeChangesUse)
+      // A new binding raises the level before its site log opens. Until then, the obstacle may be a passing one.
+      const site = boundSiteOf(informers.of(namespaces).get(namespaceOf(claim)))
+      if (obstacle && site && !view.context.siteLogs?.of(site)) return fail(request, obstacle) ?? retryMs
+      return create(request, name, !obstacle)
     },
   }
 }
@@ -97,19 +110,20 @@ function fail({ writer, claim }: Request, message: string): undefined {
   return undefined
 }
 
-/** The mode that would be chosen without these nodes is permanent, so only a failed volume holder has a deadline. */
-function awaitsSupport({ view, writer, claim }: Request, site: string | undefined): boolean {
-  const names = pendingSupport(view.context.informers.of(nodes).list(), view.nodes(), site).join(', ')
-  if (names) writer.event(claim, 'Normal', 'Provisioning', `Waiting for ${names} to report the supported volume modes`)
-  return names !== ''
+/** Servers publish their support only once the cluster uses replicated volumes, so the first volume can be ahead of them. */
+function isSupportKnown({ context }: VolumeView, site: string | undefined): boolean {
+  const servers = context.informers
+    .of(nodes)
+    .list()
+    .filter((node) => siteOf(node) === site && !isEdgeNode(node))
+  return servers.every(({ metadata }) => metadata?.annotations?.[volumeSupportAnnotation])
 }
 
 /** A chart's default size often exceeds a small disk, and the scheduler's message has no sizes. */
 function explainWait(request: Request): number | undefined {
   const { view, claim, storageClass } = request
   const site = boundSiteOf(view.context.informers.of(namespaces).get(namespaceOf(claim)))
-  if (!site || mayBecomeFolder(claim)) return undefined
-  if (awaitsSupport(request, site)) return retryMs
+  if (!site || mayBecomeFolder(claim) || !isSupportKnown(view, site)) return undefined
   const { spec } = volumeFor(claim, storageClass, '', '')
   const able = [...view.nodes().values()].filter((node) => node.site === site && node.modes.includes(spec.mode))
   const [neededBytes, freeBytes] = [imageBytesFor(spec.sizeBytes), Math.max(...able.map((node) => node.freeBytes))]
@@ -121,22 +135,29 @@ function explainWait(request: Request): number | undefined {
   return fail(request, `${problem}. For a volume without a replica, create the PVC with the class local-path`)
 }
 
-async function create(request: Request, name: string): Promise<number | undefined> {
+async function create(request: Request, name: string, changesMode: boolean): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const resolved = await resolveDataSource(view.context.client, claim)
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
   const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
   if (!primary) return retryMs
   const facts = view.nodes()
-  if (prefersMirror(storageClass) && awaitsSupport(request, facts.get(primary)?.site)) return retryMs
-  const volume = volumeFor(claim, classOn(storageClass, primary, facts), name, primary, resolved.source)
+  const volume = changesMode
+    ? withMirrorPreference(volumeFor(claim, storageClass, name, primary, resolved.source))
+    : volumeFor(claim, classOn(storageClass, primary, facts), name, primary, resolved.source)
   await writer.create(replicatedVolumes, {
     ...withSingleServerMark(view.context, volume, claim),
     status: { ...volume.status, provisioning: true },
   })
-  writer.event(claim, 'Normal', 'Provisioning', `Creating the ${volume.spec.mode} volume ${name} on ${primary}`)
+  writer.event(
+    claim,
+    'Normal',
+    'Provisioning',
+    `Creating the ${changesMode ? 'protected' : volume.spec.mode} volume ${name} on ${primary}`,
+  )
   const refusal = prefersMirror(storageClass) && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
-  if (refusal)
+  // A second server that has yet to arrive or to report may still become the mirror.
+  if (refusal && !(changesMode && facts.get(primary)?.modes.includes('mirrored') && isUndecided(view, primary)))
     writer.event(
       claim,
       'Warning',
@@ -146,6 +167,12 @@ async function create(request: Request, name: string): Promise<number | undefine
   if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')
   return undefined
+}
+
+function isUndecided(view: VolumeView, primary: string): boolean {
+  const facts = view.nodes()
+  const site = facts.get(primary)?.site
+  return !isSupportKnown(view, site) || !facts.values().some((node) => node.site === site && node.name !== primary)
 }
 
 async function finish(request: Request, volume: ReplicatedVolume): Promise<number | undefined> {

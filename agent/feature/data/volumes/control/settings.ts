@@ -2,7 +2,7 @@ import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
 import { replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
-import { replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
+import { guardGrantsLevel, replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { invalidValue } from '../../../../framework/settings-checks.ts'
 import { type Declaration, type DeclaredCrds, levelUse } from '../../../../framework/state/declaration.ts'
 
@@ -14,6 +14,7 @@ export const volumeCrds: DeclaredCrds = {
 }
 
 export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')
+export const modeChangesUse = levelUse(guardGrantsLevel, 'a volume that changes between a copy and a mirror')
 
 export function state(): Declaration[] {
   const inspect: ObjectCheck['inspect'] = async (object) => {
@@ -22,7 +23,7 @@ export function state(): Declaration[] {
   }
   return [
     replicatedVolumesUse,
-
+    modeChangesUse,
     volumeCrds,
     { resources: [storageclasses], matches: ({ provisioner }) => provisioner === volumeDriver, inspect },
   ]

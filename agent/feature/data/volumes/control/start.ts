@@ -22,7 +22,7 @@ export async function start({
   localApi,
   holderReports,
 }: Needs): Promise<Started<{ volumeControllers: ControllerFactory[]; branchVolumeControllers: ControllerFactory }>> {
-  const raiseLevel = () => cluster.levels.tryRaise(replicatedVolumesUse)
+  const raiseLevel = (use = replicatedVolumesUse) => cluster.levels.tryRaise(use)
   const services = { holderReports, raiseLevel }
   const branchVolumeControllers = whenServed([replicatedVolumes], async (context) =>
     (await import('./controllers.ts')).createControllers(context, services),

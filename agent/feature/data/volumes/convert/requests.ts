@@ -26,7 +26,7 @@ import { type BoundClaim, boundClaim } from '../source/fill/bound-claim.ts'
 import type { SourceContext } from '../source/fill/context.ts'
 import { followFill } from '../source/fill/follow.ts'
 import { chosen, evidenceFrom } from '../source/fill/inventory.ts'
-import { checkSupport, preparedClass, replicatedClass } from '../source/fill/new-volume.ts'
+import { checkSupport, preparedVolume, replicatedClass } from '../source/fill/new-volume.ts'
 import { convertStream } from '../source/fill/peer-rpc.ts'
 import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
 import { cancelled, checkFit } from './decisions.ts'
@@ -131,7 +131,7 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
     throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)
   await replaceablePods(client, referenceTo(claim))
   checkFit(await diskUsage(folder), sizeBytes)
-  const volume = volumeFor(claim, await preparedClass(context, storageClass), name, nodeName, { kind: 'folder', path })
+  const volume = await preparedVolume(context, claim, storageClass, name, { kind: 'folder', path })
   const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
   await checkSupport(context, spec)
   await client.resource(replicatedVolumes).create({ ...volume, spec, status: { ...volume.status, provisioning: true } })

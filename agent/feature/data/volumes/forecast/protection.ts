@@ -3,17 +3,19 @@ import {
   type CopyPolicy,
   holdersOf,
   imageBytesFor,
+  modeOf,
   type ReplicatedVolume,
   volumeSupportAnnotation,
 } from '../../../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { classOn } from '../control/classes.ts'
+import { classOn, withMirrorPreference } from '../control/classes.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { sizeText, volumeFor } from '../control/objects.ts'
 import { readClass } from '../control/parameters.ts'
 import type { HolderReport } from '../decision/holder-report.ts'
+import { type MirrorObstacle, whyNotMirrored } from '../decision/mode.ts'
 import type { Nodes } from '../decision/node-facts.ts'
 import { canHold, place } from '../decision/placement.ts'
 import type { ReportedVolume } from './failover.ts'
@@ -59,11 +61,26 @@ export class ProtectionPlanner {
     return this.#replicated({ ...volume, spec: { ...spec, policy } })
   }
 
+  /** What a `copied` volume becomes once its pods have restarted, or why it stays a copy. */
+  mirrored(volume: ReplicatedVolume): ReportedVolume | MirrorObstacle {
+    const obstacle = whyNotMirrored(volume.status, this.#nodes)
+    if (obstacle && !['pending', 'in-use', 'failed'].includes(obstacle.code)) return obstacle
+    const mirrorReadiness = Object.fromEntries(holdersOf(volume.status).map((name) => [name, 'ready' as const]))
+    const planned = this.#replicated(withMirrorPreference({ ...volume, status: { ...volume.status, mirrorReadiness } }))
+    if (!('refusal' in planned) && planned.status.mirror) return planned
+    return {
+      code: 'no-room',
+      reason: `the server with its copy must have DRBD, and ${sizeText(imageBytesFor(volume.spec.sizeBytes))} free`,
+    }
+  }
+
   #replicated(volume: ReplicatedVolume): PlannedVolume {
     const { spec } = volume
     const status = { ...place(volume.status, spec, this.#nodes, { freeSlot: 0 }), populated: true }
     if (status.mirror) status.mirror = { ...status.mirror, state: 'current' }
-    const replica = this.#nodes.get((spec.mode === 'mirrored' ? status.mirror?.peer : status.copies[0]) ?? '')
+    const replica = this.#nodes.get(
+      (modeOf({ spec, status }) === 'mirrored' ? status.mirror?.peer : status.copies[0]) ?? '',
+    )
     if (!replica) return { refusal: `a second server of the site must ${requirements(volume)}` }
     if (!holdersOf(volume.status).includes(replica.name)) replica.freeBytes -= imageBytesFor(spec.sizeBytes)
     const { epoch } = status

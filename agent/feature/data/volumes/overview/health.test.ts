@@ -96,3 +96,15 @@ test("the lag grows while the primary's agent hangs, and stops when its host is 
   expect(textAfter(20_000)).toMatch(/100s behind.*wait a minute/)
   expect(textAfter(200_000)).toMatch(/100s behind.*accept a loss with skein volumes promote/)
 })
+
+test.each<[number, string[], number | undefined]>([
+  [0, ['copied'], undefined],
+  [1, ['copied'], 0],
+  [1, ['copied', 'mirrored'], undefined],
+])('a protected copy has %d warnings with the modes %j and the former mirror slot %p', (count, modes, mirrorSlot) => {
+  const volume = volumeWith({ mirrorReadiness: { a: 'in-use' } })
+  Object.assign(volume.spec, { prefersMirror: true, mirrorSlot })
+  const annotations = { 'skein.local/volume-support': JSON.stringify({ modes, freeBytes: 0 }) }
+  const warnings = nodeWarnings([volume], [], (name) => ({ metadata: { name, annotations } }))
+  expect(warnings.map(({ code }) => code)).toEqual(Array(count).fill('volume-not-mirrored'))
+})

@@ -13,7 +13,9 @@ import { failureTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
+import { nodesOf } from '../control/node-view.ts'
 import { isStale } from '../decision/loss.ts'
+import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { periodText } from '../shared/text.ts'
 import * as warn from './warnings.ts'
@@ -74,6 +76,12 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     )
   if (modeOf(volume) === 'mirrored' && status.mirror?.state !== 'current')
     yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
+  if (!spec.prefersMirror) return
+  const holders = holdersOf(status).flatMap((name) => nodeOf(name) ?? [])
+  const obstacle = whyNotMirrored(status, nodesOf(holders, nowMs))
+  if (!obstacle || ['pending', 'no-peer', 'encrypted'].includes(obstacle.code)) return
+  // Servers that never had DRBD are a supported setup, about which skein check advises.
+  if (obstacle.code !== 'no-drbd' || spec.mirrorSlot !== undefined) yield warn.volumeNotMirrored(pvc, obstacle.reason)
 }
 
 function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning[] {

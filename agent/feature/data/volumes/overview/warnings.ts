@@ -50,6 +50,20 @@ export const volumeMirrorDegraded = defineWarning(
   }),
 )
 
+export const volumeNotMirrored = defineWarning(
+  {
+    code: 'volume-not-mirrored',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A protected volume has only a copy, although both servers have DRBD or the volume had a mirror before.',
+    remedy: 'Correct the stated cause, and run skein protect NAMESPACE.',
+  },
+  (pvc: string, reason: string) => ({
+    object: pvc,
+    text: `the PVC ${pvc} has no mirror, so a failover would lose its last writes: ${reason}`,
+  }),
+)
+
 export const volumeMirrorFrozen = defineWarning(
   {
     code: 'volume-mirror-frozen',

@@ -53,7 +53,7 @@ test('a default PVC waits for the first server, and misses its replica only once
   expect([(await scene.volume()).status.copies, await warnings()]).toEqual([['node-1'], []])
 })
 
-test.each([
+test.each<[string[], string]>([
   [[], 'node-0 does not support replicated volumes'],
   [['copied'], 'need 1536Mi, and node-0 has room for 1024Mi'],
 ])('it becomes a folder once its small server has reported the modes %j', async (modes, reason) => {
@@ -62,7 +62,7 @@ test.each([
   await run()
   expect(await isFolder()).toBe(false)
   await publish('node-0', modes, 2 ** 30)
-  expect([await isFolder(), await scene.volume()]).toEqual([true, undefined])
+  expect<unknown>([await isFolder(), await scene.volume()]).toEqual([true, undefined])
   expect(await scene.events()).toMatch(new RegExp(`NotProtected: .*${reason}`))
 })
 

@@ -20,6 +20,7 @@ interface Needs {
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Mesh
+  cluster: Pick<SourceContext, 'levels'>
   localApi: LocalApi
   siteLogs: SiteLogs
   running: RunningNode
@@ -34,6 +35,7 @@ export async function start({
   directory,
   assignment,
   mesh,
+  cluster,
   localApi,
   siteLogs,
   running,
@@ -44,6 +46,7 @@ export async function start({
     nodeName: assignment.nodeName,
     storage: directory.volumes,
     client: withSiteVolumes(localApi.client('system:skein:volume-sources'), siteLogs),
+    levels: cluster.levels,
     peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
     isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
     possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),

@@ -20,7 +20,7 @@ const patienceMs = 600_000
 export const command: CommandModule<Flags> = {
   description:
     'It binds the namespace to its site, gives each volume a replica and automatic failover, and shows what each failure will cost. ' +
-    'Converting a local-path volume restarts its pods once. The node continues if the command is interrupted. ' +
+    'Converting a local-path volume, or turning a copy into a mirror, restarts its pods once. The node continues if the command is interrupted. ' +
     'The exit status is 1 if a PVC or workload stays unprotected.',
   examples: {
     'skein protect tills': 'Show the plan and the cost of each failure, and ask before any change.',
@@ -85,7 +85,8 @@ async function settled(flags: Flags, namespace: string, progress: Progress): Pro
   for (let attempt = 0; ; attempt++) {
     const plan = await askNode(flags, planProtectionCall, { namespace })
     if (plan.awaited.length === 0) return plan
-    if (plan.steps.length > 0) throw new CommandError(`${namespace} has changed meanwhile: run skein protect again`)
+    if (plan.steps.length > (plan.mirrors?.length ?? 0))
+      throw new CommandError(`${namespace} has changed meanwhile: run skein protect again`)
     const waiting = `waiting for ${plan.awaited.join(', ')}`
     if (performance.now() > deadlineMs)
       throw new CommandError(`still ${waiting} after 10 minutes: see skein health, and run skein protect again`)

@@ -65,9 +65,9 @@ const before: ClusterFacts = {
   siteLogs: new Map(),
   nowMs: 1e12,
 }
-function plan(changes: Partial<ClusterFacts> = {}) {
+function plan(changes: Partial<ClusterFacts> = {}, levelObstacle?: string) {
   const facts = { ...before, ...changes }
-  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts)
+  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts, levelObstacle)
 }
 const check = (facts: ClusterFacts) => checkSite(summarize(facts.nodes, [], facts.voters).at(-1)!, facts)
 /** For a cut, each node's death, and each death during a cut: `-`, SECONDS/LOSS, or the code of a stop. */
@@ -236,4 +236,19 @@ test('a standby check that keeps failing becomes a warning, until a check succee
   expect(history.warnings).toMatchObject([{ code: 'standby-unknown' }])
   history.observe([], 360_000)
   expect(history.warnings).toEqual([])
+})
+
+test('a copy becomes a mirror once both servers have DRBD', () => {
+  expect(plan(protectedShop({}))).toMatchObject({ steps: [], notes: [expect.stringContaining('cannot use DRBD')] })
+  const shop = protectedShop({ nodes: mirroring })
+  const { spec, status } = shop.storage.get('app/data')!.volume!
+  expect(plan(shop, 'upgrade o')).toMatchObject({ mirrors: [], awaited: [] })
+  expect(plan(shop)).toMatchObject({ mirrors: ['pvc-data'], awaited: ['the mirror of data'] })
+  expect(plan(plan(shop).after)).toMatchObject({ steps: [], awaited: [] })
+  Object.assign(spec, { prefersMirror: true, mirrorRequest: '1' })
+  expect(plan(shop)).toMatchObject({ steps: [], awaited: ['the mirror of data'] })
+  Object.assign(status, { observedMirrorRequest: '1', mirrorReadiness: { b: 'failed' } })
+  expect(plan(shop)).toMatchObject({ mirrors: ['pvc-data'], awaited: [] })
+  Object.assign(status, { copies: [], mirror: { peer: 'a', state: 'outdated' } })
+  expect(plan(shop)).toMatchObject({ steps: [], awaited: ['the replica of data'] })
 })

@@ -1,7 +1,7 @@
 /** What `skein protect` has to change. It follows from the present state alone, so the command can be repeated. Pure. */
 
 import { bindingLabels, boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
-import { type CopyPolicy, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { type CopyPolicy, modeOf, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, withMetadata } from '../../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -12,10 +12,12 @@ import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../
 import { type ClusterFacts, nodeNamed, type Storage } from '../check/facts.ts'
 import { isReady } from '../check/readiness.ts'
 import { serversOf } from '../check/scenario.ts'
+import { planMirror } from './mirrors.ts'
 import type { Protection } from './rpc.ts'
 
 export interface Plan extends Pick<Protection, 'steps' | 'conversions' | 'awaited' | 'notes'> {
   unprotected: string[]
+  mirrors: string[]
   /** By the name of the Volume. */
   policies: Map<string, CopyPolicy>
   after: ClusterFacts
@@ -50,8 +52,17 @@ export function siteFor(namespace: string, wanted: string | undefined, facts: Cl
   return site
 }
 
-/** Throws AdminRefusal with all obstacles. */
-export function planProtection(namespace: string, site: string, storageClass: StorageClass, facts: ClusterFacts): Plan {
+/**
+ * Throws AdminRefusal with all obstacles.
+ * @param levelObstacle what keeps the cluster from turning copies into mirrors
+ */
+export function planProtection(
+  namespace: string,
+  site: string,
+  storageClass: StorageClass,
+  facts: ClusterFacts,
+  levelObstacle?: string,
+): Plan {
   const servers = serversOf(site, facts)
   if (servers.length < 2)
     throw new AdminRefusal(`a replica needs two full peers, and the site ${site} has ${servers.length}: add a server`)
@@ -65,6 +76,7 @@ export function planProtection(namespace: string, site: string, storageClass: St
   const plan: Plan = {
     steps: [],
     conversions: [],
+    mirrors: [],
     awaited: [],
     unprotected: [],
     notes: [],
@@ -95,8 +107,14 @@ export function planProtection(namespace: string, site: string, storageClass: St
       obstacles.push(`PVC ${name}: ${planned.refusal}`)
       continue
     }
-    const { mode, policy } = planned.spec
-    const replica = `${mode === 'mirrored' ? 'a mirror' : `a copy every ${policy.everySeconds} s`} on ${planned.reports[0]!.node}`
+    const { mirrored, step, note } = volume ? planMirror(volume, planned, planner, levelObstacle) : {}
+    if (note) plan.notes.push(note)
+    if (step) {
+      plan.steps.push(step)
+      plan.mirrors.push(nameOf(planned))
+    }
+    const { policy } = planned.spec
+    const replica = `${modeOf(planned) === 'mirrored' ? 'a mirror' : `a copy every ${policy.everySeconds} s`} on ${planned.reports[0]!.node}`
     if (!volume) {
       const bare = facts.pods.find(
         (pod) => namespaceOf(pod) === namespace && !controllerOf(pod) && claimNamesOf(pod).includes(name),
@@ -107,10 +125,10 @@ export function planProtection(namespace: string, site: string, storageClass: St
     } else if (!Bun.deepEquals(policy, volume.spec.policy)) {
       plan.policies.set(nameOf(volume), policy)
       plan.steps.push(`turn on automatic failover for the PVC ${name}, with ${replica}`)
-    } else if (canFailOver(volume, facts)) continue
-    plan.awaited.push(`the replica of ${name}`)
+    } else if (!mirrored && canFailOver(volume, facts)) continue
+    plan.awaited.push(`the ${mirrored ? 'mirror' : 'replica'} of ${name}`)
     const annotations = { [siteOwnerAnnotation]: JSON.stringify({ site }) }
-    storage.set(keyOf(claim), { ...one, volume: withMetadata(planned, { annotations }) })
+    storage.set(keyOf(claim), { ...one, volume: withMetadata(mirrored ?? planned, { annotations }) })
   }
   if (obstacles.length > 0) throw new AdminRefusal(`${namespace} cannot be protected: ${obstacles.join('; ')}`)
   if (!planner.knowsSupport && plan.conversions.length > 0)

@@ -9,6 +9,8 @@ export interface Protection {
   steps: string[]
   /** The PVCs to convert, as NAMESPACE/NAME. */
   conversions: string[]
+  /** The Volumes to turn into mirrors. Each has a step, which remains until its mirror is placed. Release 0.4.0 lacks this field. */
+  mirrors?: string[]
   /** What must still happen by itself before the namespace is protected. */
   awaited: string[]
   /** What stays unprotected, and why. Release 0.4.0 lacks this field. */

@@ -35,6 +35,7 @@ export class VolumeScene {
   client!: Client
   /** What keeps the feature level from being raised. */
   upgrade: string | undefined
+  modeChangesUpgrade: string | undefined
   lagSeconds = 60
   primarySilentMs: number | undefined = 0
   /** By PVC: changes to the report of its copy. */
@@ -73,7 +74,7 @@ export class VolumeScene {
     const scene = new VolumeScene()
     const featureControllers = volumeControllers({
       holderReports: scene.holders,
-      raiseLevel: async () => scene.upgrade,
+      raiseLevel: async (use) => (use ? scene.modeChangesUpgrade : scene.upgrade),
     })
     scene.cluster = await SimulatedCluster.start({
       nodes: sites.length,

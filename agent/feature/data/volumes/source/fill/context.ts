@@ -1,4 +1,5 @@
 import type { Client } from '../../../../../../api/client/client.ts'
+import type { LevelGate } from '../../../../../cluster/level-gate.ts'
 import type { Peers } from '../../../../../framework/peer-rpc.ts'
 import type { Evidence } from '../../decision/inventory.ts'
 import type { HolderReports } from '../../holder/report.ts'
@@ -10,6 +11,7 @@ export interface SourceContext {
   /** The folder of this node's local-path volumes. */
   storage: string
   client: Client
+  levels: Pick<LevelGate, 'require'>
   peers: Pick<Peers, 'tunnels' | 'members'>
   /** Whether the node is a member, or a former member that nobody has given up. */
   isKnown(node: string): boolean

@@ -3,6 +3,7 @@
 import { objectWhen } from '../../../../../../api/client/object-when.ts'
 import {
   imageBytesFor,
+  type ReplicatedVolume,
   replicatedVolumes,
   type VolumeSource,
   type VolumeSpec,
@@ -14,17 +15,20 @@ import {
   persistentvolumes,
   storageclasses,
 } from '../../../../../../api/schema/generated/resources.ts'
+import type { PersistentVolumeClaim } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../../api/schema/generated/types/storage-v1.ts'
 import { nameOf } from '../../../../../control/object/meta.ts'
 import { modeOfClass, volumeSupportOf } from '../../../../../control/object/replicated-volume.ts'
+import { AdminRefusal } from '../../../../../framework/admin-rpc.ts'
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
-import { classOn, pendingSupport, prefersMirror } from '../../control/classes.ts'
+import { classOn, prefersMirror, withMirrorPreference } from '../../control/classes.ts'
 import { nodesOf } from '../../control/node-view.ts'
-import { persistentVolumeFor, sizeText, volumeFor } from '../../control/objects.ts'
+import { persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
 import { readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
+import { modeChangesUse } from '../../control/settings.ts'
 import type { SourceContext } from './context.ts'
 
 export async function replicatedClass({ client }: SourceContext, name = ''): Promise<StorageClass> {
@@ -36,26 +40,24 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
   return storageClass
 }
 
-const supportWaitMs = 30_000
-
-/** Prepares the cluster for volumes of the class, and returns the class as it applies on this node. */
-export async function preparedClass(
-  { client, nodeName }: SourceContext,
+/** Prepares the cluster for volumes of the class, and returns the Volume that the PVC gets on this node. */
+export async function preparedVolume(
+  { client, nodeName, levels }: SourceContext,
+  claim: PersistentVolumeClaim,
   storageClass: StorageClass,
-): Promise<StorageClass> {
+  name: string,
+  source: VolumeSource,
+): Promise<ReplicatedVolume> {
   await prepareForVolumes(client, nameOf(storageClass))
-  if (!prefersMirror(storageClass)) return storageClass
-  const deadlineMs = performance.now() + supportWaitMs
-  for (;;) {
+  const volume = volumeFor(claim, storageClass, name, nodeName, source)
+  if (!prefersMirror(storageClass)) return volume
+  try {
+    await levels.require(modeChangesUse)
+    return withMirrorPreference(volume)
+  } catch (error) {
+    if (!(error instanceof AdminRefusal)) throw error
     const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
-    const facts = nodesOf(items, Date.now())
-    const pending = pendingSupport(items, facts, facts.get(nodeName)?.site).join(', ')
-    if (!pending) return classOn(storageClass, nodeName, facts)
-    if (performance.now() > deadlineMs)
-      throw new Error(
-        `still waiting for ${pending} to report the supported volume modes: check skein health, and try again`,
-      )
-    await Bun.sleep(500)
+    return volumeFor(claim, classOn(storageClass, nodeName, nodesOf(items, Date.now())), name, nodeName, source)
   }
 }
 
@@ -78,15 +80,15 @@ export async function checkSupport(
 /** Creates a bound PVC, whose pods wait until the holder has filled it. Returns the name of its volume. */
 export async function createClaim(context: SourceContext, owner: FolderOwner, source: VolumeSource): Promise<string> {
   const { client, nodeName } = context
-  const named = await replicatedClass(context, owner.storageClassName)
+  const storageClass = await replicatedClass(context, owner.storageClassName)
   const name = `pvc-${crypto.randomUUID()}`
   const claims = client.resource(persistentvolumeclaims, owner.namespace)
   const [, wanted] = manifestFor({ name, path: '' }, owner, nodeName)
   await claims.create(wanted, { dryRun: true })
-  const storageClass = await preparedClass(context, named)
-  await checkSupport(context, volumeFor(wanted, storageClass, name, nodeName).spec)
+  const prepared = await preparedVolume(context, wanted, storageClass, name, source)
+  await checkSupport(context, prepared.spec)
   const claim = await claims.create(wanted)
-  const volume = volumeFor(claim, storageClass, name, nodeName, source)
+  const volume = { ...prepared, spec: { ...prepared.spec, claim: referenceTo(claim) } }
   await client.resource(replicatedVolumes).create({ ...volume, status: { ...volume.status, provisioning: true } })
   await client.resource(persistentvolumes).create(persistentVolumeFor(claim, volume, storageClass.reclaimPolicy))
   return name

@@ -61,7 +61,9 @@ export async function startFeatures(
     await stopFencing()
     await stopSiteLog()
   }
-  const services = { holderReports: holders, raiseLevel: async () => undefined }
+  const raiseLevel = async (use?: { level: number }) =>
+    use && use.level > server.featureLevel ? 'upgrade all nodes' : undefined
+  const services = { holderReports: holders, raiseLevel }
   return {
     siteLogs,
     holders,
