@@ -7,13 +7,16 @@ import { randomHistory } from './random-history.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
+import { modeChanges } from './scenes/mode-changes.ts'
 import { stopRaces } from './scenes/planned-stops.ts'
 import { simulate } from './simulation.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-const rare = new Set(Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads })).difference(
+const rare = new Set(
+  Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads, ...modeChanges }),
+).difference(
   new Set([
     'level-9-pulled-cable',
     'level-9-agent-fails',
@@ -23,6 +26,9 @@ const rare = new Set(Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, .
     'half-switched',
     'late-grant',
     'no-volumes',
+    'mode-drbd-arrives',
+    'mode-both-lose-drbd',
+    'mode-class-mirrored',
   ]),
 )
 const quick = scenes.keys().filter((name) => !rare.has(name.split('/')[0]!))

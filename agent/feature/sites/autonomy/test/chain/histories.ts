@@ -4,6 +4,7 @@ import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
+import { modeChanges } from './scenes/mode-changes.ts'
 import { stopRaces } from './scenes/planned-stops.ts'
 import { races } from './scenes/races.ts'
 import { situations } from './scenes/situations.ts'
@@ -25,6 +26,8 @@ export const scenes = new Map(
     ]),
   ),
 )
+
+for (const [name, history] of Object.entries(modeChanges)) scenes.set(name, history)
 
 export const histories = new Map<string, History>([
   ...scenes,

@@ -76,7 +76,7 @@ export class MirrorDevice implements Partial<Device> {
   advance(reachable: Drbd[], nowMs: number): void {
     const { kernel } = this
     const caller = reachable.find(({ link, secret }) => link === 'waiting' && secret === kernel.secret)
-    if (kernel.link !== 'resyncing') this.#resyncedAtMs = nowMs + resyncMs
+    if (kernel.link !== 'resyncing' || this.#resyncedAtMs === 0) this.#resyncedAtMs = nowMs + resyncMs
     if (caller && kernel.link === 'waiting') kernel.handshake(caller)
     this.isPeerReachable = kernel.peer?.peer === kernel && reachable.includes(kernel.peer)
     const isSilent = kernel.peer && !this.isPeerReachable
