@@ -66,6 +66,7 @@ export const longGate: readonly GatePart[] = [
     allowedMinutes: 55,
     width: 1,
     steps: [
+      test('test/cluster/mirrored-failover', 4),
       test('test/storage/mirrored-shop', 8),
       test('test/storage/planned-stop', 12),
       test('test/cluster/cgroup-v2', 4),
