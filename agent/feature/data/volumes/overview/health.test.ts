@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { verdictAnnotation } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { verdictTimeAnnotation } from '../../../../control/object/failed-over.ts'
+import { fenceAnnotation, formatFenceMark } from '../../../../control/object/fencing.ts'
 import { withOwner } from '../../../../control/volume-state/ownership.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { copyText } from '../shared/text.ts'
@@ -107,4 +108,14 @@ test.each<[number, string[], number | undefined]>([
   const annotations = { 'skein.local/volume-support': JSON.stringify({ modes, freeBytes: 0 }) }
   const warnings = nodeWarnings([volume], [], (name) => ({ metadata: { name, annotations } }))
   expect(warnings.map(({ code }) => code)).toEqual(Array(count).fill('volume-not-mirrored'))
+})
+
+test('a fenced primary that answers ARP is dead only for a bound volume', () => {
+  const annotations = { [fenceAnnotation]: formatFenceMark({ id: '1', isComplete: true, atMs: 0 }) }
+  const copy: HolderReport = { ...primary, node: 'b', role: 'copy', currentAgoMs: 100_000, primaryQuietMs: 0 }
+  const volumes = [withOwner(volumeWith({}), { site: 'shop', generation: 1, version: 1 }), volumeWith({})]
+  const warnings = volumes.flatMap((volume) =>
+    nodeWarnings([volume], [copy], (name) => (name === 'a' ? { metadata: { annotations } } : {})),
+  )
+  expect(warnings.map(({ code }) => code)).toEqual(['volume-primary-dead', 'volume-primary-unresponsive'])
 })

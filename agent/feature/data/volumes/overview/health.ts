@@ -25,6 +25,10 @@ export type NodeLookup = (name: string) => Node | undefined
 export const pvcOf = ({ spec: { claim } }: ReplicatedVolume): string => `${claim.namespace}/${claim.name}`
 export const staleAfterSeconds = ({ spec }: ReplicatedVolume): number => Math.max(300, 3 * spec.policy.everySeconds)
 
+/** A fence covers only bound volumes. It counts even if something answers ARP for the node. */
+const isFenced = (volume: ReplicatedVolume, node: Node | undefined): boolean =>
+  siteOwnerOf(volume) !== undefined && fenceMarkOf(node) !== undefined
+
 export function volumeWarnings(
   volume: ReplicatedVolume,
   reports: readonly HolderReport[],
@@ -32,7 +36,9 @@ export function volumeWarnings(
   nowMs: number = Date.now(),
 ): Warning[] {
   if (volume.status.trashedAt) return []
-  const ofHolders = reports.filter(({ role }) => role !== 'orphan').flatMap((report) => holderWarnings(volume, report))
+  const ofHolders = reports
+    .filter(({ role }) => role !== 'orphan')
+    .flatMap((report) => holderWarnings(volume, report, nodeOf))
   return [...objectWarnings(volume, nodeOf, nowMs), ...ofHolders]
 }
 
@@ -55,9 +61,8 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
   const { spec, status } = volume
   if (!status.populated) return
   const pvc = pvcOf(volume)
-  const isFenced = (name: string) => siteOwnerOf(volume) !== undefined && fenceMarkOf(nodeOf(name)) !== undefined
   const isDead = (name: string) =>
-    !nodeOf(name) || isFenced(name) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
+    !nodeOf(name) || isFenced(volume, nodeOf(name)) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
   const siteFailsOver = siteOwnerOf(volume) !== undefined && spec.policy.failover === 'auto'
   if (isDead(status.primary)) {
     const stage = nowMs - (failureTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
@@ -84,7 +89,7 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
   if (obstacle.code !== 'no-drbd' || spec.mirrorSlot !== undefined) yield warn.volumeNotMirrored(pvc, obstacle.reason)
 }
 
-function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning[] {
+function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: NodeLookup): Warning[] {
   const pvc = pvcOf(volume)
   const { node, error, mirror, usedBytes = 0, capacityBytes } = report
   const isPrimary = node === volume.status.primary
@@ -95,7 +100,8 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning
   if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
   if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))
   if (report.diverged?.length) found.push(warn.volumeDiverged(pvc, node))
-  if (report.primaryQuietMs === 0 && isStale(volume, (report.currentAgoMs ?? 0) / 1000))
+  const mayRun = report.primaryQuietMs === 0 && !isFenced(volume, nodeOf(volume.status.primary))
+  if (mayRun && isStale(volume, (report.currentAgoMs ?? 0) / 1000))
     found.push(warn.volumePrimaryUnresponsive(pvc, volume.status.primary))
   if (!isPrimary) return found
   if (capacityBytes > 0 && usedBytes > 0.9 * capacityBytes) found.push(warn.volumeNearlyFull(pvc))

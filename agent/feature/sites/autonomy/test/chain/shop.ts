@@ -236,7 +236,8 @@ export class Shop {
     if (servers.some((server) => server.featureLevel >= guardGrantsLevel && !server.usesGrants))
       return 'a lease still relies on ARP'
     if (onMain(this.world, refs.nodes).some(fenceMarkOf)) return 'a Node is marked as fenced'
-    return this.world.containers.unrest()
+    // A holder that meets a second primary ends its pods.
+    return this.world.containers.unrest({ allowsFailedPods: client.allowsTwoWriters })
   }
 
   #tick(): void {
