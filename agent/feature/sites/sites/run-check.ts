@@ -5,7 +5,7 @@ import type { SiteReport, StandbyGap } from './check/finding.ts'
 import { isReady } from './check/readiness.ts'
 import { checkSite } from './check/report.ts'
 import { serversOf } from './check/scenario.ts'
-import { asReady, standbyGaps } from './check/standby.ts'
+import { standbyGaps, yieldGap } from './check/standby.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
 import type { SiteSummary } from './summary.ts'
 
@@ -36,16 +36,16 @@ export async function ownGaps(sources: Sources, site: string, self: string, isCu
   return gaps.filter(({ node, code }) => node === self && !(isCut && code === 'vote-unavailable'))
 }
 
-/** Why the other servers could not take over from one that asks to yield. It leaves out the vote, which the yield's commit proves. */
-export async function takeoverObstacle(sources: Sources, site: string, faulty: string): Promise<string | undefined> {
+/** Why the other servers could not take over from one that asks to yield. */
+export async function takeoverObstacle(
+  sources: Sources,
+  site: string,
+  faulty: string,
+  hasFailedDisk: boolean,
+): Promise<string | undefined> {
   const { facts } = await readFacts(sources, { site })
   const others = facts.nodes.filter((node) => nameOf(node) !== faulty)
   const responses = await withResponses(sources, { ...facts, nodes: others }, site)
-  // The fault itself may have made the server unready, and stopped its copies.
-  const nodes = facts.nodes.map((node) => (others.includes(node) ? node : asReady(node)))
-  const gaps = standbyGaps(site, { ...responses, nodes, acceptsStaleCopies: true })
-  if (!gaps) return 'no workload of this server has a standby'
-  const ofVote = ['no-third-vote', 'no-site-log', 'vote-unavailable']
-  const gap = gaps.find(({ node, code }) => node === faulty && !ofVote.includes(code))
+  const gap = yieldGap(site, faulty, { ...responses, nodes: facts.nodes }, hasFailedDisk)
   return gap && `${gap.subject}: ${gap.text}`
 }

@@ -41,7 +41,7 @@ interface Needs {
 }
 
 interface Gives {
-  takeoverObstacle(site: string, node: string): Promise<string | undefined>
+  takeoverObstacle(site: string, node: string, hasFailedDisk: boolean): Promise<string | undefined>
 }
 
 export async function start({ mesh, localApi, ...node }: Needs): Promise<Started<Gives>> {
@@ -89,7 +89,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     gives: {
-      takeoverObstacle: async (site, name) => (await import('./run-check.ts')).takeoverObstacle(inSite, site, name),
+      takeoverObstacle: async (...request) => (await import('./run-check.ts')).takeoverObstacle(inSite, ...request),
     },
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     stop: async () => standby.stop(),

@@ -60,7 +60,12 @@ const request = { kind: 'disk', reason: 'EIO', node: 'a', atMs: 1_000_000 } as c
 
 test('only a server with pods or volumes, and a lease from grants, can yield', () => {
   const usual = { 'guards/a': { waitMs: 1 }, 'pods/shop/db-0': { node: 'a' } }
-  const changes = [{}, { 'guards/a': {} }, { 'pods/shop/db-0': { node: 'b' } }, { 'fences/a': { yielded: request } }]
+  const changes: object[] = [
+    {},
+    { 'guards/a': {} },
+    { 'pods/shop/db-0': { node: 'b' } },
+    { 'fences/a': { yielded: request } },
+  ]
   expect(changes.map((change) => canYield('a', logOf({ ...usual, ...change }).records))).toEqual([
     true,
     false,

@@ -23,7 +23,7 @@ interface Needs extends PodSources {
   siteLogs: SiteLogs
   siteSwitch: SiteSwitch
   /** Why the site's other servers could not take over from this node now. */
-  takeoverObstacle(site: string, node: string): Promise<string | undefined>
+  takeoverObstacle(site: string, node: string, hasFailedDisk: boolean): Promise<string | undefined>
   log: Logger
 }
 
@@ -65,7 +65,7 @@ export async function start(
     const { site } = own.status
     const changes = acceptance({ ...fault, node: name, atMs: clock.nowMs() }, nodeName, own)
     if (typeof changes === 'string') return changes
-    const obstacle = await node.takeoverObstacle(site, name)
+    const obstacle = await node.takeoverObstacle(site, name, fault.kind === 'disk')
     if (obstacle) return obstacle
     await siteLogs.of(site)!.commit(changes)
     instruct(own)

@@ -1,9 +1,11 @@
 /** Whether the other servers of a site could take over its bound namespaces now. Pure. */
+
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { boundSiteOf, verdictAnnotation } from '../../../../../api/object/site.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isEligibleNode } from '../../../../control/object/eligible-node.ts'
 import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { listsAllImages, unlistedImages } from '../../../data/volumes/index.ts'
 import { type ClusterFacts, isReported, pinsItsNode } from './facts.ts'
 import { type Finding, finding, type StandbyGap } from './finding.ts'
@@ -40,6 +42,30 @@ export function standbyGaps(site: string, facts: ClusterFacts): StandbyGap[] | u
     const distinct = new Map(gaps.map((gap) => [`${gap.subject} ${gap.text}`, { ...gap, node }]))
     return [...voteGaps(server, site, facts), ...pathGaps(node, site, facts), ...distinct.values()]
   })
+}
+
+/**
+ * The gap that keeps a faulty server from yielding. The vote does not count, because the yield's commit proves it.
+ * @param hasFailedDisk No pod with a volume can work there, so it is enough that one of them can move.
+ */
+export function yieldGap(
+  site: string,
+  faulty: string,
+  known: ClusterFacts,
+  hasFailedDisk: boolean,
+): Finding | undefined {
+  // The fault itself may have made the server unready, and stopped its copies.
+  const nodes = known.nodes.map((node) => (nameOf(node) === faulty ? asReady(node) : node))
+  const facts = { ...known, nodes, acceptsStaleCopies: true }
+  const ofVote: Finding['code'][] = ['no-third-vote', 'no-site-log', 'vote-unavailable']
+  const gaps = standbyGaps(site, facts)?.filter(({ node, code }) => node === faulty && !ofVote.includes(code))
+  if (!gaps) return finding('no-failover', `site ${site}`, 'no workload has a standby')
+  const canMove = ({ pod, workload }: Result): boolean =>
+    pod.spec?.nodeName === faulty &&
+    claimNamesOf(pod).some((name) => facts.storage.get(`${namespaceOf(pod)}/${name}`)?.volume) &&
+    !gaps.some(({ subject }) => subject === subjectOf(workload) || subject === `site ${site}`)
+  const death = new Scenario(site, { failure: 'death', node: faulty }, facts)
+  return hasFailedDisk && resultsOf(site, [death], facts).some(canMove) ? undefined : gaps[0]
 }
 
 const deathOf = (server: Node, site: string, facts: ClusterFacts): Scenario =>
@@ -90,7 +116,7 @@ function voteGaps(server: Node, site: string, facts: ClusterFacts): StandbyGap[]
   return [{ ...finding(hasSiteQuorum === undefined ? 'no-site-log' : 'vote-unavailable', subject, text), node }]
 }
 
-export const asReady = ({ metadata, status }: Node): Node => ({
+const asReady = ({ metadata, status }: Node): Node => ({
   metadata: { ...metadata, annotations: { ...metadata?.annotations, [verdictAnnotation]: '' } },
   status: { ...status, conditions: [{ type: 'Ready', status: 'True' }] },
 })

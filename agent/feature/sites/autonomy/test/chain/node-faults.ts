@@ -99,7 +99,7 @@ export class NodeFaults {
           return state ? [{ name: 'runtime', state, message: 'containerd has exited' }] : []
         },
       },
-      takeoverObstacle: (site: string, name: string) => takeoverObstacle(sources, site, name),
+      takeoverObstacle: takeoverObstacle.bind(null, sources),
     }
     const started = await start(needs as never, {
       files: guard.files,

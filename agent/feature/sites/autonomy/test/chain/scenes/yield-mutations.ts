@@ -13,6 +13,8 @@ export const yieldMutations = [
     file: 'agent/feature/data/volumes/decision/loss.ts', from: 'primary.hasFailedDisk', to: 'false' },
   { name: 'an agent without a disk keeps leading its branch', scene: 'yield-during-cut/copied', violates: late,
     file: `${fencing}/yield/start.ts`, from: 'return void machine.exit()', to: '' },
+  { name: 'any gap keeps a database on a dead disk', scene: 'yield-despite-gap/copied', violates: late,
+    file: 'agent/feature/sites/sites/check/standby.ts', from: 'return hasFailedDisk', to: 'return false' },
   { name: 'a slow disk counts as hung', scene: 'yield-not-slow-disk/copied', violates: result,
     file: `${fencing}/protocol/fault.ts`, from: 'progress === before?.progress', to: 'true' },
   { name: 'a slow boot counts as a fault', scene: 'yield-not-slow-boot/mirrored', violates: result,

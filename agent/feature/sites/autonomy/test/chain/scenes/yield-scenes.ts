@@ -1,5 +1,7 @@
 /** A primary that is alive, but cannot run its pod. */
-import { nodes } from '../../../../../../../api/schema/generated/resources.ts'
+
+import { deployments, nodes } from '../../../../../../../api/schema/generated/resources.ts'
+import { deploymentOf } from '../../simulator/objects.ts'
 import type { NodeFaults } from '../node-faults.ts'
 import type { Scene } from '../scene.ts'
 import type { Server } from '../server.ts'
@@ -100,6 +102,26 @@ export const yieldScenes: Record<string, Scene> = {
       await cast.shop.world.random
         .pick([diskScene('failed'), diskScene('hung', 'runs'), yields['yield-network']])
         .act(cast)
+    },
+  },
+  /** Another workload of the primary could not start on the standby. */
+  'yield-despite-gap': {
+    result: { copied: 'fails over' },
+    shapes: pair,
+    async act(cast) {
+      const { shop, primary, standby } = cast
+      const admin = shop.world.api.client('admin')
+      const cordon = (unschedulable: boolean) =>
+        admin.resource(nodes).patch(standby.name, { spec: { unschedulable } }, { type: 'merge' })
+      const status = { images: [{ names: ['docker.io/library/first:latest', 'docker.io/library/private:latest'] }] }
+      await admin.resource(nodes).patch(primary.name, { status }, { type: 'merge' }, 'status')
+      const web = deploymentOf({ name: 'web', replicas: 1, site: 'shop' })
+      web.spec!.template.spec!.containers[0]!.image = 'private'
+      await cordon(true)
+      await admin.resource(deployments).create(web)
+      await shop.wait(3)
+      await cordon(false)
+      await diskScene('failed').act(cast)
     },
   },
   'yield-volume': {
