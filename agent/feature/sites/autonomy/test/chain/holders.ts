@@ -116,7 +116,9 @@ function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<Replicat
     async remove(some) {
       const stored = siteSwitch.client(`system:node:${server.name}`).resource(pods, namespace)
       const left = local().filter((pod) => some.map(uidOf).includes(uidOf(pod)))
-      await Promise.allSettled(left.map((pod) => stored.delete(nameOf(pod), { preconditions: { uid: uidOf(pod) } })))
+      await Promise.allSettled(
+        left.map((pod) => stored.delete(nameOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } })),
+      )
       return left.length === 0
     },
   }
