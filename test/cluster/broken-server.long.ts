@@ -12,7 +12,7 @@ setDefaultTimeout(900_000)
 
 let [shop, till, primary, standby] = [] as unknown as [Shop, Till, Server, Server]
 
-// A site has only one yield in ten minutes, and a new cluster takes less time.
+// A yield blocks the next one for ten minutes, and a new cluster takes less time.
 beforeEach(async () => {
   shop = await Shop.open('broken-server', { ...demoShop, diskMb: 3000 })
   shop.patienceMs = 200_000

@@ -83,7 +83,21 @@ test('an acceptance continues an open fence, and fails if the standby is fenced'
 })
 
 test('a yield is refused for ten minutes after another, and for the only voter', () => {
-  const after = (atMs: number) => acceptance(request, 'b', logOf({ 'yields/last': { node: 'b', atMs } }))
+  const after = (atMs: number) => acceptance(request, 'b', logOf({ 'yields/last': { ...request, atMs } }))
   expect([400_001, 400_000, 1e12].map(after).map(Array.isArray)).toEqual([false, true, true])
   expect(acceptance(request, 'b', logOf({}, ['a']))).toContain('only vote')
+})
+
+test.each([
+  ['disk', 'node', true],
+  ['disk', 'disk', false],
+  ['node', 'node', false],
+  ['node', 'disk', false],
+] as const)("a %s fault is accepted despite the standby's %s fault or yield: %p", (kind, otherKind, isAccepted) => {
+  const [asked, other] = [
+    { ...request, kind },
+    { ...request, kind: otherKind },
+  ]
+  const results = [acceptance(asked, 'b', logOf({}), other), acceptance(asked, 'b', logOf({ 'yields/last': other }))]
+  expect(results.map(Array.isArray)).toEqual([isAccepted, isAccepted])
 })

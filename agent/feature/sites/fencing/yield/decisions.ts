@@ -85,10 +85,14 @@ export function acceptance(
   request: YieldRecord,
   self: string,
   { records, status }: Pick<OwnSiteLog, 'records' | 'status'>,
+  ownFault?: Fault,
 ): RecordChange[] | string {
   const { node, atMs, ...yielded } = request
+  // A pod's own spec can look like a fault of the node, and must not keep a database on a failed disk.
+  const blocks = ({ kind }: Fault): boolean => kind === 'disk' || yielded.kind === 'node'
+  if (ownFault && blocks(ownFault)) return `${self} has a fault too`
   const recent = recentYield(records, atMs)
-  if (recent) return `${recent.node} has yielded less than ${yieldEveryMs / 60_000} minutes ago`
+  if (recent && blocks(recent)) return `${recent.node} has yielded less than ${yieldEveryMs / 60_000} minutes ago`
   if (isSoleVoter(status, node)) return `${node} has the site's only vote`
   const fence = records.get<FenceRecord>(fencePrefix + node)
   const value: FenceRecord = { id: `${self}/yield/${atMs}`, reporters: [], isComplete: false, ...fence?.value, yielded }

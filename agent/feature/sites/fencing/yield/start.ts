@@ -61,9 +61,8 @@ export async function start(
   }
   /** Returns the obstacle, if there is one. */
   const accept = async (own: OwnSiteLog, name: string, fault: Fault): Promise<string | undefined> => {
-    if (files.report?.fault) return `${nodeName} has a fault too`
     const { site } = own.status
-    const changes = acceptance({ ...fault, node: name, atMs: clock.nowMs() }, nodeName, own)
+    const changes = acceptance({ ...fault, node: name, atMs: clock.nowMs() }, nodeName, own, files.report?.fault)
     if (typeof changes === 'string') return changes
     const obstacle = await node.takeoverObstacle(site, name, fault.kind === 'disk')
     if (obstacle) return obstacle

@@ -26,5 +26,5 @@ export const yieldMutations = [
   { name: 'a yield tries no handover', scene: 'yield-network/copied', violates: 'a handover',
     file: 'agent/feature/data/volumes/shutdown/yield-handover.ts', from: 'this.host.plan()', to: '[]' },
   { name: 'servers yield back and forth', scene: 'yield-once/copied', violates: 'one yield in ten minutes',
-    file: decisions, from: 'if (recent)', to: 'if (false)' },
+    file: decisions, from: 'blocks(recent)', to: 'false' },
 ]
