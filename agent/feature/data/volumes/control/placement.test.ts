@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'bun:test'
 import { capabilitiesAnnotation } from '../../../../../api/object/capabilities.ts'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { nodes, pods, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { startBranchControl } from '../../../../control/branch-control.ts'
@@ -108,4 +109,21 @@ test("a cut-off site's scheduler uses the primary and changes no Volume", async 
     await scene.drain('node-1')
   }
   expect(await scene.volume()).toEqual(before)
+})
+
+test('the copies of a pod become mirrors only if all of them can', async () => {
+  scene = await VolumeScene.start()
+  await scene.run('copied', ['data', 'log'])
+  const report = async (claim: string, readiness: string) => {
+    const status = { mirrorReadiness: { 'node-0': 'ready', 'node-1': readiness } }
+    await scene.patch(replicatedVolumes, (await scene.volume(claim)).metadata!.name!, {
+      spec: { prefersMirror: true },
+      status,
+    })
+    await scene.pass(2)
+    return [await scene.volume(), await scene.volume('log')].map(({ status }) => status.mirror?.peer)
+  }
+  await report('data', 'no-room')
+  expect(await report('log', 'ready')).toEqual([undefined, undefined])
+  expect(await report('data', 'ready')).toEqual(['node-1', 'node-1'])
 })

@@ -10,6 +10,7 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { type Demand, nextMove } from '../decision/move.ts'
+import type { Nodes } from '../decision/node-facts.ts'
 import { place, replaceAfterMs } from '../decision/placement.ts'
 import { isLeftBehind } from './failover.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
@@ -44,7 +45,9 @@ export async function reconcilePlacement(
   const needsSlot = !status.mirror && (spec.prefersMirror || (spec.mode === 'mirrored' && !siteOwnerOf(volume)))
   const placed = place(status, spec, nodes, {
     together: holdersToFollow(view, volume),
-    freeSlot: spec.mirrorSlot ?? (needsSlot ? freeSlot(view) : undefined),
+    freeSlot: staysCopyWithOthers(view, volume, nodes)
+      ? undefined
+      : (spec.mirrorSlot ?? (needsSlot ? freeSlot(view) : undefined)),
     peer: demand.isUsed ? undefined : demand.wanted,
   })
   const others = holdersOf(placed).slice(1)
@@ -91,6 +94,15 @@ function holdersToFollow(view: VolumeView, volume: ReplicatedVolume): string[] |
         Number(modeOf(b) === 'mirrored') - Number(modeOf(a) === 'mirrored') || b.spec.sizeBytes - a.spec.sizeBytes,
     )
   return first && nameOf(first) !== nameOf(volume) ? holdersOf(first.status) : undefined
+}
+
+/** The copies of a pod are from one instant. After a failover, a mirror beside them would be newer, which can corrupt a database. */
+function staysCopyWithOthers(view: VolumeView, volume: ReplicatedVolume, nodes: Nodes): boolean {
+  const awaitsMirror = ({ spec, status }: ReplicatedVolume): boolean =>
+    spec.prefersMirror === true && !status.mirror && status.copies.length > 0
+  if (!awaitsMirror(volume)) return false
+  const others = view.setOf(volume).filter((other) => nameOf(other) !== nameOf(volume) && awaitsMirror(other))
+  return others.some(({ spec, status }) => !place(status, spec, nodes, { freeSlot: 0 }).mirror)
 }
 
 function freeSlot(view: VolumeView): number | undefined {

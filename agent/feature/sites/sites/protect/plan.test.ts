@@ -252,3 +252,11 @@ test('a copy becomes a mirror once both servers have DRBD', () => {
   Object.assign(status, { copies: [], mirror: { peer: 'a', state: 'outdated' } })
   expect(plan(shop)).toMatchObject({ steps: [], awaited: ['the replica of data'] })
 })
+
+test('no mirror is planned if another volume of the pod stays a copy', () => {
+  const volumes = ['data', 'log'].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
+  const { storage } = plan({ storage: new Map([folder('log')]) }).after
+  const shop = protectedShop({ nodes: mirroring, ...databaseWith({ volumes }) })
+  storage.get('app/log')!.volume!.status.mirrorReadiness = { a: 'has-snapshots' }
+  expect(plan({ ...shop, storage: new Map([...shop.storage, ...storage]) }).mirrors).toEqual([])
+})

@@ -12,7 +12,7 @@ import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../
 import { type ClusterFacts, nodeNamed, type Storage } from '../check/facts.ts'
 import { isReady } from '../check/readiness.ts'
 import { serversOf } from '../check/scenario.ts'
-import { planMirror } from './mirrors.ts'
+import { planMirror, podObstacle } from './mirrors.ts'
 import type { Protection } from './rpc.ts'
 
 export interface Plan extends Pick<Protection, 'steps' | 'conversions' | 'awaited' | 'notes'> {
@@ -107,7 +107,9 @@ export function planProtection(
       obstacles.push(`PVC ${name}: ${planned.refusal}`)
       continue
     }
-    const { mirrored, step, note } = volume ? planMirror(volume, planned, planner, levelObstacle) : {}
+    const { mirrored, step, note } = volume
+      ? planMirror(volume, planned, planner, levelObstacle ?? podObstacle(volume, facts, planner))
+      : {}
     if (note) plan.notes.push(note)
     if (step) {
       plan.steps.push(step)
