@@ -64,3 +64,7 @@ test('the stored record decides whether a promotion needs a fence', () => {
   const status = { ...mirrored, primary: 'a2', promotion: { from: 'a1' } }
   expect([copied, mirrored].map((before) => needsFence({ spec, status }, before))).toEqual([true, false])
 })
+
+test('a mirror stays beside an encrypting node that holds no volumes, such as an edge node', () => {
+  expect(placed(mirrored, nodesOf('a1 a2 a3', { a3: { alwaysEncrypts: true, modes: [] } }))).toEqual(mirrored)
+})

@@ -31,9 +31,9 @@ export function obstacleOn({ name, modes }: NodeFacts, state: VolumeState): Mirr
   return code === 'ready' ? undefined : { code, reason: `${name} ${reasons[code]}` }
 }
 
-/** A node of the primary's network that asks for encryption, which DRBD lacks. */
+/** A possible holder on the primary's network that asks for encryption, which DRBD lacks. */
 export const encryptingNode = (primary: NodeFacts, nodes: Nodes): NodeFacts | undefined =>
-  [...nodes.values()].find((node) => node.alwaysEncrypts && shareNetwork(primary, node))
+  [...nodes.values()].find((node) => node.alwaysEncrypts && node.modes.length > 0 && shareNetwork(primary, node))
 
 /** Why a volume in this state gets no mirror even if it prefers one. Obstacles that a restart of the pods would not remove come first. */
 export function whyNotMirrored(state: VolumeState, nodes: Nodes): MirrorObstacle | undefined {
