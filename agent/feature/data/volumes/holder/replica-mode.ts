@@ -10,6 +10,9 @@ import { keptCopyOf, mayHoldUniqueData } from './image-steps.ts'
 /** A new mirror that has had no connection for this long is given up, because no copies are sent meanwhile. */
 const connectMs = 120_000
 const checkMs = 10_000
+const maxRetryMs = 86_400_000
+/** A restart forgets the number of failures. A shop that boots daily must not begin with short pauses each morning. */
+const retryAfterRestartMs = 6 * 3_600_000
 
 export async function publishReadiness(held: HeldState, readiness: MirrorReadiness | undefined): Promise<void> {
   const { status } = held.volume
@@ -29,7 +32,7 @@ export async function dropKeptCopy(held: HeldState): Promise<void> {
 export class ReplicaMode {
   #stalledSinceMs: number | undefined
   #failure: { retryAtMs: number; request: string | undefined } | undefined
-  readonly #retries = new Backoff({ firstMs: 600_000, maxMs: 86_400_000 })
+  #retries = new Backoff({ firstMs: 600_000, maxMs: maxRetryMs })
 
   constructor(private readonly held: HeldState) {}
 
@@ -38,6 +41,10 @@ export class ReplicaMode {
     const { held } = this
     const { spec, status } = held.volume
     if (!spec.prefersMirror || status.mirror || held.role !== 'copy' || !held.record) return
+    if (!this.#failure && status.mirrorReadiness?.[held.parts.nodeName] === 'failed') {
+      this.#retries = new Backoff({ firstMs: retryAfterRestartMs, maxMs: maxRetryMs })
+      this.#failure = { retryAtMs: performance.now() + this.#retries.nextMs(), request: status.observedMirrorRequest }
+    }
     const failure = this.#failure?.request === spec.mirrorRequest ? this.#failure : undefined
     const waitMs = failure ? failure.retryAtMs - performance.now() : 0
     const readiness = waitMs > 0 ? 'failed' : await this.#readiness()
