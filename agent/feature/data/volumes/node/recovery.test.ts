@@ -172,3 +172,17 @@ test('a copy that is older than the whole lineage does not keep the primary from
   await scene.restart()
   expect((await scene.run())?.error).toBeUndefined()
 })
+
+test('an orphan below DRBD is a source if it has never had a peer', async () => {
+  await scene.node.stop()
+  const read = () =>
+    orphanData({ images: scene.images, nodeName: 'a', held: () => undefined }, 'v', 'shop/data').catch(String)
+  await image().note({ isLayered: true })
+  expect(await read()).toContain('still mounted')
+  await image().close()
+  await image().note({ notes: { mirror: { hasMetadata: true, peer: 'b' } } })
+  expect(await read()).toContain('part of a mirror')
+  await image().note({ notes: { mirror: { hasMetadata: true } } })
+  expect(await read()).toHaveProperty('source')
+  expect(image().record.notes?.mirror).toBeUndefined()
+})

@@ -2,6 +2,7 @@ import type { VolumeSource } from '../../../../../api/object/volume-kind.ts'
 import { readLedger } from '../copy/ledger.ts'
 import type { HolderContext } from '../holder/plugin.ts'
 import type { ImageRecord } from '../image/image.ts'
+import { noteOf } from '../mirror/side.ts'
 import { temporaryPrefix } from './fill/temporary-snapshot.ts'
 
 export interface OrphanData {
@@ -25,7 +26,12 @@ export async function orphanData(
   const { record } = image
   const owner = `${record.claim.namespace}/${record.claim.name}`
   if (owner !== pvc) throw new Error(`the image ${volume} belonged to the PVC ${owner}: name that PVC`)
-  if (record.isLayered)
+  // On a single server, DRBD has never had a peer that could overwrite the image or share its UUID.
+  if (record.isLayered && record.mode === 'copied' && record.primaryEpoch !== undefined && !noteOf(image).peer) {
+    if (image.isMounted)
+      throw new Error('the image is still mounted through DRBD: reboot the server, and run this command again')
+    await image.note({ isLayered: false, notes: { mirror: undefined } })
+  } else if (record.isLayered)
     throw new Error(
       `the image was part of a mirror: reboot the server, then read it with mount -o loop,ro ${image.directory}/image /mnt`,
     )
