@@ -1,67 +1,134 @@
-/** A protected database fails over between a server of the last release and one of this build, while the till sells. */
+/** A selling shop upgrades from release 0.4.0, rolls back, upgrades again and confirms. A server loses power in each phase. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
-import { builtExecutable } from '../lab/lab.ts'
+import type { NodePhase, UpgradePhase } from '../../agent/feature/operations/upgrade/shared/kind.ts'
+import { guardGrantsLevel } from '../../mesh/log/codec/feature-level.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
-import { Shop } from '../lab/sites/shop.ts'
-import { demoShop } from '../lab/sites/shop-demo.ts'
-import { Till } from '../lab/sites/till.ts'
+import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
+import { hasTwoWriters, outcomeText } from './protection/outcome.ts'
+import { ProtectedTill, setups } from './protection/protected-till.ts'
+import { dieAnsweringArp } from './protection/scenes.ts'
 
-setDefaultTimeout(1_800_000)
+setDefaultTimeout(900_000)
 
-let shop: Shop
-let till: Till
-let customers: AsyncDisposable | undefined
-let older: Server
-let newer: Server
+const previous = await releaseExecutable('0.4.0')
+let next: string
+let till: ProtectedTill
+let upgrade: UpgradeScene
+let isIntact = true
 
 beforeAll(async () => {
-  shop = await Shop.open('mixed-shop', { ...demoShop, executable: await releaseExecutable() })
-  till = new Till(shop)
-  await shop.start()
-  await till.install()
-  customers = till.keepSelling()
-  const roles = await till.roles(shop.office)
-  older = roles.primary
-  newer = roles.standby
+  till = await ProtectedTill.start('mixed-shop', setups.copied, { executable: previous })
+  upgrade = new UpgradeScene(till.shop.cluster)
+  await upgrade.trust()
+  next = await upgrade.release('next')
+  await till.untilReplicated()
 })
+afterAll(() => till?.close())
 
-afterAll(async () => {
-  await customers?.[Symbol.asyncDispose]()
-  await shop?.close()
-})
-
-async function switchTo(executable: string): Promise<void> {
-  for (const server of [newer, shop.office]) {
-    await server.end('SIGTERM')
-    await rm(server.executable)
-    await copyFile(executable, server.executable)
-    await server.start()
-    await server.ready()
-  }
-  await till.untilSold(10)
-  expect(await till.takeLost(...shop.servers)).toEqual([])
+/** Only `failOver` may lose orders. */
+function phase(title: string, play: () => Promise<void>): void {
+  test(title, async () => {
+    if (!isIntact) throw new Error('an earlier phase has failed')
+    isIntact = false
+    await play()
+    await till.untilReplicated()
+    expect(await till.customers.takeLost()).toEqual([])
+    expect(hasTwoWriters(till.customers.sales)).toBe(false)
+    isIntact = true
+  })
 }
 
-async function failOver(from: Server, to: Server): Promise<void> {
-  await shop.untilPaired('cluster')
-  await till.untilCopied()
-  const copiedAtMs = await till.copiedAtMs(to)
-  await shop.powerOff(from)
-  await till.untilSold(10)
-  expect((await till.volume(to)).primary).toBe(to.name)
-  expect((await till.takeLost(to)).filter((soldAtMs) => soldAtMs < copiedAtMs)).toEqual([])
-  await shop.powerOn(from)
+/** Every order that the standby's copy had must survive. */
+async function failOver(stop = (primary: Server): Promise<void> => till.cutPower(primary)): Promise<void> {
+  const { primary, standby } = till.cast
+  const copiedAtMs = await till.copiedAtMs(standby)
+  const outcome = await till.failOver(stop)
+  console.log(new Date().toISOString(), primary.name, outcomeText(outcome))
+  const uncopied = till.customers.sales.filter(
+    (sale) => sale.node === primary.name && sale.acknowledgedMs >= copiedAtMs,
+  )
+  expect(outcome.lostOrders).toBeLessThanOrEqual(uncopied.length)
+  await till.repair()
 }
 
-test('the standby and head office get this build', () => switchTo(builtExecutable))
+const untilNode = (server: Server, wanted: NodePhase): Promise<unknown> =>
+  upgrade.until(({ nodes }) => nodes.some(({ name, phase }) => name === server.name && phase === wanted))
 
-test('this build takes over from the last release', () => failOver(older, newer))
+const steer = (action: string): Promise<string> => upgrade.first.ask('upgrade', action)
 
-test('the last release takes over from this build', () => failOver(newer, older))
+async function expectToRun(executable: string, servers = till.shop.cluster.servers): Promise<void> {
+  await till.shop.cluster.untilReady()
+  expect(await upgrade.checksums(servers)).toEqual([await checksumOf(executable)])
+}
 
-test('after a rollback, the volume is still copied', async () => {
-  await switchTo(await releaseExecutable())
-  await till.untilCopied()
+/** A rollout does not wait for a server that is off. */
+async function untilAllRun(goal: UpgradePhase, executable: string): Promise<void> {
+  await upgrade.until(({ phase, nodes }) => phase === goal && nodes.every((node) => node.phase === 'Done'))
+  await expectToRun(executable)
+}
+
+async function upgradeOnly(canary: Server, partner: Server): Promise<void> {
+  await upgrade.start(next, '--canary', canary.name)
+  await untilNode(canary, 'Trial')
+  await steer('pause')
+  await untilNode(canary, 'Done')
+  await expectToRun(next, [canary])
+  await expectToRun(previous, [partner])
+  await till.untilReplicated()
+}
+
+async function featureLevel(): Promise<number> {
+  const metrics = await upgrade.first.kubectl(['get', '--raw', '/metrics'])
+  return Number(/^skein_feature_level\S* (\d+)/m.exec(metrics)![1])
+}
+
+phase('during the upgrade, this build takes over from the earlier release', async () => {
+  await upgradeOnly(till.cast.standby, till.cast.primary)
+  await failOver()
 })
+
+phase('the upgrade finishes although the standby loses power in its trial', async () => {
+  const { standby } = till.cast
+  const { version } = (await standby.status())!
+  await steer('resume')
+  await untilNode(standby, 'Trial')
+  await till.shop.until('the candidate runs', async () => (await standby.status())!.version !== version)
+  await till.cutPower(standby)
+  await till.repair()
+  await untilAllRun('Upgraded', next)
+})
+
+phase('before the confirmation, the shop fails over by the earlier protocol', async () => {
+  await failOver()
+  expect(await featureLevel()).toBeLessThan(guardGrantsLevel)
+  expect(await till.usesGrants(till.cast.primary)).toBe(false)
+})
+
+phase('the rollback finishes although the primary loses power in its turn', async () => {
+  await steer('rollback')
+  await untilNode(till.cast.primary, 'Trial')
+  await failOver()
+  await untilAllRun('RolledBack', previous)
+})
+
+phase('during the second upgrade, the rolled-back server takes over from this build', async () => {
+  await upgradeOnly(till.cast.primary, till.cast.standby)
+  await failOver()
+  await steer('resume')
+  await untilAllRun('Upgraded', next)
+})
+
+phase('the primary loses power while the confirmation switches the protocol', async () => {
+  await failOver(async (primary) => {
+    await steer('confirm')
+    await till.shop.until('the level is raised', async () => (await featureLevel()) >= guardGrantsLevel)
+    await till.cutPower(primary)
+  })
+  await till.untilProtected()
+  await expect(steer('rollback')).rejects.toThrow('confirmed')
+})
+
+phase('afterwards, a dead primary is replaced although it answers ARP', () =>
+  failOver((primary) => dieAnsweringArp(till, primary)),
+)
