@@ -6,6 +6,7 @@ import {
   fence,
   force,
   hasDiverged,
+  isDuplicate,
   type MirrorDevice,
   type MirrorNote,
   markCurrent,
@@ -13,6 +14,7 @@ import {
   type PrimaryStep,
   primaryStep,
 } from './decisions.ts'
+import { parseMetadata } from './metadata.ts'
 
 const current: VolumeState = {
   epoch: 1,
@@ -73,4 +75,24 @@ test('only a version from which the primary does not descend is kept', () => {
   const primary = { current: 'new', earlier: ['common'] }
   expect(hasDiverged(rebooted, { current: 'common', earlier: [] }, primary)).toBe(false)
   expect(hasDiverged(rebooted, { current: 'other', earlier: ['common'] }, primary)).toBe(true)
+})
+
+test.each([
+  ['consistent', '00000013', '8374026c'],
+  ['outdated', '00000001', '8374026b'],
+  ['inconsistent', '00000008', '8374026b'],
+  ['inconsistent', '00000011', '00000000'],
+])('the disk is %s with the flags %s and the magic number %s', (disk, flags, magic) => {
+  expect<string>(parseMetadata(Buffer.from('00'.repeat(56) + flags + magic, 'hex')).disk).toBe(disk)
+})
+
+test('a former primary keeps its data as diverged unless its mirror had every write', () => {
+  const state = { epoch: 2, primary: 'b', copies: ['a'], promotion: { from: 'a' } }
+  const [disk, note] = [{ epoch: 2, primaryEpoch: 1 }, { peer: 'b' }]
+  expect(isDuplicate(state, 'a', disk, note)).toBe(true)
+  expect(isDuplicate(state, 'a', disk, {})).toBe(false)
+  expect(isDuplicate(state, 'a', disk, { ...note, aloneEpoch: 1 })).toBe(false)
+  expect(isDuplicate(state, 'a', { ...disk, uncheckedEpoch: 1 }, note)).toBe(false)
+  expect(isDuplicate({ ...state, confirmedEpoch: 2 }, 'a', { ...disk, sealedAt: '7' }, note)).toBe(false)
+  expect(isDuplicate({ ...state, promotion: { from: 'a', forced: true } }, 'a', disk, note)).toBe(false)
 })
