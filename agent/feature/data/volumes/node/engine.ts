@@ -7,6 +7,7 @@ import { createInformer } from '../../../../../api/client/reflector.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { type ReplicatedVolume, replicatedVolumes, volumeRecordPrefix } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
@@ -74,7 +75,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       logId,
       isKnown,
       suspension: users.shutdown,
-      freeBytes: () => volumeSupportOf({ metadata: nodeOf(nodeName)?.metadata }).freeBytes,
+      freeBytes: () => volumeSupportOf((nodeOf(nodeName) ?? {}) as Node).freeBytes,
       isShuttingDown: (): boolean => shutdown.isShuttingDown,
       possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     },
