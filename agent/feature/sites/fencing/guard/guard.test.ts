@@ -100,7 +100,7 @@ scene('guards reach each other over IPv6 through stateful firewalls without a ru
     'table ip6 wall { chain in { type filter hook input priority 0; ct state established accept; meta l4proto udp reject; }; }'
   const exchanges = [host.network, host.partner].map((network, index) => {
     network.sh(`ip address add fd07::${index + 1}/64 dev eth0 nodad`)
-    network.sh(`nft '${rules}'`)
+    network.sh(`nft "${rules}"`)
     const others = { [1 - index]: { address: `fd07::${2 - index}`, keys: ['01'] } }
     return network.enter(() => new Exchange({ self: `${index}`, others }, openGuardSocket, uptimeMs))
   })
