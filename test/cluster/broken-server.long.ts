@@ -22,7 +22,11 @@ beforeEach(async () => {
   await shop.untilPaired('cluster')
   ;({ primary, standby } = await till.roles(shop.office))
 })
-afterEach(() => shop?.close())
+afterEach(async () => {
+  // The lab cannot be removed while a disk is shut down.
+  await primary?.powerOff()
+  await shop?.close()
+})
 
 async function untilYielded(reason: string): Promise<void> {
   const [{ office }, startMs] = [shop, performance.now()]
@@ -31,7 +35,11 @@ async function untilYielded(reason: string): Promise<void> {
   console.log(`the standby sells after ${Math.round((performance.now() - startMs) / 1000)} s`)
   const text = `${primary.name} has yielded its protected pods, because ${reason}`
   expect(await office.kubectl(['get', 'events', '--field-selector', 'reason=Yielded'])).toContain(text)
-  await shop.until('health names the fault', async () => (await office.skein(['health'])).stdout.includes(text), 60_000)
+  await shop.until(
+    'health names the fault',
+    async () => (await office.skein(['health', '--data-dir', office.dataDirectory])).stdout.includes(text),
+    60_000,
+  )
 }
 
 test('a server whose disk fails yields, and is the standby after a repair', async () => {

@@ -66,7 +66,8 @@ function remedyOf({ remedy }: Cause, consequences: readonly Symptom[]): string {
 export function describeAlone(symptom: Symptom): Description {
   const { id, warning } = symptom
   const { code, subject, severity, remedy } = warning
-  const node = ['edge-warnings', 'node-without-runtime', 'member-refused'].includes(code) ? subject : id.node
+  const aboutNode = ['edge-warnings', 'node-without-runtime', 'member-refused', 'server-yielded', 'server-cannot-yield']
+  const node = aboutNode.includes(code) ? subject : id.node
   return {
     id: warningName(id),
     kind: 'other',
