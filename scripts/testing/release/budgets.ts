@@ -100,7 +100,7 @@ export const budgets: Record<string, number | Budget[]> = {
     { minutes: 10, variant: 'cuts', environment: { SKEIN_GROUP: 'cuts', SKEIN_CUTS: '20' } },
   ],
   'test/storage/mirrored': [...byGroup(15, 'failover', 'commands', 'hosts'), ...byGroup(45, 'workloads')],
-  'test/storage/mode-changes': 20,
+  'test/storage/mode-changes': 12,
   'test/storage/mixed-shop': 25,
   'test/storage/nfs': 45,
   'test/storage/protection/situations': byGroup(45, 'copied', 'copied-hosts', 'mirrored'),
