@@ -38,6 +38,21 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
       throw error
     }
   }
+  /** A StatefulSet's next pod waits for this. The pods have no processes and are deleted, so their cleanup need not come first. */
+  const releaseOrdinals = async (pods: Group['pods']): Promise<boolean> => {
+    const { own } = siteLogs
+    const changes = pods.flatMap((pod) => {
+      const record = own?.records.get<{ uid: string; job?: object }>(`pods/${keyOf(pod)}`)
+      return record?.value.uid === uidOf(pod) && !record.value.job ? { ...record, value: null } : []
+    })
+    try {
+      if (changes.length > 0) await siteLogs.of(own!.status.site)!.commit(changes)
+      return true
+    } catch (error) {
+      if (error instanceof StoreError) return false
+      throw error
+    }
+  }
   return {
     announce: (group, to, signal) =>
       until(() => commit(group, (volume) => announceShutdown(volume.status, modeOf(volume), to, bootId)), signal),
@@ -60,12 +75,7 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
     async deletePods({ volumes, pods }, signal) {
       const left = users.shutdown.pods().filter((pod) => usesAny(pod, volumes))
       await until(() => users.shutdown.remove(left), signal)
-      // A StatefulSet's next pod waits until this node has removed the record, or is fenced.
-      for (const pod of pods)
-        await until(() => {
-          const record = siteLogs.own?.records.get<{ uid: string; job?: object }>(`pods/${keyOf(pod)}`)?.value
-          return record?.uid !== uidOf(pod) || record.job !== undefined
-        }, signal)
+      await until(() => releaseOrdinals(pods), signal)
     },
   }
 }
