@@ -193,7 +193,7 @@ export class PodExecutor {
     const ended = latest(runtime.containers, container.name)
     const earlier = memory.backOffs.get(container.name)
     if (ended?.state === 'exited') {
-      const backOff = backOffOf(earlier, ended)
+      const backOff = backOffOf(earlier, ended, runtime)
       memory.backOffs.set(container.name, raiseBackOff(backOff, ended, parts.clock.nowMs()))
     }
     // Whether the image is still there, or a newer one wanted, is asked anew at the next start.

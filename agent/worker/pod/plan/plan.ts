@@ -269,7 +269,7 @@ class LivePlan {
     const isLeft = this.#isOutdated(state) && !restartsAllContainers(container, state)
     const anew = isLeft || state.isReplaced || (isInit && state.sandboxId !== sandboxId)
     if (!anew && !shouldRestart(pod, container, state.exitCode)) return
-    const backOff = backOffOf(memory.backOffs.get(container.name), state)
+    const backOff = backOffOf(memory.backOffs.get(container.name), state, runtime)
     const atMs = anew ? nowMs : restartAtMs(backOff, state)
     if (this.#due(atMs)) this.#start(container, state.attempt + 1, sandboxId)
   }

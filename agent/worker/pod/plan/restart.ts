@@ -1,6 +1,6 @@
 import type { Container, ContainerRestartRule, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { backoffMs, nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
-import type { BackOff, ContainerState } from '../../model/state.ts'
+import type { BackOff, ContainerState, PodRuntimeState } from '../../model/state.ts'
 
 /** Upstream's values (kubelet: MaxContainerBackOff, backOffPeriod). */
 const crashLoopBackoff = { firstMs: 10_000, maxMs: 300_000 }
@@ -54,11 +54,13 @@ export function isOutdated(pod: Pod, containers: readonly ContainerState[], cont
 
 /**
  * The back-off before a container's next start. The first restart is immediate; then 10 s, doubling up to 5 minutes,
- * counted from the exit. After an agent restart it is derived from the restart count.
+ * counted from the exit. After an agent restart it is derived from the restart count. A boot, which also ends the
+ * sandbox, resets it as in the kubelet, because every earlier boot has raised that count too.
  */
-export function backOffOf(known: BackOff | undefined, ended: ContainerState): BackOff {
+export function backOffOf(known: BackOff | undefined, ended: ContainerState, { sandboxes }: PodRuntimeState): BackOff {
   if (known) return known
-  const delayMs = backoffMs(crashLoopBackoff, ended.attempt)
+  const hasSandbox = sandboxes.some(({ id, ready }) => ready && id === ended.sandboxId)
+  const delayMs = hasSandbox ? backoffMs(crashLoopBackoff, ended.attempt) : 0
   return { delayMs, sinceMs: ended.startedAtMs }
 }
 

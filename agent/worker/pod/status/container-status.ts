@@ -141,14 +141,14 @@ function waitingReason({ images, failures, hold }: PodWorkerState, name: string)
 
 /** The waiting reason of an exited container that will be restarted. */
 function waitingAgain(
-  { pod, memory, nowMs, terminating }: ContainerStatusInput,
+  { pod, runtime, memory, nowMs, terminating }: ContainerStatusInput,
   container: Container,
   ended: ContainerState,
 ) {
   if (terminating || !shouldRestart(pod, container, ended.exitCode)) return undefined
   const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)
   if (isInit && ended.exitCode === 0) return undefined
-  const backOff = backOffOf(memory.backOffs.get(container.name), ended)
+  const backOff = backOffOf(memory.backOffs.get(container.name), ended, runtime)
   if (restartAtMs(backOff, ended) > nowMs) {
     return {
       reason: 'CrashLoopBackOff',

@@ -158,7 +158,10 @@ export class PodModel {
     }
     const ended = latest(containers, name)
     if (ended)
-      this.memory.backOffs.set(name, raiseBackOff(backOffOf(this.memory.backOffs.get(name), ended), ended, this.nowMs))
+      this.memory.backOffs.set(
+        name,
+        raiseBackOff(backOffOf(this.memory.backOffs.get(name), ended, this.runtime), ended, this.nowMs),
+      )
     this.memory.images.delete(name)
     const times = { createdAtMs: this.nowMs, startedAtMs: this.nowMs, finishedAtMs: 0 }
     const size = containerSizeOf(this.pod, container)
