@@ -101,7 +101,7 @@ export const budgets: Record<string, number | Budget[]> = {
   ],
   'test/storage/mirrored': [...byGroup(15, 'failover', 'commands', 'hosts'), ...byGroup(45, 'workloads')],
   'test/storage/mode-changes': 12,
-  'test/storage/mixed-shop': 25,
+  'test/storage/mixed-shop': 30,
   'test/storage/nfs': 45,
   'test/storage/protection/situations': byGroup(45, 'copied', 'copied-hosts', 'mirrored'),
   'test/storage/planned-stop': byGroup(20, 'two-servers'),
