@@ -27,6 +27,8 @@ class EarlyTill extends Till {
       office.kubectl(['label', '--overwrite', 'node', servers[1]!.name, `skein.local/site=${site}`])
     const warnings = async () => `${(await office.status())!.remarks}`
     await moveSecondTo('depot')
+    await office.kubectl(['label', '--overwrite', 'node', servers[0]!.name, 'skein.local/site=shop'])
+    await shop.until('the site exists', async () => Boolean(await office.kubectl(['get', 'site', 'shop'])))
     await super.startSelling()
     const containers = await this.containers(office)
     await shop.create(claim('huge', { resources: { requests: { storage: '1Pi' } } }), archive)
@@ -46,7 +48,8 @@ class EarlyTill extends Till {
 }
 
 test("a cut-off shop sells again after the database's server has lost power, and lacks only orders since the last copy", async () => {
-  shop = await Shop.open('protected', demoShop)
+  // The flag --site would overrule the labels that EarlyTill sets.
+  shop = await Shop.open('protected', { ...demoShop, siteNames: [] })
   till = new EarlyTill(shop)
   try {
     const { figures, missing, victim } = await playShopDemo(till, (step) => console.log(step))

@@ -29,10 +29,14 @@ export class LanTill extends Till {
     return this.shop.servers as RealServer[]
   }
 
-  /** Installs the servers, and the database in a bound namespace. Its PVC names no StorageClass. */
   override async install(): Promise<void> {
     await this.shop.cluster.start()
     await Promise.all(this.servers.map((server) => server.writeKubeconfig()))
+    await this.installDatabase()
+  }
+
+  /** Its namespace is bound, and its PVC names no StorageClass. */
+  async installDatabase(): Promise<void> {
     const spec = { type: 'NodePort', selector: { app: 'db' }, ports: [{ port: 5432, nodePort }] }
     await this.shop.create(
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'retail', labels: { 'skein.local/site': 'shop' } } },
