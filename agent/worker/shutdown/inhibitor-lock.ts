@@ -30,7 +30,8 @@ export async function isMachineStopping(): Promise<boolean> {
 export async function isStayingDown(): Promise<boolean> {
   const command = ['systemctl', 'list-jobs', '--no-legend', 'skein.service']
   const job = isService() ? await runProgram(command, { timeoutMs: 5000 }).catch(() => '') : ''
-  return /skein\.service +stop /.test(job) || isMachineStopping()
+  const [_id, _unit, type] = job.trim().split(/\s+/)
+  return type === 'stop' || isMachineStopping()
 }
 
 /** Ensures that logind allows a delay of `delayMs`; its default is five seconds. */
