@@ -65,5 +65,5 @@ test('a crash loop, a failed Job and a full volume are alerted, and leave the ex
   await visit.sees(/^Job default\/web has failed/)
   expect(await visit.page.getByText('Job default/web has failed').count()).toBe(1)
   await server.kubectl(['annotate', 'deployment', 'web', 'skein.local/alerts=false'])
-  await arrives('Over: the Deployment default/web')
+  await arrives('Resolved: the Deployment default/web')
 }, 600_000)

@@ -29,7 +29,8 @@ const healthOf = async (server: Server, ...args: string[]): Promise<ClusterHealt
   JSON.parse((await run(server, '--output', 'json', ...args)).stdout)
 const idsAt = async (server: Server, ...args: string[]) =>
   (await healthOf(server, ...args)).incidents.filter((one) => !isOfLab(one)).map(({ id }) => id)
-const messages = () => receivedMessages(outside, '').flatMap(({ text }) => text.match(/^(Wrong|Over): [^:\n]*/gm) ?? [])
+const messages = () =>
+  receivedMessages(outside, '').flatMap(({ text }) => text.match(/^(Problem|Resolved): [^:\n]*/gm) ?? [])
 
 function workload(kind: string, name: string, preferred: Server, pvc?: string) {
   const storage = pvc
@@ -106,10 +107,10 @@ async function expectOneIncident(id: string, title: string, witness: Server, rep
   } finally {
     await repair()
   }
-  await cluster.until('the all-clear arrives', async () => sent().includes(`Over: ${title}`))
+  await cluster.until('the all-clear arrives', async () => sent().includes(`Resolved: ${title}`))
   await Bun.sleep(1500 * delaySeconds)
   console.log(receivedMessages(outside, ''), (await run(witness, '--past', '--all')).stdout)
-  expect(sent()).toEqual([`Wrong: ${title}`, `Over: ${title}`])
+  expect(sent()).toEqual([`Problem: ${title}`, `Resolved: ${title}`])
   expect(shown).toEqual([['1 problem needs attention'], [id], [id]])
   expect(await idsAt(office)).toEqual([])
   const { incidents } = await healthOf(shop[1], '--past')

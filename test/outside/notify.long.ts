@@ -77,14 +77,14 @@ test("a node's trouble goes out from the one node that reaches the world", async
 
 test('sites that fall silent are reported, also by the last node, and each thing once', async () => {
   await s1.powerOff()
-  await toldToBoth('Wrong: s1 is down')
+  await toldToBoth('Problem: s1 is down')
   await cluster.cutOff(s2)
   await s3.end('SIGKILL')
   await s3.start()
-  await toldToBoth('Wrong: s2 is down')
+  await toldToBoth('Problem: s2 is down')
   await Promise.all([s1.start(), cluster.plugIn(s2)])
-  for (const name of ['s1', 's2']) await toldToBoth(`Over: ${name} is down`)
-  for (const words of ['broken.yaml', 'Wrong: s1 is down', 'Wrong: s2 is down', 'Over: s1 is down']) {
+  for (const name of ['s1', 's2']) await toldToBoth(`Resolved: ${name} is down`)
+  for (const words of ['broken.yaml', 'Problem: s1 is down', 'Problem: s2 is down', 'Resolved: s1 is down']) {
     expect([
       words,
       arrived(words)

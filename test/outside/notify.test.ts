@@ -53,6 +53,6 @@ test('a warning and its end arrive once each, by mail with STARTTLS and by webho
   await untilEqual('the alert arrives', recipients, ['ops@shop.test', 'webhook'])
   rmSync(join(manifests, 'broken.yaml'))
   await untilEqual('its end arrives', recipients, ['ops@shop.test', 'ops@shop.test', 'webhook', 'webhook'])
-  expect(receivedMessages(outside, 'Over: ').filter(({ text }) => text.includes('broken.yaml'))).toHaveLength(2)
+  expect(receivedMessages(outside, 'Resolved: ').filter(({ text }) => text.includes('broken.yaml'))).toHaveLength(2)
   expect(readFileSync(join(server.directory, 'agent.log'), 'utf8')).not.toContain('hush')
 })

@@ -16,9 +16,9 @@ test('an acknowledged warning is not alerted, but a later one of the same code i
   expect(await acknowledge(cluster.sourcesAt('s3'), { code })).toMatchObject([{ code, subject: 'sda', node: 's2' }])
   expect(await cluster.during(4)).toEqual([])
   Object.assign(cluster.warnings, { s2: [disk('sda'), disk('sdb')], s3: [disk('sda')] })
-  expect(await cluster.during(2)).toEqual(['ops by s1: Wrong: on s2: sdb fails | Wrong: on s3: sda fails'])
+  expect(await cluster.during(2)).toEqual(['ops by s1: Problem: on s2: sdb fails | Problem: on s3: sda fails'])
   await unacknowledge(cluster.sourcesAt('s1'), { code })
-  expect(await cluster.during(2)).toEqual(['ops by s1: Wrong: on s2: sda fails'])
+  expect(await cluster.during(2)).toEqual(['ops by s1: Problem: on s2: sda fails'])
 }, 120_000)
 
 test('an acknowledgement outlasts a restart and an outage, and ends once the warning has cleared', async () => {
@@ -49,9 +49,9 @@ test('an alert that was sent before is resolved when it clears, and a recurrence
   await acknowledge(cluster.sourcesAt('s1'), { code: 'node-silent', subject: 's2' })
   expect(await cluster.during(3)).toEqual([])
   cluster.network.heal('s2')
-  expect(await cluster.during(3)).toEqual([expect.stringContaining('Over: s2 is down')])
+  expect(await cluster.during(3)).toEqual([expect.stringContaining('Resolved: s2 is down')])
   cluster.network.cut('s2')
-  expect(await cluster.during(2)).toEqual([expect.stringContaining('Wrong: s2 is down')])
+  expect(await cluster.during(2)).toEqual([expect.stringContaining('Problem: s2 is down')])
 }, 120_000)
 
 test('subject and node narrow the selection, and a repeated acknowledgement adds nothing', async () => {

@@ -89,7 +89,7 @@ test('heartbeats need no calls between nodes, and stop while alerts cannot be de
   await cluster.during(10)
   expect(cluster.heartbeats).toBe(3)
   cluster.barred.clear()
-  expect(await cluster.during(11)).toEqual([expect.stringContaining('Wrong: the Job shop/report has failed')])
+  expect(await cluster.during(11)).toEqual([expect.stringContaining('Problem: the Job shop/report has failed')])
   expect(cluster.heartbeats).toBeGreaterThan(3)
   expect(cluster.takeCalls().join()).not.toContain('notify-changed')
 })

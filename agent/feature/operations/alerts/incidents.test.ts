@@ -17,7 +17,7 @@ async function afterOutage(): Promise<AlertingCluster> {
   expect(await cluster.during(0.5)).toEqual([])
   cluster.network.cut('s3')
   cluster.nodes.delete('s3')
-  expect(await cluster.during(5)).toEqual([expect.stringMatching(/Wrong: s3 is down[^|]*\| - 2 of 3 voters[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/Problem: s3 is down[^|]*\| - 2 of 3 voters[^|]*$/)])
   cluster.warnings.s2 = [stale]
   expect(await cluster.during(5)).toEqual([])
   await cluster.restart('s3')
@@ -29,25 +29,25 @@ async function afterOutage(): Promise<AlertingCluster> {
 test('consequences that begin before a server is down and end after its return share its alert', async () => {
   await using cluster = await afterOutage()
   cluster.warnings.s2 = []
-  expect(await cluster.during(5)).toEqual(['ops by s1: Over: s3 is down'])
+  expect(await cluster.during(5)).toEqual(['ops by s1: Resolved: s3 is down'])
   await cluster.restart('s2')
   expect(pastOf(cluster, 's2')).toEqual(['node-silent s3'])
 })
 
 test('a consequence that does not end gets its own alert', async () => {
   await using cluster = await afterOutage()
-  expect(await cluster.during(10)).toEqual([expect.stringMatching(/Wrong: on s2: the copy .*Over: s3 is down$/)])
+  expect(await cluster.during(10)).toEqual([expect.stringMatching(/Problem: on s2: the copy .*Resolved: s3 is down$/)])
 })
 
 test('a node whose connection returns before its links does not send its own view of the cut', async () => {
   await using cluster = await AlertingCluster.open(3)
   cluster.network.cut('s1')
   cluster.offline.add('s1')
-  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s2: Wrong: s1 is down/)])
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s2: Problem: s1 is down/)])
   cluster.offline.clear()
   expect(await cluster.during(1.5)).toEqual([])
   cluster.network.heal('s1')
-  expect(await cluster.during(12)).toEqual(['ops by s1: Over: s1 is down'])
+  expect(await cluster.during(12)).toEqual(['ops by s1: Resolved: s1 is down'])
 })
 
 test('the last node alerts the loss of the others after its own connection has returned', async () => {
@@ -58,7 +58,7 @@ test('the last node alerts the loss of the others after its own connection has r
   await cluster.during(2)
   cluster.offline.delete('s1')
   expect(await cluster.during(8)).toEqual([
-    expect.stringMatching(/Wrong: s1 is cut off from all other nodes.*cannot reach s2, s3$/),
+    expect.stringMatching(/Problem: s1 is cut off from all other nodes.*cannot reach s2, s3$/),
   ])
 })
 
@@ -69,13 +69,13 @@ test('a full disk is one alert, but an unrelated problem and a late outage have 
     return cluster.during(minutes)
   }
   const [low, pressure] = [diskSpaceLow(9e8), nodePressure('DiskPressure')]
-  expect(await during(2, pressure)).toEqual([expect.stringContaining('Wrong: the disk of s2 is nearly full')])
+  expect(await during(2, pressure)).toEqual([expect.stringContaining('Problem: the disk of s2 is nearly full')])
   expect(await during(15, low, pressure, diskReserveReleased('/data'))).toEqual([])
-  expect(await during(2, low, warningOf('hot', 'hot'))).toEqual(['ops by s1: Wrong: on s2: hot'])
-  expect(await during(2, low)).toEqual(['ops by s1: Over: on s2: hot'])
-  expect(await during(2, low, storeFailing())).toEqual([expect.stringContaining('Wrong: on s2: the store')])
+  expect(await during(2, low, warningOf('hot', 'hot'))).toEqual(['ops by s1: Problem: on s2: hot'])
+  expect(await during(2, low)).toEqual(['ops by s1: Resolved: on s2: hot'])
+  expect(await during(2, low, storeFailing())).toEqual([expect.stringContaining('Problem: on s2: the store')])
   await during(2, pressure)
-  expect(await during(2)).toEqual(['ops by s1: Over: the disk of s2 is nearly full'])
+  expect(await during(2)).toEqual(['ops by s1: Resolved: the disk of s2 is nearly full'])
 })
 
 test('incidents are recorded without receivers, by whichever node coordinates, and cause no calls while they last', async () => {
@@ -100,12 +100,12 @@ test('the nodes of a cut-off site may return one after the other', async () => {
     cluster.network.cut(name)
     cluster.offline.add(name)
   }
-  expect(await cluster.during(2)).toEqual([expect.stringContaining('Wrong: the site shop (s2, s3) is cut off')])
+  expect(await cluster.during(2)).toEqual([expect.stringContaining('Problem: the site shop (s2, s3) is cut off')])
   cluster.network.heal('s2')
   cluster.network.cut('s3')
   expect(await cluster.during(0.75)).toEqual([])
   cluster.network.heal('s3')
-  expect(await cluster.during(2)).toEqual(['ops by s1: Over: the site shop (s2, s3) is cut off'])
+  expect(await cluster.during(2)).toEqual(['ops by s1: Resolved: the site shop (s2, s3) is cut off'])
 })
 
 test('a server in a reboot loop is alerted, although each failure is shorter than the delay', async () => {
@@ -120,7 +120,7 @@ test('a server in a reboot loop is alerted, although each failure is shorter tha
     cluster.network.heal('s3')
     sent.push(...(await cluster.during(3)))
   }
-  expect(sent).toEqual([expect.stringMatching(/Wrong: s3 is down/)])
+  expect(sent).toEqual([expect.stringMatching(/Problem: s3 is down/)])
 })
 
 test('without receivers, a cluster that has no leader stops polling', async () => {

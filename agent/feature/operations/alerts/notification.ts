@@ -20,10 +20,10 @@ const maxTitleLength = 150
 export function notificationOf(cluster: string, { wrong, over }: AlertChanges, nowMs: number): Notification {
   const blocks = [
     ...wrong.map((alert) => [
-      `Wrong: ${lineOf(alert)}`,
+      `Problem: ${lineOf(alert)}`,
       ...(alert.consequences ?? []).map((one) => `- ${oneLine(one)}`),
     ]),
-    ...over.map((alert) => [`Over: ${alert.title ? oneLine(alert.title) : lineOf(alert)}`]),
+    ...over.map((alert) => [`Resolved: ${alert.title ? oneLine(alert.title) : lineOf(alert)}`]),
   ]
   const [first = 'This is a test. Alerts for this cluster will be sent here.', ...more] = blocks.flat()
   const short = first.length > maxTitleLength ? `${first.slice(0, maxTitleLength)}...` : first

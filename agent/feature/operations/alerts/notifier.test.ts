@@ -9,7 +9,7 @@ test('a failing health check is alerted in the next round, once, with its code a
   await using cluster = await AlertingCluster.open(3)
   const fields = { subject: 's1', severity: 'critical', isHealthCheck: true } as const
   cluster.warnings.s3 = [warningOf('no-path', 'no path to s1', fields)]
-  expect(await cluster.during(0.25)).toEqual(['ops by s1: Wrong: on s3: no path to s1'])
+  expect(await cluster.during(0.25)).toEqual(['ops by s1: Problem: on s3: no path to s1'])
   expect(await cluster.during(3)).toEqual([])
   const [notification] = cluster.notifications
   expect(notification!.wrong).toEqual([
@@ -23,7 +23,7 @@ test('a failing health check is alerted in the next round, once, with its code a
       remedy: 'Fix it.',
     },
   ])
-  expect(mailText(notification!)).toContain('Wrong: on s3: no path to s1\n\nno-path s1 (critical): Fix it.\n')
+  expect(mailText(notification!)).toContain('Problem: on s3: no path to s1\n\nno-path s1 (critical): Fix it.\n')
 })
 
 test('a lasting warning is alerted once, whatever its text and through restarts, and resolved once', async () => {
@@ -34,14 +34,14 @@ test('a lasting warning is alerted once, whatever its text and through restarts,
   const noLeader = warningOf('no-leader', 'no <!channel>\nleader', { scope: 'cluster' })
   Object.assign(warnings, { s2: [warningOf('full', '900 MB are free'), noLeader], s3: [noLeader] })
   expect(await cluster.during(3)).toEqual([
-    'ops by s1: Wrong: on s2: 900 MB are free | Wrong: on s2, s3: no &lt;!channel&gt; leader',
+    'ops by s1: Problem: on s2: 900 MB are free | Problem: on s2, s3: no &lt;!channel&gt; leader',
   ])
   warnings.s2 = [warningOf('full', 'the disk is nearly full')]
   for (const name of cluster.nodes.keys()) await cluster.restart(name)
   expect(await cluster.during(3)).toEqual([])
   warnings.s1 = warnings.s2.splice(0)
   expect(await cluster.during(3)).toEqual([
-    'ops by s1: Wrong: on s1: the disk is nearly full | Over: on s2: 900 MB are free',
+    'ops by s1: Problem: on s1: the disk is nearly full | Resolved: on s2: 900 MB are free',
   ])
 }, 120_000)
 
@@ -60,7 +60,7 @@ test('the alerts of a node that is still starting are not resolved', async () =>
   cluster.warnings.s2 = [warningOf('hot', 'hot')]
   await cluster.during(1.5)
   cluster.warnings.s2 = [componentStarting('runtime')]
-  expect(await cluster.during(2)).toEqual([expect.stringMatching(/Wrong: [^|]*is still starting$/)])
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/Problem: [^|]*is still starting$/)])
 }, 120_000)
 
 test('when the coordinator falls silent, the others alert that, repeat nothing, and resolve none of its alerts', async () => {
@@ -70,10 +70,10 @@ test('when the coordinator falls silent, the others alert that, repeat nothing, 
   expect(await cluster.during(2)).toHaveLength(1)
   network.cut('s1')
   barred.add('s1').add('s2')
-  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s3: Wrong: s1 is down[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s3: Problem: s1 is down[^|]*$/)])
   network.heal('s1')
   barred.clear()
-  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 is down[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s1: Resolved: s1 is down[^|]*$/)])
 }, 120_000)
 
 test('a receiver that fails is notified later, and the others get an alert about it', async () => {
@@ -82,9 +82,9 @@ test('a receiver that fails is notified later, and the others get an alert about
   const failure = `no node can deliver a message to chat; from s1: ${cluster.webhook.url.host} responded with status 302`
   expect(await messageOf(cluster.notifier('s1').test('chat'))).toBe(failure)
   cluster.warnings.s1 = [warningOf('hot', 'hot')]
-  expect(await cluster.during(4)).toEqual(['ops by s1: Wrong: on s1: hot', `ops by s1: Wrong: ${failure}`])
+  expect(await cluster.during(4)).toEqual(['ops by s1: Problem: on s1: hot', `ops by s1: Problem: ${failure}`])
   cluster.barred.clear()
-  expect(await cluster.during(6)).toEqual(['chat by s1: Wrong: on s1: hot', `ops by s1: Over: ${failure}`])
+  expect(await cluster.during(6)).toEqual(['chat by s1: Problem: on s1: hot', `ops by s1: Resolved: ${failure}`])
 }, 120_000)
 
 test.each([

@@ -15,20 +15,20 @@ test('nodes call each other only when a warning appears or clears', async () => 
   cluster.warnings.s4 = [warningOf('full', '900 MB are free')]
   await cluster.during(0.5)
   expect(cluster.takeCalls()).toEqual(['s4 s1 notify-changed', 's1 s4 notify-report'])
-  expect(await cluster.during(0.75)).toEqual(['ops by s1: Wrong: on s4: 900 MB are free'])
+  expect(await cluster.during(0.75)).toEqual(['ops by s1: Problem: on s4: 900 MB are free'])
   cluster.takeCalls()
   cluster.warnings.s4 = [warningOf('full', '899 MB are free')]
   await cluster.during(10)
   expect(cluster.takeCalls()).toEqual([])
   cluster.warnings.s4 = []
-  expect(await cluster.during(1.25)).toEqual(['ops by s1: Over: on s4: 900 MB are free'])
+  expect(await cluster.during(1.25)).toEqual(['ops by s1: Resolved: on s4: 900 MB are free'])
 })
 
 test('when the coordinator is down, the next node alerts that, and the others call only that node', async () => {
   await using cluster = await idleCluster()
   cluster.network.cut('s1')
   cluster.barred.add('s1')
-  expect(await cluster.during(1.25)).toEqual([expect.stringMatching(/^ops by s2: Wrong: s1 is down[^|]*$/)])
+  expect(await cluster.during(1.25)).toEqual([expect.stringMatching(/^ops by s2: Problem: s1 is down[^|]*$/)])
   expect(cluster.takeCalls().filter((call) => /^s[345] s[345]/.test(call))).toEqual([])
 })
 

@@ -34,7 +34,7 @@ test.each(['s1 s2 s3', 's1 s3 s2', 's2 s1 s3', 's2 s3 s1', 's3 s1 s2', 's3 s2 s1
       await cluster.restart(name)
       // One alert opens in the middle of the upgrade.
       if (step === 0) warnings[name]!.push(late)
-      expect(await cluster.during(2)).toEqual(step === 0 ? [expect.stringMatching(/Wrong: [^|]*replace it$/)] : [])
+      expect(await cluster.during(2)).toEqual(step === 0 ? [expect.stringMatching(/Problem: [^|]*replace it$/)] : [])
     }
     for (const name of cluster.nodes.keys()) {
       warnings[name] = warnings[name]!.map((one) => ({ ...one, line: `reworded ${one.code}` }))
@@ -61,7 +61,7 @@ test('an older node that was off and then coordinates recognises the alerts that
   cluster.nodes.set('s1', older)
   cluster.network.heal('s1')
   cluster.barred.clear()
-  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 is down[^|]*$/)])
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/^ops by s1: Resolved: s1 is down[^|]*$/)])
 }, 120_000)
 
 test('the ids are those that a release without codes computed', () => {
