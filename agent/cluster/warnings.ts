@@ -5,6 +5,7 @@ export const nodeSilent = defineWarning(
     code: 'node-silent',
     severity: 'critical',
     scope: 'cluster',
+    causedBy: [],
     summary: 'No other node has a link to a node.',
     remedy: "Check the node's power and network, then run skein status on it.",
   },

@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { defineWarning } from './warning.ts'
 import { WarningCollector } from './warning-collector.ts'
 
-const kind = { scope: 'node', summary: 'It is wrong.', remedy: 'Fix it.' } as const
+const kind = { scope: 'node', causedBy: [], summary: 'It is wrong.', remedy: 'Fix it.' } as const
 const full = defineWarning({ ...kind, code: 'full', severity: 'warning' }, (disk: string) => ({
   subject: disk,
   text: `${disk} is full`,

@@ -1,8 +1,9 @@
 /**
  * Health warnings. Each kind is defined once, in the `warnings.ts` beside the code that raises it, and its feature's manifest lists that
- * file. Programs identify a warning by its code and subject, never by its text. Pure.
+ * file. Programs identify a warning by its code and subject, never by its text.
  */
 import { printable } from '../../mesh/logger/printable.ts'
+import type { Fault, WarningCause } from './warning-causes.ts'
 
 /** `critical`: workloads, data or the control plane are affected now. `warning`: everything else. */
 export type Severity = 'critical' | 'warning'
@@ -21,13 +22,26 @@ export interface WarningKind {
    * condition and is alerted without delay. Its text is written to the Node when it changes, so it must hold no counters or times.
    */
   isHealthCheck?: true
+  /** The incidents under which it may be listed. Empty if no other fault can explain it. */
+  causedBy: readonly WarningCause[]
+  /** The fault that it is the evidence of, so that it explains the warnings which that fault causes. */
+  signals?: Fault | ((subject: string) => Fault | undefined)
+  /**
+   * How an incident shows it while the cause lasts. `redundant`: only in the details, because it repeats the cause.
+   * `with-remedy`: its remedy is added to the incident's, because it can end an outage.
+   */
+  asConsequence?: 'redundant' | 'with-remedy'
+  /** Follows the count in an incident's line for several occurrences, as in `PVCs lack a copy`. */
+  plural?: string
+  /** The part of `skein health` that lists it. By default it is an incident. */
+  part?: 'risk' | 'loss'
   summary: string
   /** For the catalogue, and for occurrences that have no remedy of their own. */
   remedy: string
 }
 
 /** A warning that is active now. Sent between nodes and printed as JSON: fields are only added. */
-export interface Warning extends Omit<WarningKind, 'summary'> {
+export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope' | 'isHealthCheck' | 'remedy'> {
   /** Tells occurrences of one code apart, such as a disk or an object's key. Empty if there can be only one. */
   subject: string
   /** Of the object that it is about. Each namespace has a share of the listed warnings. */
@@ -38,9 +52,13 @@ export interface Warning extends Omit<WarningKind, 'summary'> {
   line: string
   /** The other node, for a health check of the path to it. */
   peer?: string
+  /** The nodes that it is about, if those are not simply the reporting node. Release 0.4.0 does not send this field. */
+  aboutNodes?: readonly string[]
+  /** The site that it is about. Release 0.4.0 does not send this field. */
+  aboutSite?: string
 }
 
-interface Occurrence {
+interface Occurrence extends Pick<Warning, 'peer' | 'aboutNodes' | 'aboutSite'> {
   /** Must stay the same while the problem lasts. */
   subject?: string
   /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
@@ -49,7 +67,6 @@ interface Occurrence {
   remedy?: string
   /** Between text and remedy in the line; `: ` by default. */
   separator?: string
-  peer?: string
 }
 
 /** Call it to raise the warning. */
@@ -58,13 +75,28 @@ export type WarningDefinition<Args extends unknown[] = never> = ((...args: Args)
 /** Subjects are metric labels and are stored in acknowledgements. */
 export const maxSubjectLength = 320
 
+const kinds = new Map<string, WarningKind>()
+
+/** Causes are not sent between nodes, so the receiver looks them up. Undefined for a code of a later release. */
+export const warningKindOf = (code: string): WarningKind | undefined => kinds.get(code)
+
 export function defineWarning<Args extends unknown[]>(
   kind: WarningKind,
   describe: (...args: Args) => Occurrence,
 ): WarningDefinition<Args> {
   const { code, severity, scope, isHealthCheck } = kind
+  kinds.set(code, kind)
   const raise = (...args: Args): Warning => {
-    const { object = '', subject = object, text, remedy, separator = ': ', peer } = describe(...args)
+    const {
+      object = '',
+      subject = object,
+      text,
+      remedy,
+      separator = ': ',
+      peer,
+      aboutNodes,
+      aboutSite,
+    } = describe(...args)
     const namespace = /^(?:\w+ )?([a-z0-9-]+)\//.exec(object)?.[1]
     return {
       code,
@@ -78,6 +110,8 @@ export function defineWarning<Args extends unknown[]>(
       ...(namespace && { namespace }),
       ...(isHealthCheck && { isHealthCheck }),
       ...(peer !== undefined && { peer }),
+      ...(aboutNodes && { aboutNodes }),
+      ...(aboutSite && { aboutSite }),
     }
   }
   return Object.assign(raise, { kind })

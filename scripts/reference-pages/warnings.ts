@@ -1,3 +1,4 @@
+import { warningCauses } from '../../agent/framework/warning-causes.ts'
 import { warningCatalogue } from '../../agent/node/warning-catalogue.ts'
 import { code, plain, table } from './markdown.ts'
 
@@ -6,20 +7,32 @@ export async function warningsPage(): Promise<string[]> {
   const rows = (isHealthCheck: boolean) =>
     kinds
       .filter((kind) => (kind.isHealthCheck ?? false) === isHealthCheck)
-      .map((kind) => [code(kind.code), kind.severity, kind.scope, plain(kind.summary), plain(kind.remedy)])
-  const head = ['Code', 'Severity', 'Scope', 'Meaning', 'Remedy']
+      .map((kind) => [
+        code(kind.code),
+        kind.severity,
+        kind.scope,
+        plain(kind.summary),
+        plain(kind.remedy),
+        kind.causedBy.join(', ') || 'none',
+      ])
+  const head = ['Code', 'Severity', 'Scope', 'Meaning', 'Remedy', 'Causes']
   return [
     '# Warning codes and remedies',
     '`skein status` prints each active warning with its code in brackets. Alerts, metrics and the web dashboard use the same codes, and a\n' +
       'code never changes. An active warning often includes a more specific remedy than this page. To silence a warning,\n' +
       '[acknowledge it](../tasks/cluster-status.md#acknowledging-a-warning).',
     '- **Severity** is `critical` if workloads, data or the control plane are affected now, and `warning` otherwise.\n' +
-      '- **Scope** is `node` for a problem of the reporting node, and `cluster` for a problem that is the same whichever node reports it.',
+      '- **Scope** is `node` for a problem of the reporting node, and `cluster` for a problem that is the same whichever node reports it.\n' +
+      '- **Causes** are the [other faults](#causes) that can explain the warning.',
     '## Failed health checks',
     'These warnings mark the node as unhealthy. They make `skein status --strict` fail, set the Node condition `HealthCheckFailing`, and are\n' +
       'alerted without delay. See [health checks](../tasks/cluster-status.md#health-checks).',
     table(head, rows(true)),
     '## Other warnings',
     table(head, rows(false)),
+    '## Causes',
+    'While one of its causes is present, `skein health` and alerts list a warning under the incident of that cause. A warning that is\n' +
+      'more than a minute older than the cause stays a separate incident.',
+    table(['Cause', 'Meaning'], Object.entries(warningCauses)),
   ]
 }

@@ -5,8 +5,14 @@ export const nodeWithoutRuntime = defineWarning(
     code: 'node-without-runtime',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['disk-full', 'disk-failed', 'named-node', 'component'],
+    signals: 'component',
     summary: "Another node's agent is running, but its pod network or container runtime is not.",
     remedy: 'Correct the cause on that node. It recovers without a restart.',
   },
-  (node: string, cause: string) => ({ subject: node, text: `node ${node} cannot run pods: ${cause}` }),
+  (node: string, cause: string) => ({
+    subject: node,
+    aboutNodes: [node],
+    text: `node ${node} cannot run pods: ${cause}`,
+  }),
 )

@@ -12,6 +12,8 @@ export const nodePressure = defineWarning(
     code: 'node-pressure',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
+    signals: (condition) => (condition === 'DiskPressure' ? 'disk-full' : undefined),
     summary:
       'The node has been low on disk space, memory or process IDs in the last five minutes, so it may evict and refuse pods.',
     remedy: 'Free that resource. The node accepts pods again five minutes later.',

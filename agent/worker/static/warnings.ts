@@ -5,6 +5,7 @@ export const mirrorPodRefused = defineWarning(
     code: 'mirror-pod-refused',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'A static pod runs, but the API refuses its mirror pod.',
     remedy: "Create the pod's namespace, or let its admission rules accept the pod.",
   },

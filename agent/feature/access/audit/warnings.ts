@@ -5,6 +5,7 @@ export const auditEventsLost = defineWarning(
     code: 'audit-events-lost',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed'],
     summary: 'The audit log cannot be written, and events are lost.',
     remedy: 'Free some space on the disk of the audit log.',
   },

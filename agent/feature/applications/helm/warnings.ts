@@ -9,6 +9,7 @@ export const helmChartFailed = defineWarning(
     code: 'helm-chart-failed',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A HelmChart could not be installed, upgraded or uninstalled.',
     remedy: 'Read the reason with kubectl describe helmchart, and correct the HelmChart or its values.',
   },

@@ -6,6 +6,7 @@ export const importUnfinished = defineWarning(
     code: 'import-unfinished',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'The import of another cluster has started and is not finished.',
     remedy: 'Run skein import status. Then repeat skein import apply, or give up with skein import abandon.',
   },

@@ -5,6 +5,7 @@ export const switchFailed = defineWarning(
     code: 'storage-format-switch-failed',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'The automatic switch to the compact storage format failed. The cluster keeps the classic format.',
     remedy:
       'Fix the cause that the warning names. The leader retries within an hour, or run "skein storage-format switch".',

@@ -5,6 +5,7 @@ export const unknownSiteWarning = defineWarning(
     code: 'bandwidth-unknown-site',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A bandwidth limit names a site that has no node.',
     remedy: 'Set the limit for the right site with skein bandwidth set, and run skein bandwidth remove SITE.',
   },

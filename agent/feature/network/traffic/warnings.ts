@@ -6,6 +6,7 @@ export const trafficBudgetExceeded = defineWarning(
     code: 'traffic-budget-exceeded',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: "The server's traffic outside its local network has exceeded its daily budget.",
     remedy: 'Run skein network --traffic on the node to see the purpose of the traffic, or raise --traffic-budget.',
   },
@@ -20,6 +21,7 @@ export const controlTrafficHigh = defineWarning(
     code: 'control-traffic-high',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: "The node's control traffic today is several times its usual daily amount.",
     remedy:
       'Look for a client that writes often with skein log, for unstable links with skein status, and for open dashboards.',

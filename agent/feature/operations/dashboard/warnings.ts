@@ -5,6 +5,7 @@ export const dashboardNotServed = defineWarning(
     code: 'dashboard-not-served',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'The dashboard could not be served after a restart.',
     remedy: 'Correct the stated cause, and run skein dashboard again.',
   },

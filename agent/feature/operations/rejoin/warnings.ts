@@ -5,12 +5,14 @@ export const nodeAwaited = defineWarning(
     code: 'node-awaited',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['named-node'],
     summary: 'A member from before a restore or recovery has not rejoined yet.',
     remedy:
       'Run skein node admit for it, unless it was removed or stolen. If it will not return, give it up with skein node remove --drain.',
   },
   (node: string, state: string, canBeAdmitted: boolean) => ({
     subject: node,
+    aboutNodes: [node],
     text: `${node} is awaited since the restore or recovery: ${state}`,
     separator: '. ',
     remedy: `${canBeAdmitted ? `Unless it was removed or stolen, run skein node admit ${node}. ` : ''}To give it up, run skein node remove ${node} --drain`,
@@ -22,6 +24,7 @@ export const removedNodeAdmitted = defineWarning(
     code: 'removed-node-admitted',
     severity: 'critical',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A node has rejoined a restored cluster, although it was removed or quarantined after the snapshot.',
     remedy: 'Remove it again. If it was stolen, run skein keys rotate --stolen.',
   },
@@ -37,6 +40,7 @@ export const rejoinPending = defineWarning(
     code: 'rejoin-pending',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'The node has found a restored or recovered cluster, and has not joined it yet.',
     remedy: 'Run skein status on the restored node.',
   },
@@ -48,6 +52,7 @@ export const newerStateKept = defineWarning(
     code: 'newer-state-kept',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary:
       'In the last 7 days the node rejoined a restored cluster, or a server that had also continued alone. It has saved its own cluster state.',
     remedy:

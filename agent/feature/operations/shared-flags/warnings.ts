@@ -5,6 +5,7 @@ export const flagsDiffer = defineWarning(
     code: 'flags-differ',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'This node has --encrypt always or --disable, and other nodes do not. Each node follows its own flags.',
     remedy:
       'Set the flag on every node and restart the agents, or acknowledge the warning if the difference is intended.',

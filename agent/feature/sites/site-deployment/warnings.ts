@@ -5,6 +5,7 @@ export const rolloutFailed = defineWarning(
     code: 'site-rollout-failed',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'The rollout of a SiteDeployment or SiteStack has stopped at a failure. Later sites keep their version.',
     remedy: 'See the cause with "skein rollouts". Then correct the object, or revert it with "skein undo".',
   },

@@ -5,6 +5,8 @@ export const siteLogNoQuorum = defineWarning(
     code: 'site-log-no-quorum',
     severity: 'critical',
     scope: 'node',
+    causedBy: ['neighbour', 'no-quorum', 'return'],
+    asConsequence: 'with-remedy',
     summary:
       "The site's log has no quorum, so no volume fails over and no new pod of a StatefulSet or CronJob starts in its namespaces.",
     remedy:
@@ -23,6 +25,7 @@ export const siteLogWaiting = defineWarning(
     code: 'site-log-waiting',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['neighbour'],
     summary:
       'A site with a bound namespace has no log yet, so its databases and CronJobs still depend on its connection.',
     remedy: 'Upgrade all nodes, and start or remove each server of the site.',
@@ -35,6 +38,7 @@ export const siteLogFailing = defineWarning(
     code: 'site-log-failing',
     severity: 'critical',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed'],
     summary: "The node cannot store its site's log, so it cannot take over from another server.",
     remedy: 'Free disk space, or repair the disk.',
   },

@@ -5,10 +5,15 @@ export const siteCutOffWarning = defineWarning(
     code: 'site-cut-off',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['named-node'],
     summary: 'No node of a site is reachable. Its pods may still be running.',
     remedy: "Check the site's internet connection and power. If the site will not return, run skein site lost NAME.",
   },
-  (site: string) => ({ subject: site, text: `the site ${site} is cut off: none of its nodes is reachable` }),
+  (site: string) => ({
+    subject: site,
+    aboutSite: site,
+    text: `the site ${site} is cut off: none of its nodes is reachable`,
+  }),
 )
 
 export const siteLostWarning = defineWarning(
@@ -16,11 +21,13 @@ export const siteLostWarning = defineWarning(
     code: 'site-lost',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['named-node'],
     summary: 'A cut-off site was given up, so its pods are replaced in other sites.',
     remedy: 'Reconnect the site, or remove its nodes with skein node remove.',
   },
   (site: string) => ({
     subject: site,
+    aboutSite: site,
     text: `the site ${site} is lost: its pods are replaced in other sites, unless their namespace is bound to it`,
   }),
 )
@@ -30,6 +37,7 @@ export const siteUnknownWarning = defineWarning(
     code: 'site-unknown',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A maintenance window, an address pool or a SiteDeployment names a site that has no node.',
     remedy: 'Correct or remove the entry. If the site has a new name, run skein site rename OLD NEW.',
   },
@@ -44,6 +52,7 @@ export const bindingWarning = defineWarning(
     code: 'namespace-binding',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A namespace names a site, but the site has no node, or the label is from before the upgrade.',
     remedy: 'Add a node to the site, confirm the label as the message says, or remove the label skein.local/site.',
   },

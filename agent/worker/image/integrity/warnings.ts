@@ -5,6 +5,7 @@ export const imageDamaged = defineWarning(
     code: 'image-damaged',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-failed'],
     summary: 'An image is damaged, and no other node has a copy.',
     remedy: 'Import the image on another node, or remove its pods and pull it again.',
   },

@@ -5,6 +5,7 @@ export const damagedImageCopy = defineWarning(
     code: 'image-copy-damaged',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'Within the last hour, a layer from another node did not match its digest and was discarded.',
     remedy: "Check the other node's disk, and remove the image there with skein images remove.",
   },

@@ -5,6 +5,7 @@ export const deviceNotFormatted = defineWarning(
     code: 'device-not-formatted',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'The device of a local PV has no file system, and formatting it could destroy data.',
     remedy: 'Check that it is the right disk, then repair or format it.',
   },

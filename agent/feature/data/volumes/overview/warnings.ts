@@ -8,6 +8,8 @@ export const volumeWithoutCopy = defineWarning(
     code: 'volume-without-copy',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['volume-replica'],
+    plural: 'PVCs lack a copy',
     summary: 'A replicated volume has fewer copies than its StorageClass asks for.',
     remedy:
       'Add a server, or free disk space on another node. Run skein check there to see whether it can hold volumes.',
@@ -27,11 +29,14 @@ export const volumeCopyStale = defineWarning(
     code: 'volume-copy-stale',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed', 'named-node', 'cpu'],
+    asConsequence: 'redundant',
     summary: 'A copy is behind by more than three intervals and five minutes, or its first transfer fails.',
     remedy: "Check the copy's node, the connection to it, and the rate limit of the StorageClass.",
   },
   (pvc: string, node: string, state: string, error?: string) => ({
     object: `${pvc}@${node}`,
+    aboutNodes: [node],
     text: `the copy of the PVC ${pvc} on ${node} is ${state}${error ? `: ${error}` : ''}`,
   }),
 )
@@ -41,6 +46,8 @@ export const volumeMirrorDegraded = defineWarning(
     code: 'volume-mirror-degraded',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: ['volume-replica'],
+    plural: 'PVCs cannot fail over',
     summary: 'A mirrored volume has no current mirror, so it cannot fail over.',
     remedy: "Bring the mirror's node back, or add a server to the site. The mirror resynchronizes automatically.",
   },
@@ -55,6 +62,7 @@ export const volumeNotMirrored = defineWarning(
     code: 'volume-not-mirrored',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'A protected volume has only a copy, although both servers have DRBD or the volume had a mirror before.',
     remedy: 'Correct the stated cause, and run skein protect NAMESPACE.',
   },
@@ -69,6 +77,8 @@ export const volumeMirrorFrozen = defineWarning(
     code: 'volume-mirror-frozen',
     severity: 'critical',
     scope: 'node',
+    causedBy: ['volume-replica'],
+    asConsequence: 'with-remedy',
     summary: 'Writes to a mirrored volume wait, because its primary reaches neither the mirror nor quorum.',
     remedy: 'Restore either connection. If the other server is off, run skein volumes promote --force on this node.',
   },
@@ -84,6 +94,7 @@ export const volumeSplitBrain = defineWarning(
     code: 'volume-split-brain',
     severity: 'critical',
     scope: 'node',
+    causedBy: [],
     summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
     remedy: 'Wait until the mirror has set its version aside, then see skein volumes describe.',
   },
@@ -95,6 +106,9 @@ export const volumePrimaryDead = defineWarning(
     code: 'volume-primary-dead',
     severity: 'critical',
     scope: 'cluster',
+    causedBy: ['volume-primary'],
+    asConsequence: 'with-remedy',
+    plural: 'PVCs are unavailable',
     summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
@@ -113,6 +127,8 @@ export const volumePrimaryUnresponsive = defineWarning(
     code: 'volume-primary-unresponsive',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['named-node'],
+    asConsequence: 'with-remedy',
     summary:
       "The primary's address answers ARP, but its agent does not respond. The volume is not copied, and does not fail over.",
     remedy:
@@ -131,6 +147,7 @@ export const volumeWritesLost = defineWarning(
     code: 'volume-writes-lost',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary:
       'A copied volume failed over automatically, and lacks any writes of the stated period. The warning stays until you acknowledge it.',
     remedy:
@@ -153,6 +170,7 @@ export const volumeImageMissing = defineWarning(
     code: 'volume-image-missing',
     severity: 'critical',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed'],
     summary:
       'The image file of a replicated volume is missing or cannot be mounted on its primary, so its pods do not start.',
     remedy:
@@ -169,6 +187,7 @@ export const volumeAwaitsHolder = defineWarning(
     code: 'volume-awaits-holder',
     severity: 'critical',
     scope: 'node',
+    causedBy: ['volume-replica'],
     summary:
       'The pods of a replicated volume do not start, because another node has newer data than the primary, or may have.',
     remedy:
@@ -185,6 +204,7 @@ export const volumeImageFailed = defineWarning(
     code: 'volume-image-failed',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed'],
     summary: 'A node cannot create, mount, grow or verify its image of a replicated volume.',
     remedy: 'Correct the stated cause. The node retries automatically.',
   },
@@ -199,6 +219,7 @@ export const volumeDiverged = defineWarning(
     code: 'volume-diverged',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary:
       'A node has writes that the current primary lacks. They are kept as a diverged version until you purge it.',
     remedy: 'Read the version with skein volumes clone --diverged, then delete it with skein volumes purge --diverged.',
@@ -215,6 +236,7 @@ export const volumeImageOrphaned = defineWarning(
     code: 'volume-image-orphaned',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'A node has a volume image that no Volume object assigns to it. Skein never deletes it automatically.',
     remedy:
       'It may have the newest data of its PVC. Read it with skein volumes clone --from-orphan, or delete it with skein volumes purge --orphan.',
@@ -231,6 +253,7 @@ export const volumeNearlyFull = defineWarning(
     code: 'volume-nearly-full',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary: 'A replicated volume is more than 90% full.',
     remedy: 'Increase spec.resources.requests.storage of the PVC, or delete files.',
   },

@@ -5,6 +5,7 @@ export const volumeSnapshotOrphaned = defineWarning(
     code: 'volume-snapshot-orphaned',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary:
       'A volume has snapshots that were taken after the state to which the cluster was restored. Their data is kept.',
     remedy: 'To use or delete a snapshot, create a VolumeSnapshotContent with its handle.',

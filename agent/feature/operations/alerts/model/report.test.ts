@@ -7,7 +7,7 @@ import { Debouncer } from './debouncer.ts'
 import { reportOf, uncertainNodes } from './report.ts'
 
 const warn = (object: string, severity: Severity = 'warning', text = object): Warning =>
-  defineWarning({ code: 'broken', severity, scope: 'cluster', summary: '', remedy: '' }, () => ({
+  defineWarning({ code: 'broken', severity, scope: 'cluster', causedBy: [], summary: '', remedy: '' }, () => ({
     object,
     text,
     remedy: text,

@@ -5,6 +5,7 @@ export const upgradeFailed = defineWarning(
     code: 'upgrade-failed',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'An upgrade has stopped, usually because a node was not healthy with the new release.',
     remedy: "Read that node's log. Then run skein upgrade resume, rollback or abort.",
   },
@@ -16,6 +17,7 @@ export const upgradeBlocked = defineWarning(
     code: 'upgrade-blocked',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed', 'offline'],
     summary: 'This node cannot download, verify or install the executable of an upgrade.',
     remedy: 'Correct the problem that the warning names. The node tries again automatically.',
   },
@@ -27,6 +29,7 @@ export const upgradeIncomplete = defineWarning(
     code: 'upgrade-incomplete',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'An upgrade or rollback leaves out a node that cannot replace its own executable.',
     remedy: 'Install the release on that server by hand, and restart its agent.',
   },
@@ -38,6 +41,7 @@ export const rebootFailed = defineWarning(
     code: 'reboot-failed',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary: 'An automatic reboot has failed, so no further server is rebooted.',
     remedy: 'Check the server and uncordon it. Then delete the ConfigMap skein-reboot in kube-system.',
   },
@@ -49,6 +53,7 @@ export const rebootNeedsUnlocking = defineWarning(
     code: 'reboot-needs-unlocking',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary:
       'This server is not rebooted automatically, because no method, or only its TPM, would unlock its encrypted data.',
     remedy: 'Reboot it and run skein unlock, or add a method with skein lock add.',
@@ -65,6 +70,7 @@ export const rebootDelayed = defineWarning(
     code: 'reboot-delayed',
     severity: 'warning',
     scope: 'node',
+    causedBy: [],
     summary:
       'This server has refused an automatic reboot, or the reboot has waited an hour for a program or for the standby.',
     remedy:

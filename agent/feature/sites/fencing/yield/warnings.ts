@@ -5,11 +5,14 @@ export const serverYielded = defineWarning(
     code: 'server-yielded',
     severity: 'critical',
     scope: 'cluster',
+    causedBy: ['disk-full', 'disk-failed', 'component'],
+    signals: 'component',
     summary: 'A server has given up its protected pods, because its disk or its container runtime has failed.',
     remedy: 'Read dmesg and skein status on that server, and repair or replace it.',
   },
   (node: string, reason: string) => ({
     subject: node,
+    aboutNodes: [node],
     text: `${node} has yielded its protected pods, because ${reason}`,
   }),
 )
@@ -19,11 +22,14 @@ export const yieldRefused = defineWarning(
     code: 'server-cannot-yield',
     severity: 'critical',
     scope: 'cluster',
+    causedBy: ['disk-full', 'disk-failed', 'component'],
+    signals: 'component',
     summary: 'A server cannot run its protected pods, and no other server can take them over.',
     remedy: 'Repair that server, or correct what keeps the standby from taking over.',
   },
   (node: string, reason: string, obstacle: string) => ({
     subject: node,
+    aboutNodes: [node],
     text: `${node} cannot run its protected pods (${reason}), and no server takes them over: ${obstacle}`,
   }),
 )

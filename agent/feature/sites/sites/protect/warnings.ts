@@ -5,6 +5,7 @@ export const pvcUnprotected = defineWarning(
     code: 'pvc-unprotected',
     severity: 'warning',
     scope: 'cluster',
+    causedBy: [],
     summary:
       'A PVC of a bound namespace has a local-path volume, because it is older than the binding or its node could not hold a replicated volume.',
     remedy: 'Run skein protect NAMESPACE, which restarts the pods of the PVC once.',

@@ -6,6 +6,7 @@ export const standbyNotReady = defineWarning(
     code: 'standby-not-ready',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['neighbour'],
     summary:
       "For five minutes, the site's other servers have lacked an image, capacity, a replica or the vote that they need to take over this server's bound namespaces.",
     remedy: 'Run skein site check, and correct what it lists under Standby.',
@@ -22,6 +23,7 @@ export const standbyUnknown = defineWarning(
     code: 'standby-unknown',
     severity: 'warning',
     scope: 'node',
+    causedBy: ['disk-full', 'disk-failed', 'neighbour', 'component'],
     summary: "For five minutes, this server has failed to check whether the site's other servers could take over.",
     remedy: 'Run skein site check on this server, and correct the error that it reports.',
   },
