@@ -89,6 +89,7 @@ test('a dead server is one incident with one remedy', () => {
   expect(healthText(health)).toMatchInlineSnapshot(`
     "cluster shop: critical (4/5 nodes up, 2/3 voters up; seen from o1)
 
+    Broken:
     CRITICAL: a2 is down, since 2027-03-01 02:14 UTC (12m) [node-silent a2]
       - the PVC shop/db is unavailable, because its primary a2 is down
       - the StatefulSet shop/db has no ready pod
@@ -159,7 +160,7 @@ test('a node that does not report is not healthy', () => {
 test('fifty servers, of which half are down, fit on one screen', () => {
   const names = Array.from({ length: 50 }, (_, index) => `shop${index >> 1}${index % 2}`)
   const health = clusterHealth('shop', seen(silent(...names.filter((name) => name.endsWith('1'))), {}, names), [])
-  expect(healthText(health).split('\n').length).toBeLessThanOrEqual(30)
+  expect(healthText(health).split('\n').length).toBeLessThanOrEqual(31)
   expect(healthText(health)).toContain('and 17 more: see skein health --all')
   expect(healthText(health, true).match(/CRITICAL/g)).toHaveLength(25)
 })

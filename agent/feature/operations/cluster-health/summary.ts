@@ -44,7 +44,18 @@ export function clusterHealth(
   if (cutOff.length > 0)
     unknown.push(`the pods in ${namesText(cutOff.map(({ subject }) => subject))} may still be running`)
   const time = new Date(seen.nowMs).toISOString()
-  return { cluster, node: observer, time, state, hasQuorum, sites: sites.sort(byName), incidents, unknown }
+  return {
+    cluster,
+    node: observer,
+    time,
+    state,
+    hasQuorum,
+    sites: sites.sort(byName),
+    incidents,
+    unknown,
+    risks: [],
+    losses: [],
+  }
 }
 
 function stateOf(incidents: readonly Incident[], isUnsure: boolean): HealthState {

@@ -3,10 +3,18 @@ import { printable } from '../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { warningName } from '../../../framework/warning.ts'
 import { namesText } from './incident/observation.ts'
-import type { ClusterHealth, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
+import {
+  brokenOf,
+  type ClusterHealth,
+  type Incident,
+  type Loss,
+  type NodeHealth,
+  type Risk,
+  type SiteHealth,
+} from './shared/health.ts'
 
 const maxSites = 8
-const maxIncidentLines = 16
+const maxPartLines = 16
 const maxPast = 20
 const siteOrder: SiteHealth['state'][] = ['cut-off', 'critical', 'unknown', 'warning', 'healthy']
 
@@ -21,27 +29,61 @@ function durationText(from: string, to: string): string {
 }
 
 export function healthText(health: ClusterHealth, isFull = false): string {
-  const { cluster, node, state, sites, incidents, unknown, hasQuorum, time } = health
+  const { cluster, node, sites, risks = [], losses = [], unknown, hasQuorum, time } = health
   const nodes = sites.flatMap((site) => site.nodes)
   const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
-  const lines: string[] = []
-  for (const [index, incident] of incidents.entries()) {
-    const own = incidentLines(incident, time, isFull)
-    if (!isFull && index > 0 && lines.length + own.length > maxIncidentLines) {
-      lines.push(`... and ${incidents.length - index} more: see skein health --all`)
-      break
-    }
-    lines.push(...own)
-  }
+  const broken = brokenOf(health).map((one) => incidentLines(one, time, isFull))
   return [
-    [`cluster ${cluster}: ${state} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`],
-    lines,
+    [`cluster ${cluster}: ${headline(health)} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`],
+    partLines('Broken', broken, isFull),
+    partLines(
+      'Lost',
+      losses.map((one) => entryLines('LOST', one)),
+      isFull,
+    ),
+    riskLines(risks, isFull),
     siteLines(sites, isFull),
     unknown.map((text) => `Unknown: ${text}`),
   ]
     .filter(({ length }) => length > 0)
     .map((block) => block.map(printable).join('\n'))
     .join('\n\n')
+}
+
+const countText = (count: number, one: string, many: string): string[] =>
+  count === 0 ? [] : [`${count} ${count === 1 ? one : many}`]
+
+function headline({ state, risks = [], losses = [], unknown }: ClusterHealth): string {
+  const caveats = [
+    ...countText(losses.length, 'loss', 'losses'),
+    ...countText(risks.filter(({ accepted }) => !accepted).length, 'risk', 'risks'),
+    ...(state === 'healthy' && unknown.length > 0 ? ['not fully checked'] : []),
+  ]
+  return [state === 'healthy' && caveats.length > 0 ? 'working' : state, ...caveats].join(', ')
+}
+
+function partLines(title: string, entries: string[][], isFull: boolean): string[] {
+  if (entries.length === 0) return []
+  const lines: string[] = []
+  for (const [index, own] of entries.entries()) {
+    if (!isFull && index > 0 && lines.length + own.length > maxPartLines) {
+      lines.push(`... and ${entries.length - index} more: see skein health --all`)
+      break
+    }
+    lines.push(...own)
+  }
+  return [`${title}:`, ...lines]
+}
+
+function entryLines(label: string, { code, subject, text, remedy }: Risk | Loss): string[] {
+  return [`${label}: ${text} [${warningName({ code, subject })}]`, `  To do: ${remedy}`]
+}
+
+function riskLines(risks: Risk[], isFull: boolean): string[] {
+  const shown = risks.filter(({ accepted }) => isFull || !accepted)
+  const entries = shown.map((one) => entryLines(one.accepted ? 'accepted' : 'RISK', one))
+  const hidden = countText(risks.length - shown.length, 'accepted risk', 'accepted risks')
+  return [...partLines('At risk', entries, isFull), ...hidden.map((text) => `${text}: see skein health --all`)]
 }
 
 function incidentLines(incident: Incident, now: string, isFull: boolean): string[] {

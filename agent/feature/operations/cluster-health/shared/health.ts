@@ -26,6 +26,31 @@ export interface Incident {
   details: { code: string; subject: string; node?: string; text: string }[]
 }
 
+/** Something that works now, but makes the next failure more costly. */
+export interface Risk {
+  /** The code and subject, and the node for a risk of one node. */
+  id: string
+  code: string
+  subject: string
+  text: string
+  remedy: string
+  accepted: boolean
+}
+
+/** Acknowledged writes that a volume no longer has. */
+export interface Loss {
+  id: string
+  code: string
+  subject: string
+  /** The PVC, as `NAMESPACE/NAME`. */
+  volume: string
+  /** The period of the lost writes. `from` is absent if it is not known. */
+  from?: string
+  until: string
+  text: string
+  remedy: string
+}
+
 export type HealthState = 'healthy' | 'warning' | 'critical' | 'unknown'
 
 export interface NodeHealth {
@@ -54,4 +79,13 @@ export interface ClusterHealth {
   incidents: Incident[]
   /** Sentences that say what could not be checked. */
   unknown: string[]
+  /** Release 0.4.0 lacks both lists. */
+  risks?: Risk[]
+  losses?: Loss[]
+}
+
+/** A risk or loss that is alerted is also in `incidents`, with the same ID, where existing programs expect it. */
+export function brokenOf({ incidents, risks = [], losses = [] }: ClusterHealth): Incident[] {
+  const elsewhere = new Set([...risks, ...losses].map(({ id }) => id))
+  return incidents.filter(({ id }) => !elsewhere.has(id))
 }
