@@ -1,7 +1,15 @@
 /** How the lab causes each situation of the manual's table of failures. The expected results are in that table. */
+import { bootMs } from '../../../agent/control/object/failover-timing.ts'
 import type { situations } from '../../../agent/feature/sites/autonomy/test/chain/scenes/situations.ts'
 import { isolateBehindArpProxy, pullCables, separateServers } from '../../lab/faults/lan.ts'
-import { answerOnlyArp, bootWithoutDataDisk, hangAgent, hangContainerd, hangGuard } from '../../lab/faults/server.ts'
+import {
+  answerOnlyArp,
+  bootWithoutDataDisk,
+  hangAgent,
+  hangContainerd,
+  hangGuard,
+  shellOn,
+} from '../../lab/faults/server.ts'
 import { RealServer } from '../../lab/real-server.ts'
 import type { Server } from '../../lab/server.ts'
 import type { ProtectedTill, Roles } from './protected-till.ts'
@@ -90,6 +98,7 @@ export const scenes: Record<keyof typeof situations, RealScene | string> = {
     async act(till, { primary }) {
       await primary.end('SIGKILL')
       await primary.start()
+      await primary.ready(till.shop.patienceMs)
       await till.untilProtected()
       await till.inject(hangAgent(primary))
     },
@@ -168,6 +177,9 @@ export const scenes: Record<keyof typeof situations, RealScene | string> = {
   'only-the-router': {
     arbiter: 'router',
     async act(till, { primary }) {
+      // A server that has just booted does not ask the router for its vote.
+      for (const server of till.servers)
+        await Bun.sleep(Math.max(0, bootMs - 1000 * Number.parseFloat(await shellOn(server, 'cat /proc/uptime'))))
       await cutLine(till)
       await till.inject(separateServers(till.portOf(primary).router))
     },
