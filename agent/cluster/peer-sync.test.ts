@@ -146,3 +146,12 @@ test('a learner remembers the voters that a leader named, for a start without on
   await keeper.stop()
   expect(knownVoters(self, emptyConfiguration, await readKnownPeers(join(directory, 'peers')))).toEqual([other])
 })
+
+test('an outdated announcement that is applied late is corrected', async () => {
+  await seen(() => membership.addresses(self).udp.length > 0)
+  const outdated = seen(() => membership.addresses(self).udp.length === 0)
+  await membership.announce(self, { udp: [], webSocket: [] }, mesh.finding)
+  await outdated
+  await seen(() => membership.addresses(self).udp.length > 0)
+  expect(membership.addresses(self).udp).toEqual(['10.0.0.2:6444'])
+})

@@ -88,6 +88,8 @@ export class PeerSync {
     const isMember = membership.member(mesh.links.self) !== undefined
     if (this.#wasMember && !isMember) removed()
     this.#wasMember = isMember
+    // An outdated announcement can be applied after the current one was skipped as unchanged.
+    if (isMember && this.#addresses !== '') this.#announcer.wakeAfter(announcePauseMs)
     mesh.consensus.tree.planner.setTopology(topologyOf(membership))
     const peers = this.#peers()
     this.#remember(peers)

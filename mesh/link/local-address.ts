@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { BlockList, isIP } from 'node:net'
 import { hostInterfaces } from '../udx/host-interfaces.ts'
 
@@ -7,10 +8,22 @@ export type IsLocalAddress = (host: string) => boolean
 const alwaysLocal = subnets(['127.0.0.0/8', '169.254.0.0/16', '::1/128', 'fe80::/10'])
 const privateRanges = subnets(['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'])
 
-/** The default for links. */
+const subnetsByDevice = new Map<string, string[]>()
+
+/**
+ * The default for links. A device without a carrier is not listed, and packets can arrive before it is listed again.
+ * It therefore keeps its subnets while it exists. Otherwise, a connection from that moment would count as remote until it closes.
+ */
 export const isOnLocalNetwork: IsLocalAddress = (host) => {
-  const cidrs = Object.values(hostInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []))
-  return isLocalAddress(host, cidrs)
+  const listed = hostInterfaces()
+  for (const device of subnetsByDevice.keys())
+    if (!listed[device] && !existsSync(`/proc/sys/net/ipv4/conf/${device}`)) subnetsByDevice.delete(device)
+  for (const [device, list = []] of Object.entries(listed))
+    subnetsByDevice.set(
+      device,
+      list.flatMap(({ cidr }) => cidr ?? []),
+    )
+  return isLocalAddress(host, [...subnetsByDevice.values()].flat())
 }
 
 /**

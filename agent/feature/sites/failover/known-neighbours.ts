@@ -7,20 +7,26 @@ export type KnownNeighbours = Readonly<Record<PeerKey, string>>
 /**
  * A neighbour is a member that this node was last linked to on a local network, at the member's own address. An address
  * alone proves nothing, because many sites use the same subnet.
- * @param addressesOf the addresses that a member has announced; none for a removed member
+ * @param addressesOf the addresses that a member has announced; undefined for a removed member
  */
 export function updateNeighbours(
   known: KnownNeighbours,
   links: readonly LinkStatus[],
-  addressesOf: (peer: PeerKey) => string[],
+  addressesOf: (peer: PeerKey) => string[] | undefined,
 ): KnownNeighbours {
   const updated = new Map(Object.entries(known))
   for (const { peer, state, isIdle, isLocal, host } of links) {
     if (state !== 'connected' || isIdle || host === undefined) continue
     if (isLocal) updated.set(peer, host)
-    else updated.delete(peer)
+    else if (host !== known[peer]) updated.delete(peer)
   }
-  return Object.fromEntries([...updated].filter(([peer, address]) => addressesOf(peer).includes(address)))
+  return Object.fromEntries(
+    [...updated].filter(([peer, address]) => {
+      const announced = addressesOf(peer)
+      // A host lists no address while its switch is off, and may announce that when the switch is back.
+      return announced?.length === 0 ? address === known[peer] : announced?.includes(address)
+    }),
+  )
 }
 
 /** Throws if the text is not JSON. */

@@ -102,7 +102,7 @@ async function followNeighbours(
     failed: ({ message }) => log.warn('the neighbours could not be saved; trying again', { error: message }),
     retry: { firstMs: 10_000, maxMs: 600_000 },
   })
-  const addressesOf = (peer: PeerKey) => (membership.node(peer) ? membership.addresses(peer).udp.map(hostOf) : [])
+  const addressesOf = (peer: PeerKey) => membership.node(peer) && membership.addresses(peer).udp.map(hostOf)
   const changed = () => {
     const links = mesh.links.status([...monitors.keys()])
     const updated = updateNeighbours(known, links, addressesOf)
