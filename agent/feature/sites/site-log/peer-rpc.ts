@@ -53,15 +53,17 @@ export function connectSiteLogs(
       .flatMap((name) => node.cluster.membership.nodeNamed(name)?.key ?? [])
       .filter((key) => key !== links.self)
       .sort((a, b) => Number(b === lastResponder.get(site)) - Number(a === lastResponder.get(site)))
-    let isAnswered = false
-    const attempts = keys.map(async (key, place) => {
-      await Bun.sleep(place * staggerMs)
-      return { key, response: isAnswered ? {} : checked(await siteLogCall.ask(tunnels, key, request)) }
-    })
-    const first = await Promise.any(attempts).catch(() => {
-      throw new StoreError('NoQuorum', `site ${site} is unreachable, or its log has no quorum`)
-    })
-    isAnswered = true
+    let isSettled = false
+    const ask = async (key: string, afterMs: number) => {
+      await Bun.sleep(afterMs)
+      return { key, response: isSettled ? {} : checked(await siteLogCall.ask(tunnels, key, request)) }
+    }
+    const attempts = keys.map((key, place) => ask(key, place * staggerMs))
+    // A survivor refuses while it takes over, and has a quorum long before the request to its dead partner times out.
+    const repeated = attempts.map((attempt, place) => attempt.catch(() => ask(keys[place]!, staggerMs)))
+    const first = await Promise.race([Promise.any(attempts), Promise.any(repeated)]).catch(() => undefined)
+    isSettled = true
+    if (!first) throw new StoreError('NoQuorum', `site ${site} is unreachable, or its log has no quorum`)
     lastResponder.set(site, first.key)
     return first
   }

@@ -50,6 +50,14 @@ test('random faults keep the invariants, and a seed gives the same history again
   expect(traces[1]).toEqual(traces[0]!)
 })
 
+test.each([
+  [385, "the leader reads the site log during the survivor's takeover"],
+  [7070, 'a former primary kills its pod before the leader deletes it'],
+  [7474, 'a Node turns Unknown after the repair'],
+])('random seed %d keeps the invariants: %s', async (seed) => {
+  expect((await simulate(seed, randomHistory)).failure).toBeUndefined()
+})
+
 test.each(mutations)('the source still has the text to mutate so that $name', async (mutation) => {
   for (const { file, from } of [mutation, mutation.also ?? mutation])
     expect((await Bun.file(join(root, file)).text()).split(from).length - 1).toBe(1)

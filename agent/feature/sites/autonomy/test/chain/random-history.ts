@@ -1,5 +1,8 @@
+import { nodes } from '../../../../../../api/schema/generated/resources.ts'
 import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
+import { readiness } from '../../../../../control/controller/node/lifecycle.ts'
 import { bootMs } from '../../../../../control/object/failover-timing.ts'
+import { onMain } from '../simulator/objects.ts'
 import { expectPrediction, predict } from './prediction.ts'
 import type { Server } from './server.ts'
 import type { Shop } from './shop.ts'
@@ -18,6 +21,8 @@ export const randomHistory: History = {
     // The prediction leaves out the wait of a server that has just booted.
     await shop.until((2 * bootMs) / 1000, () => shop.servers.every((server) => server.uptimeMs() > bootMs))
     await shop.wait(0, 10)
+    // A Node can turn Unknown just after the repair, until the modelled worker's next heartbeat.
+    await shop.until(30, () => onMain(shop.world, nodes).every((node) => readiness(node) === 'True'))
     const victim = random.chance(0.8) ? shop.primary : shop.standby
     const failure = random.chance(0.7) ? 'death' : 'death-during-cut'
     const prediction = await predict(shop, { failure, node: victim.name })

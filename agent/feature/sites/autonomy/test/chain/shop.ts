@@ -236,8 +236,8 @@ export class Shop {
     if (servers.some((server) => server.featureLevel >= guardGrantsLevel && !server.usesGrants))
       return 'a lease still relies on ARP'
     if (onMain(this.world, refs.nodes).some(fenceMarkOf)) return 'a Node is marked as fenced'
-    // A holder that meets a second primary ends its pods.
-    return this.world.containers.unrest({ allowsFailedPods: client.allowsTwoWriters })
+    // A holder that learns of another primary kills its pods, and a Deployment leaves them as Failed.
+    return this.world.containers.unrest({ allowsFailedPods: true })
   }
 
   #tick(): void {
