@@ -42,6 +42,9 @@ test.each([
   ['a host that dies long after its agent', `${'r'.repeat(60)}wwwwwww`, true],
   ['a host that still responds', 'r'.repeat(60), false],
   ['a cable that was pulled and is back', `${'-'.repeat(20)}wwwwwwww`, false],
+  ['a cable that was out just long enough for a takeover', '-----rrwwwwwww', false],
+  ['an early gap', 'r-------wwwwwww', false],
+  ['a lost first response of the router', '-wwwwwww', true],
   ['a later gap', `${'r'.repeat(20)}--------wwwwwwww`, false],
   ['a router that has gone too', 'wwwwwwww--------', false],
 ])('the router as a tie-breaker: %s', (_, script, hasOutlived) => {

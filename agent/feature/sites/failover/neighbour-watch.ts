@@ -37,6 +37,7 @@ interface Suspicion {
 export class NeighbourWatch {
   #roundMs = 0
   #suspicions = new Map<string, Suspicion>()
+  readonly #probedSinceMs = new Map<string, number>()
   /** For each probed neighbour, the latest period in which a witness responded without a gap. */
   readonly #witnessed = new Map<string, { fromMs: number; toMs: number }>()
   /** For each probed neighbour, the first round since which only witnesses have responded. */
@@ -56,6 +57,7 @@ export class NeighbourWatch {
     const before = this.#suspicions
     this.#suspicions = new Map()
     for (const { name, hasResponded, hasWitness } of results) {
+      if (!this.#probedSinceMs.has(name)) this.#probedSinceMs.set(name, nowMs)
       const period = this.#witnessed.get(name)
       const fromMs = period && nowMs - period.toMs <= maxUnwitnessedMs ? period.fromMs : nowMs
       if (hasWitness) this.#witnessed.set(name, { fromMs, toMs: nowMs })
@@ -83,6 +85,7 @@ export class NeighbourWatch {
   /** The neighbour's link is up again. */
   linked(name: string): void {
     this.#suspicions.delete(name)
+    this.#probedSinceMs.delete(name)
     this.#witnessed.delete(name)
     this.#quietSince.delete(name)
   }
@@ -98,6 +101,8 @@ export class NeighbourWatch {
   hasOutlived(name: string, contactMs: number, nowMs: number): boolean {
     const period = this.#witnessed.get(name)
     if (!period || !this.silent.includes(name)) return false
+    // The cable was out during earlier rounds, so the neighbour may have taken over before it died.
+    if (period.fromMs - Math.max(contactMs, this.#probedSinceMs.get(name)!) > maxGapMs) return false
     return period.fromMs - contactMs <= firstRoundMs && nowMs - period.toMs <= maxUnwitnessedMs
   }
 

@@ -51,6 +51,7 @@ test('random faults keep the invariants, and a seed gives the same history again
 })
 
 test.each([
+  [134, 'a server takes over by the router, and dies before its partner knows'],
   [385, "the leader reads the site log during the survivor's takeover"],
   [7070, 'a former primary kills its pod before the leader deletes it'],
   [7474, 'a Node turns Unknown after the repair'],
