@@ -144,6 +144,11 @@ async function requestStatus(socket: string): Promise<NodeStatus | undefined> {
     const response = await fetch('http://node/status', { unix: socket, signal: AbortSignal.timeout(5000) })
     return (await response.json()) as NodeStatus
   } catch (error) {
+    if ((error as Error).name === 'TimeoutError')
+      throw new Error(
+        'the agent did not respond within 5 s: it is still starting, short of CPU, or hung. Try again, and see top and journalctl -u skein',
+        { cause: error },
+      )
     const code = (error as { code?: string }).code ?? ''
     if (['ENOENT', 'ECONNREFUSED', 'FailedToOpenSocket', 'ConnectionRefused'].includes(code)) return undefined
     throw error

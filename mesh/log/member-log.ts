@@ -7,6 +7,7 @@ import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import { Refusal } from '../raft/refusal.ts'
 import { StoreError } from '../store/store.ts'
+import { ownCpu } from '../thread/cpu-starvation.ts'
 import { compactStorageLevel } from './codec/feature-level.ts'
 import type { CommittedBlock, CommittedLog, ErasableLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
@@ -178,7 +179,11 @@ export class MemberLog implements CommittedLog, ErasableLog {
   async readIndex(): Promise<number> {
     this.#assertOpen()
     this.feed.active()
-    const late = () => new StoreError('NoQuorum', 'no quorum confirmed the latest state in time')
+    const late = () =>
+      new StoreError(
+        'NoQuorum',
+        `no quorum confirmed the latest state in time${ownCpu.isStarved ? ', probably because this node is starved of CPU' : ''}`,
+      )
     const asked = this.#driver.readIndex()
     if (this.#read?.asked !== asked) this.#read = { asked, inTime: within(this.#timeoutMs(readTimeoutMs), asked, late) }
     return this.#read.inTime

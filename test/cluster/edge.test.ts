@@ -21,6 +21,7 @@ const allowed = {
   protocols: ['ancestry', 'edge', 'network', 'network-packets', 'pod-reports', 'relay', 'tunnel'],
   purposes: [
     'api-tls',
+    'bandwidth-cpu',
     'bandwidth-use',
     'edge-image-blob',
     'edge-image-holders',

@@ -1,9 +1,11 @@
 import { expect, test } from 'bun:test'
+import type { LinkStatus } from '../../../../mesh/link/links.ts'
 import { until } from '../../../../test/lab/until.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
 import { linkedPeers } from '../../../framework/test/peers.ts'
 import { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
 import { CongestionControl } from './congestion.ts'
+import { cpuCall, DelayProbe } from './peer-rpc.ts'
 import { SitePolicy } from './policy.ts'
 import { bandwidthSchema, rateOf } from './settings.ts'
 import { rulesOf, withRules } from './shared/rules.ts'
@@ -99,4 +101,17 @@ test('a delay of another cause does not starve a transfer', () => {
 
 test.each([2, 5, 15])('a delay every %d s does not starve a transfer that began slowly', (everySeconds) => {
   expect(simulate(500, { everySeconds, firstBytes: 30e3 }).utilization).toBeGreaterThan(0.4)
+})
+
+test('a slowdown ends when the late peer turns out to be short of CPU', async () => {
+  const [own, other] = linkedPeers(2, 0).all
+  cpuCall.serve(other!.tunnels, async () => true)
+  // Against this base, every response is a second late.
+  const link = { peer: 's2', state: 'connected', rttMs: -1000 } as LinkStatus
+  const [probe, control] = [new DelayProbe(own!.tunnels), new CongestionControl()]
+  control.sample(1e6, await probe.measureMs([link]))
+  expect(control.rate).toBeLessThan(1e6)
+  await until('the delay is unknown', async () => (await probe.measureMs([link])) === undefined)
+  control.sample(1e6, await probe.measureMs([link]))
+  expect(control.rate).toBe(Number.POSITIVE_INFINITY)
 })

@@ -21,11 +21,13 @@ export class CongestionControl {
   #samplesWithoutRecovery = 0
   #clearSamples = 0
 
-  sample(throughput: number, delayMs: number): void {
+  /** An unknown delay is no reason to slow down, and ends an earlier slowdown. */
+  sample(throughput: number, delayMs: number | undefined): void {
     this.#throughputs = [...this.#throughputs, throughput].slice(-averagedSamples)
     const average = this.#throughputs.reduce((sum, one) => sum + one) / this.#throughputs.length
     this.#samplesWithoutRecovery++
-    if (delayMs > targetDelayMs) this.#slowDown(average)
+    if (delayMs === undefined) this.rate = Number.POSITIVE_INFINITY
+    else if (delayMs > targetDelayMs) this.#slowDown(average)
     else this.#speedUp(average)
   }
 

@@ -84,7 +84,7 @@ export class Uplink {
       return
     }
     this.#isProbing = true
-    this.#congestion.sample(throughput, (await this.#options.measureDelayMs()) ?? 0)
+    this.#congestion.sample(throughput, await this.#options.measureDelayMs())
     this.#isProbing = false
   }
 }
