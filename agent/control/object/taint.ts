@@ -34,3 +34,8 @@ export function untoleratedTaint(
     return isHard && !isTolerated(taint, tolerations)
   })
 }
+
+/** The taints of a node that is starting or away. */
+export function isAbsenceTaint({ key }: Taint): boolean {
+  return key === 'node.kubernetes.io/not-ready' || key === 'node.kubernetes.io/unreachable'
+}

@@ -1,5 +1,5 @@
 import { defaultFilters } from './filter/default-filters.ts'
-import type { Filter, NodeFilter, Rejection } from './filter/filter.ts'
+import type { Filter, NodeFilter, PodRejection, Rejection } from './filter/filter.ts'
 import { type Snapshot, withNode } from './framework/snapshot.ts'
 import type { NodeInfo, PodInfo } from './model/node-info.ts'
 import { defaultScores } from './score/default-scores.ts'
@@ -32,7 +32,7 @@ export interface PreparedFilter {
 export interface Prepared {
   filters: PreparedFilter[]
   /** Set when one of them says that no node will do. */
-  refusal?: { plugin: string; reason: string }
+  refusal?: PodRejection & { plugin: string }
 }
 
 export function prepareFilters(pod: PodInfo, snapshot: Snapshot, only?: (filter: Filter) => boolean): Prepared {
@@ -41,7 +41,7 @@ export function prepareFilters(pod: PodInfo, snapshot: Snapshot, only?: (filter:
     if (only && !only(filter)) continue
     const check = filter.prepare(pod, snapshot)
     if (check === undefined) continue
-    if (typeof check !== 'function') return { filters, refusal: { plugin: filter.name, reason: check.reason } }
+    if (typeof check !== 'function') return { filters, refusal: { plugin: filter.name, ...check } }
     filters.push({ filter, check })
   }
   return { filters }

@@ -56,6 +56,8 @@ interface Entry {
   /** End of the back-off, or start of being unschedulable. */
   untilMs: number
   plugins: ReadonlySet<string>
+  /** Replaces `maxUnschedulableMs`. */
+  retryAfterMs?: number
 }
 
 interface Handle {
@@ -136,12 +138,13 @@ export class SchedulingQueue {
   }
 
   /** No node will do, as these plugins say: waits for an event that could change their mind. */
-  fail(uid: string, plugins: ReadonlySet<string>, nowMs: number): void {
+  fail(uid: string, plugins: ReadonlySet<string>, nowMs: number, retryAfterMs?: number): void {
     const entry = this.#entries.get(uid)
     if (entry?.place !== 'taken') return
     entry.place = 'unschedulable'
     entry.turn++
     entry.plugins = plugins
+    entry.retryAfterMs = retryAfterMs
     entry.untilMs = nowMs
   }
 
@@ -184,7 +187,8 @@ export class SchedulingQueue {
   /** Those that nothing woke for a long time are tried again all the same. */
   wakeForgotten(nowMs: number): void {
     for (const entry of this.#entries.values()) {
-      if (entry.place === 'unschedulable' && nowMs - entry.untilMs > maxUnschedulableMs) this.#wake(entry, nowMs)
+      if (entry.place === 'unschedulable' && nowMs - entry.untilMs > (entry.retryAfterMs ?? maxUnschedulableMs))
+        this.#wake(entry, nowMs)
     }
   }
 

@@ -23,6 +23,7 @@ import { explainNoFit } from './fit-error.ts'
 import { recordAttempt, timedDecision } from './metrics.ts'
 import { type PodInfo, podInfo } from './model/node-info.ts'
 import { requestsLess } from './model/resources.ts'
+import { normalWaitMs } from './normal-wait.ts'
 import { component, PodWriter, schedulerName, settle } from './pod-writer.ts'
 import { preempt } from './preemption.ts'
 import { type ClusterEvent, SchedulingQueue } from './queue.ts'
@@ -271,7 +272,7 @@ export class Scheduler implements Runnable {
   /** Makes room if lower pods are in the way, and says why the pod has to wait. */
   async #fail(info: PodInfo, decision: Decision & { kind: 'none' }): Promise<void> {
     const { pod } = info
-    const { events } = this.#context
+    const { events, clock } = this.#context
     const move = this.#context.branch ? undefined : planMove(info, this.#cluster)
     if (move) this.#track(requestMove(this.#context, pod, move))
     const found = this.#context.branch
@@ -279,7 +280,8 @@ export class Scheduler implements Runnable {
       : move
         ? waitForMove(move)
         : preempt(info, this.#cluster, decision.rejections)
-    this.#queue.fail(info.uid, decision.plugins, this.#nowMs())
+    const waitMs = normalWaitMs(info, this.#cluster, move !== undefined, clock.nowMs())
+    this.#queue.fail(info.uid, decision.plugins, this.#nowMs(), waitMs)
     if (!this.#context.branch && this.#devices.needsOf(info)) this.#track(settle(this.#devices.giveBack(info)))
     const isHopeless = found.kind === 'none' && !found.isWaiting
     const nominated = found.kind === 'victims' ? found.node : isHopeless ? '' : undefined
@@ -288,7 +290,8 @@ export class Scheduler implements Runnable {
     const afterwards = found.kind === 'none' ? found.explanation : undefined
     const { rejections, refusal } = decision
     const message = explainNoFit(this.#cluster.nodes.length, rejections, refusal, afterwards)
-    events.record({ object: pod, type: 'Warning', reason: 'FailedScheduling', message, component })
+    if (waitMs) events.record({ object: pod, type: 'Normal', reason: 'WaitingForNode', message, component })
+    else events.record({ object: pod, type: 'Warning', reason: 'FailedScheduling', message, component })
     if (found.kind === 'victims') {
       await this.#writer.evict(pod, found.node, found.victims)
       // They may no longer fit there, and look for another place.

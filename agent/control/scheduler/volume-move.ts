@@ -1,4 +1,5 @@
 /** Finds a node for a pod that cannot run on the primary of its volumes. The volume controller then hands them over. */
+
 import { hasCapability } from '../../../api/object/capabilities.ts'
 import { siteOf } from '../../../api/object/site.ts'
 import { holdersOf, modeOf, type ReplicatedVolume, replicatedVolumes } from '../../../api/object/volume-kind.ts'
@@ -10,6 +11,7 @@ import { isDeleting, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { matchesNodeAffinity } from '../object/node-selector.ts'
 import { claimNamesOf } from '../object/pod-pvcs.ts'
 import { networkOf, volumeHandleOf } from '../object/replicated-volume.ts'
+import { isAbsenceTaint } from '../object/taint.ts'
 import { withSiteVolumes } from '../volume-state/client.ts'
 import { firstRejection, prepareFilters } from './decision.ts'
 import { replicatedVolumesOf, roomRejection, volumePrimary } from './filter/replicated-volume.ts'
@@ -67,13 +69,11 @@ function costOf(volume: ReplicatedVolume, node: Node, pod: Pod, snapshot: Snapsh
   return mayStay ? impossible : costs.remote
 }
 
-/** A node that has just returned keeps these taints for a moment, which is no reason to move its volumes. */
-const absenceTaints = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
-
 function isReady(node: Node): boolean {
   const { spec, status } = node
   if (!hasCapability(node, 'volume-holder')) return false
-  if (spec?.taints?.some(({ key }) => absenceTaints.includes(key))) return false
+  // A node that has just returned keeps its taints for a moment, which is no reason to move its volumes.
+  if (spec?.taints?.some(isAbsenceTaint)) return false
   return status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 }
 

@@ -76,7 +76,7 @@ export function taintEvictionController(
       if (eviction.isFailover) {
         const message = `Evicted because node ${nameOf(node)} is ${facts.isBound && fenceMarkOf(node) ? 'fenced' : verdictOf(node)}`
         await evict(pod, failoverReason, message, writer, nowMs)
-        writer.event(pod, 'Warning', 'Failover', message)
+        writer.event(pod, 'Normal', 'Failover', message)
       } else await evictForTaint(pod, '', writer, nowMs)
       return undefined
     },

@@ -9,6 +9,8 @@ export interface Rejection {
   isResolvable: boolean
   /** The fault is the pod's own, and shows here: it goes to no other node either. */
   isFatal?: boolean
+  /** A state that every start, handover or failover passes through. */
+  isTemporary?: boolean
 }
 
 /** Returns undefined if the node fits. */
@@ -17,6 +19,7 @@ export type NodeFilter = (node: NodeInfo) => Rejection | undefined
 /** The pod fits no node, regardless of the nodes' state. */
 export interface PodRejection {
   reason: string
+  isTemporary?: boolean
 }
 
 export interface Filter {
@@ -37,4 +40,8 @@ export function unresolvable(reason: string): Rejection {
 
 export function resolvable(...reasons: string[]): Rejection {
   return { reasons, isResolvable: true }
+}
+
+export function temporary(reason: string): Rejection {
+  return { ...unresolvable(reason), isTemporary: true }
 }

@@ -2,8 +2,8 @@ import { boundSiteOf } from '../../../../api/object/site.ts'
 import { fenceMarkOf } from '../../object/fencing.ts'
 import { namespaceOf } from '../../object/meta.ts'
 import { matchesNodeAffinity } from '../../object/node-selector.ts'
-import { isTolerated, untoleratedTaint } from '../../object/taint.ts'
-import { type Filter, unresolvable } from './filter.ts'
+import { isAbsenceTaint, isTolerated, untoleratedTaint } from '../../object/taint.ts'
+import { type Filter, temporary, unresolvable } from './filter.ts'
 
 const cordon = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
@@ -33,7 +33,11 @@ export const taintToleration: Filter = {
   name: 'TaintToleration',
   prepare({ pod }) {
     const rejection = unresolvable('node(s) had untolerated taint(s)')
-    return ({ taints }) => (untoleratedTaint(taints, pod.spec?.tolerations) ? rejection : undefined)
+    return ({ taints }) => {
+      if (!untoleratedTaint(taints, pod.spec?.tolerations)) return undefined
+      const lasting = taints.filter((taint) => !isAbsenceTaint(taint))
+      return untoleratedTaint(lasting, pod.spec?.tolerations) ? rejection : { ...rejection, isTemporary: true }
+    }
   },
 }
 
@@ -53,7 +57,7 @@ export const nodeFence: Filter = {
   name: 'NodeFence',
   prepare({ pod }, snapshot) {
     if (!boundSiteOf({ metadata: { labels: snapshot.labelsOfNamespace(namespaceOf(pod)) } })) return undefined
-    const rejection = unresolvable('node(s) were fenced by their site')
+    const rejection = temporary('node(s) were fenced by their site')
     return ({ node }) => (fenceMarkOf(node) ? rejection : undefined)
   },
 }

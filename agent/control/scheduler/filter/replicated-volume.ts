@@ -19,7 +19,7 @@ import {
 } from '../../object/volume-match.ts'
 import type { StorageView } from '../framework/snapshot.ts'
 import type { PodInfo } from '../model/node-info.ts'
-import { type Filter, type PodRejection, type Rejection, unresolvable } from './filter.ts'
+import { type Filter, type PodRejection, type Rejection, temporary, unresolvable } from './filter.ts'
 import { chooseVolumes, claimsOf } from './volume.ts'
 
 /** The Volumes behind the pod's bound PVCs. */
@@ -29,7 +29,7 @@ export function replicatedVolumesOf(info: PodInfo, storage: StorageView): Replic
   const volumes: ReplicatedVolume[] = []
   for (const name of new Set(claims.bound.flatMap((bound) => volumeHandleOf(bound) ?? []))) {
     const volume = storage.replicated?.(name)
-    if (!volume || volume.status.purged) return { reason: `the Volume "${name}" was not found` }
+    if (!volume || volume.status.purged) return { reason: `the Volume "${name}" was not found`, isTemporary: !volume }
     volumes.push(volume)
   }
   return volumes
@@ -38,16 +38,16 @@ export function replicatedVolumesOf(info: PodInfo, storage: StorageView): Replic
 /** A pod runs only on the primary of its `copied` and `mirrored` volumes. */
 export const volumePrimary: Filter = {
   name: 'VolumePrimary',
-  prepare(info, { storage }) {
-    const volumes = replicatedVolumesOf(info, storage)
+  prepare(info, snapshot) {
+    const volumes = replicatedVolumesOf(info, snapshot.storage)
     if ('reason' in volumes) return volumes
     if (volumes.length === 0) return undefined
+    // A branch does not know the dead primary's node.
+    const reject = volumes.some(({ status }) => !snapshot.node(status.primary)) ? temporary : unresolvable
     return ({ name }) => {
       if (volumes.some(({ status }) => status.primary !== name))
-        return unresolvable("node(s) were not the primary of the pod's volumes")
-      return volumes.some(({ status }) => status.handover)
-        ? unresolvable('node(s) were handing a volume over')
-        : undefined
+        return reject("node(s) were not the primary of the pod's volumes")
+      return volumes.some(({ status }) => status.handover) ? temporary('node(s) were handing a volume over') : undefined
     }
   },
 }
@@ -128,13 +128,15 @@ export function roomRejection(
 ): Rejection | undefined {
   const { modes, freeBytes } = volumeSupportOf(node)
   const unsupported = images.find(({ mode }) => !modes.includes(mode))
-  if (unsupported) return unresolvable(unsupportedText(node, unsupported.mode))
+  if (unsupported) return supportRejection(node, unsupported.mode)
   return bytesFor(images) > freeBytes ? unresolvable('node(s) did not have enough free storage') : undefined
 }
 
-function unsupportedText(node: Node, mode: VolumeSpec['mode']): string {
+function supportRejection(node: Node, mode: VolumeSpec['mode']): Rejection {
   const lack = lackOf(node, 'volume-holder')
-  if (lack === 'role') return `node(s) were edge nodes, which hold no ${mode} volumes`
-  if (lack) return 'node(s) did not run the feature volume-holder (see skein status)'
-  return `node(s) did not support ${mode} volumes (see skein check)`
+  if (lack === 'role') return unresolvable(`node(s) were edge nodes, which hold no ${mode} volumes`)
+  if (lack) return unresolvable('node(s) did not run the feature volume-holder (see skein status)')
+  if (!node.metadata?.annotations?.[volumeSupportAnnotation] && !isWorkerDisabled(node))
+    return temporary(`node(s) were still preparing for ${mode} volumes`)
+  return unresolvable(`node(s) did not support ${mode} volumes (see skein check)`)
 }

@@ -119,7 +119,7 @@ export async function start({
   const healthSource: HealthSource = {
     facts,
     observe: async () => (await open()).observe(),
-    outages: () => currentOutages(localApi.registry.view()),
+    outages: () => currentOutages(localApi.registry.view(), sources.nowMs()),
     past: async () => (await open()).incidents.past,
   }
   return {

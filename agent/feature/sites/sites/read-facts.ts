@@ -74,7 +74,10 @@ export async function readFacts(
   const facts: ClusterFacts = {
     nodes,
     namespaces,
-    pods: pods.filter((pod) => isActive(pod) && pod.spec?.nodeName),
+    // The Job that installs a HelmChart is Skein's own, and not one of the site's applications.
+    pods: pods.filter(
+      (pod) => isActive(pod) && pod.spec?.nodeName && !pod.metadata?.labels?.['helmcharts.helm.cattle.io/chart'],
+    ),
     replicaSets: new Map((await listBound(refs.replicasets)).map((one) => [uidOf(one), one])),
     slices: site ? [] : await list(refs.endpointslices),
     webhooks: configurations.flatMap(({ webhooks }) => webhooks ?? []),

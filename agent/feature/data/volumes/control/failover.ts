@@ -125,7 +125,7 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
   const { branch, clock, log, siteLogs } = view.context
   const from = group[0]!.volumes[0]!.status.primary
   const asked = await Promise.all(group.map((set) => askCandidates(view, set)))
-  const changes: { next: ReplicatedVolume; message: string }[] = []
+  const changes: { next: ReplicatedVolume; message: string; isLossless: boolean }[] = []
   const waits: Wait[] = []
   for (const [index, { volumes, users, begun }] of group.entries()) {
     const about = group.length > 1 ? `the namespace's volumes wait for the PVC ${volumes[0]!.spec.claim.name}: ` : ''
@@ -149,6 +149,7 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
       changes.push({
         next: { ...volumes[at]!, status: branch ? withUnreported(state, message, clock.nowMs()) : state },
         message,
+        isLossless: loss.kind === 'nothing',
       })
     }
   }
@@ -164,8 +165,8 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
     changes.map(({ next }) => next),
     (next) => writer.update(replicatedVolumes, next),
   )
-  for (const { next, message } of changes) {
-    view.event(writer, next, 'Warning', 'FailedOver', message)
+  for (const { next, message, isLossless } of changes) {
+    view.event(writer, next, isLossless ? 'Normal' : 'Warning', 'FailedOver', message)
     log.warn('a volume has failed over', { volume: nameOf(next), outcome: message })
   }
   return undefined

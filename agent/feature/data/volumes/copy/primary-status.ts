@@ -14,7 +14,8 @@ export function reportCopies(
 ): Partial<HolderReport> {
   const copies = held.volume.status.copies.map((node) => {
     const newest = store.cached.primary?.copies[node]?.newest
-    return { node, lagSeconds: newest && lagSeconds(freshness, newest), error: senders.get(node)?.error }
+    const { error, isStarting } = senders.get(node) ?? {}
+    return { node, lagSeconds: newest && lagSeconds(freshness, newest), error, ...(isStarting && { isStarting }) }
   })
   const transfers = [...senders].flatMap(([to, { progress }]) => {
     if (!progress) return []

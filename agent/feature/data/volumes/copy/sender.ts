@@ -1,6 +1,7 @@
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
+import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { namesOf } from '../decision/lineage.ts'
 import { type SendState, versionToSend } from './decisions.ts'
@@ -19,6 +20,9 @@ export interface Sending {
   /** The copy has reported what it has, or an attempt has failed. */
   progressed(): void
 }
+
+/** How long a new holder may take to start its volume service and create its image. */
+const maxStartMs = 60_000
 
 type NextStream = Pick<StreamHeader, 'name' | 'parent' | 'version'>
 
@@ -44,6 +48,7 @@ export class Sender {
   readonly #contactBackoff = new Backoff({ firstMs: 250, maxMs: 30_000 })
   /** A stream that fails again and again must not use up a metered line. */
   readonly #streamBackoff = new Backoff({ firstMs: 250, maxMs: 3600_000 })
+  readonly #createdAtMs = performance.now()
   #retryAtMs = 0
   #inventory: Inventory | undefined
   #isOfferDue = true
@@ -60,6 +65,11 @@ export class Sender {
   /** The last offer got no answer, so no stream is running. */
   get isAbsent(): boolean {
     return this.error !== undefined && this.#contactBackoff.failures > 0
+  }
+
+  /** The copy has never answered, but is not overdue yet. */
+  get isStarting(): boolean {
+    return !this.#inventory && performance.now() - this.#createdAtMs < maxStartMs
   }
 
   get takesEarlyCopies(): boolean {
@@ -105,7 +115,10 @@ export class Sender {
       }
     } catch (error) {
       if (this.#stopped.signal.aborted) return
-      const { message } = error as Error
+      const message =
+        error instanceof UnknownPurposeError
+          ? `${this.#node} has not started its volume service yet`
+          : (error as Error).message
       if (message !== this.error)
         held.log.info('a copy was not updated; trying again', { node: this.#node, error: message })
       this.error = message

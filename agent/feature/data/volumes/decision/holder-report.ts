@@ -34,7 +34,7 @@ export interface HolderReport {
   /** The primary serves no pod, because another holder has newer data or may have. `error` says more. */
   isWaiting?: boolean
   /** Of the primary: how far each copy is behind. It is 0 while the volume is unchanged, and absent before the first copy. */
-  copies?: { node: string; lagSeconds?: number; error?: string }[]
+  copies?: { node: string; lagSeconds?: number; error?: string; isStarting?: boolean }[]
   transfers?: { to: string; sentBytes: number; totalBytes?: number }[]
   mirror?: {
     state: 'in-sync' | 'resyncing' | 'disconnected' | 'frozen' | 'split-brain'

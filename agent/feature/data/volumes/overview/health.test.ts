@@ -27,6 +27,7 @@ const nodeOf = (name: string) => ({ metadata: { annotations: { [verdictAnnotatio
 
 test.each<[string, Partial<VolumeState>, Partial<HolderReport>]>([
   ['', {}, { copies: [{ node: 'b', lagSeconds: 300 }] }],
+  ['', {}, { copies: [{ node: 'b', error: 'no image yet', isStarting: true }] }],
   ['', { primary: 'cut-off' }, {}],
   ['', { copies: [], populated: false }, {}],
   ['', { copies: [], trashedAt: '2030-01-01T00:00:00Z' }, {}],

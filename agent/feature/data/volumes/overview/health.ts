@@ -107,7 +107,7 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: 
   if (capacityBytes > 0 && usedBytes > 0.9 * capacityBytes) found.push(warn.volumeNearlyFull(pvc))
   for (const copy of report.copies ?? []) {
     const { lagSeconds } = copy
-    if (lagSeconds === undefined ? !copy.error : lagSeconds <= staleAfterSeconds(volume)) continue
+    if (lagSeconds === undefined ? !copy.error || copy.isStarting : lagSeconds <= staleAfterSeconds(volume)) continue
     const state = lagSeconds === undefined ? 'incomplete' : `${periodText(lagSeconds)} behind`
     found.push(warn.volumeCopyStale(pvc, copy.node, state, copy.error))
   }

@@ -3,27 +3,30 @@ import {
   daemonsets,
   deployments,
   namespaces,
+  nodes as nodesRef,
   pods,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
-import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { type Outage, workloadOf } from '../../cluster-health/index.ts'
 import { hasNoReadyPod, named, type Workload } from './rules.ts'
 import { isMuted } from './selection.ts'
+import { isStarting } from './starting.ts'
 import { workloadUnavailable } from './warnings.ts'
 
 /** The workloads that have no ready pod in this node's copy of the state. */
-export function currentOutages(view: ClusterView): Outage[] {
+export function currentOutages(view: ClusterView, nowMs: number): Outage[] {
   const down = [deployments, statefulsets, daemonsets].flatMap((ref) =>
     (view.list(ref) as Workload[])
       .filter((one) => hasNoReadyPod(one) && !isMuted(one, view.get(namespaces, '', named(one).namespace)?.object))
-      .map((one) => ({ ...named(one), kind: ref.kind })),
+      .map((one) => ({ ...named(one), kind: ref.kind, object: one })),
   )
   if (down.length === 0) return []
   const podsByWorkload = Map.groupBy(view.list(pods) as unknown as Pod[], workloadOf)
-  return down.map((workload) => {
+  const nodeOf = (name: string) => view.get(nodesRef, '', name)?.object as Node | undefined
+  return down.map(({ object, ...workload }) => {
     const own = podsByWorkload.get(`${workload.kind} ${workload.namespace}/${workload.name}`) ?? []
     const nodes = [...new Set(own.flatMap(({ spec }) => spec?.nodeName ?? []))]
-    return { warning: workloadUnavailable(workload), nodes }
+    return { warning: workloadUnavailable(workload), nodes, isStarting: isStarting(object, own, nodeOf, nowMs) }
   })
 }

@@ -9,6 +9,8 @@ import type { Observation } from './observation.ts'
 export interface Outage {
   warning: Warning
   nodes: string[]
+  /** Its pods are starting normally, which is not an incident. */
+  isStarting?: boolean
 }
 
 export function withOutages(known: readonly Incident[], outages: readonly Outage[], seen: Observation): Incident[] {
@@ -26,7 +28,7 @@ export function withOutages(known: readonly Incident[], outages: readonly Outage
     known.flatMap(({ details }) => details.flatMap(({ code, subject }) => (code === 'workload-moved' ? [] : subject))),
   )
   const recent = outages
-    .filter(({ warning }) => isSettled && !listed.has(warning.subject))
+    .filter(({ warning, isStarting }) => isSettled && !isStarting && !listed.has(warning.subject))
     .map((outage): Incident => {
       const { code, subject } = outage.warning
       const incident = describeAlone({ ...outage, id: { code, subject } })
