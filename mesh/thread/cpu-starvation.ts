@@ -29,8 +29,6 @@ export class CpuStarvation {
   isContended = false
   /** For `sustainedMs`, the thread waited more than half of the time, and got less than a tenth of the CPU time that it asked for. */
   isStarved = false
-  /** The time of the last sample at which it was starved. */
-  starvedAtMs = Number.NEGATIVE_INFINITY
   /** The newest sample that is `sustainedMs` old, and all later ones. */
   readonly #samples: CpuTimes[] = []
 
@@ -48,7 +46,6 @@ export class CpuStarvation {
     const [minShare, minRatio] = this.isStarved ? [0.25, 4] : [0.5, 9]
     const ratio = (now.waitedMs - first.waitedMs) / (now.ranMs - first.ranMs)
     this.isStarved = isOld(first) && waitingShare(first) > minShare && ratio > minRatio
-    if (this.isStarved) this.starvedAtMs = now.atMs
   }
 }
 

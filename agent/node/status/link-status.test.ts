@@ -41,7 +41,7 @@ test('a server that reaches nobody, and a link that keeps changing its transport
     'this server does not reach any of the 2 other nodes: ',
   )
   expect(linesOf(linkWarnings(named([link(shop, { recentWayChanges: 48 })])))).toEqual([
-    'the link to shop keeps changing its transport, 48 times in 5 minutes: the network between the nodes is unstable',
+    'the link to shop keeps changing its transport, 48 times in 5 minutes: the network between the nodes is unstable, or one of them was short of CPU',
   ])
 })
 

@@ -69,6 +69,24 @@ export const clockSkew = defineWarning(
   }),
 )
 
+export const cpuStarved = defineWarning(
+  {
+    code: 'cpu-starved',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    signals: 'cpu',
+    summary: 'For 40 seconds, the agent spent most of its time waiting for a CPU, so it responds late.',
+    remedy:
+      "Find the load with top or kubectl top pods, and limit or move it. Check the CPU quota of the agent's service.",
+  },
+  () => ({
+    text: 'the agent is starved of CPU, so requests and heartbeats are late even on a good network',
+    remedy:
+      "find the load with top or kubectl top pods, and limit or move it; check the CPU quota of the agent's service",
+  }),
+)
+
 export const memberRefused = defineWarning(
   {
     code: 'member-refused',
@@ -141,12 +159,12 @@ export const linkUnstable = defineWarning(
     causedBy: ['named-node', 'cpu'],
     asConsequence: 'redundant',
     summary: 'The link to a node keeps changing its transport.',
-    remedy: 'Check the network between the nodes for packet loss and NAT timeouts.',
+    remedy: 'Check the network between the nodes for packet loss and NAT timeouts, and the CPU load of both.',
   },
   (node: string, changes: number) => ({
     subject: node,
     aboutNodes: [node],
-    text: `the link to ${node} keeps changing its transport, ${changes} times in 5 minutes: the network between the nodes is unstable`,
+    text: `the link to ${node} keeps changing its transport, ${changes} times in 5 minutes: the network between the nodes is unstable, or one of them was short of CPU`,
   }),
 )
 

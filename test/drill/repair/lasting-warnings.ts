@@ -5,8 +5,8 @@ import type { World } from '../world/world.ts'
 /** The manual says that these stay for some time after their cause has ended. */
 const timed = ['data-repaired', 'newer-state-kept', 'workload-crash-loop']
 
-/** The lab has one rendezvous server, and no name server. */
-const ofTheLab = ['discovery-single-point', 'outside-dns']
+/** The lab has one rendezvous server and no name server, and its servers share a few CPUs. */
+const ofTheLab = ['discovery-single-point', 'outside-dns', 'cpu-starved']
 
 /** Whether a healthy cluster of the drill may have this warning. */
 export function isLasting(

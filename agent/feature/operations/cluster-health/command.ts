@@ -10,7 +10,7 @@ const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, war
 export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: boolean }> = {
   description:
     'It asks every reachable node, and needs no quorum. The exit status is 0 if the cluster is healthy, 1 with a ' +
-    'critical incident or an error, 3 with warnings only, and 4 if something could not be checked.',
+    'critical incident or an error, 3 with warnings only, and 4 if something could not be checked or is still starting.',
   examples: {
     'skein health': 'Show what is wrong, since when, and what to do.',
     'skein health --past': 'List the resolved incidents of the last 30 days.',

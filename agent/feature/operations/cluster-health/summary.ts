@@ -39,7 +39,11 @@ export function clusterHealth(
     ...(hasQuorum ? [] : [`${observer} has no quorum, so the state of workloads and volumes may be out of date`]),
     ...(unreported.length > 0 ? [`there is no complete report from ${namesText(unreported)}`] : []),
   ]
-  const state = stateOf(incidents, unknown.length > 0)
+  const starting = hasQuorum ? outages.flatMap(({ isStarting, warning }) => (isStarting ? warning.subject : [])) : []
+  const settled = stateOf(incidents, unknown.length > 0)
+  // Scripts wait for `healthy`, and then expect the workloads to serve.
+  const state = settled === 'healthy' && starting.length > 0 ? 'unknown' : settled
+  if (starting.length > 0) unknown.push(`the pods of ${namesText(starting)} are still starting`)
   const cutOff = incidents.filter((one) => one.kind === 'site-cut-off' && one.state === 'open')
   if (cutOff.length > 0)
     unknown.push(`the pods in ${namesText(cutOff.map(({ subject }) => subject))} may still be running`)
