@@ -1,10 +1,12 @@
 import { expect, test } from 'bun:test'
 import { createHash } from 'node:crypto'
 import { messageOf } from '../../test/lab/failure.ts'
-import type { PeerAddresses, PeerKey } from '../link/links.ts'
+import type { Channel, ChannelHandlers, PeerAddresses, PeerKey } from '../link/links.ts'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
 import { silentLogger } from '../logger/logger.ts'
+import { decodeFrame, encodeFrame } from './frame.ts'
 import { openTunnels } from './open-tunnels.ts'
+import { TunnelReader } from './tunnel-io.ts'
 
 function openPair() {
   const network = new MemoryLinkNetwork()
@@ -97,4 +99,35 @@ test('200 at once', async () => {
     }),
   )
   expect(texts).toEqual(Array.from({ length: 200 }, (_, n) => `tunnel ${n}`))
+})
+
+test('a reset that arrives together with the accept ends the tunnel', async () => {
+  const network = new MemoryLinkNetwork()
+  const links = network.join('a')
+  let handlers: ChannelHandlers
+  const send = (bytes: Uint8Array): boolean => {
+    const stream = { ...decodeFrame(bytes)!.stream, isSenders: false }
+    queueMicrotask(() => {
+      handlers.received(encodeFrame({ type: 'accept', stream }))
+      handlers.received(encodeFrame({ type: 'reset', stream, reason: 'no room' }))
+    })
+    return true
+  }
+  // This channel delivers both frames before any promise continues.
+  links.serve = ({ opened }) => {
+    handlers = opened({ peer: 'b', send } as Channel)
+  }
+  const tunnel = await openTunnels(links, silentLogger).open('b', { purpose: 'copy' })
+  expect(await messageOf(new TunnelReader(tunnel).chunk())).toBe('no room')
+})
+
+test('a reader that starts after the reset gets the reason', async () => {
+  const { network, a, b, connect } = openPair()
+  connect()
+  b.accept('hold', () => {})
+  const tunnel = await a.open('b', { purpose: 'hold' })
+  const closed = new Promise<void>((resolve) => tunnel.once('close', () => resolve()))
+  network.cut('b')
+  await closed
+  expect(await messageOf(new TunnelReader(tunnel).chunk())).toBe('the link to b is gone')
 })

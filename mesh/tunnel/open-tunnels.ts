@@ -4,7 +4,7 @@ import { anyRole, peersOnly, type Role } from '../link/links.ts'
 import type { Logger } from '../logger/logger.ts'
 import { decodeRefusal, encodeUnknownPurpose } from './refusal.ts'
 import { type SessionStream, TunnelSession } from './session.ts'
-import { TunnelStream } from './tunnel-stream.ts'
+import { TunnelStream, tunnelOf } from './tunnel-stream.ts'
 import type { Tunnel, TunnelRequest, Tunnels } from './tunnels.ts'
 
 const defaultDeadlineMs = 10_000
@@ -67,14 +67,23 @@ class LinkTunnels implements ListedTunnels {
     { endMs, deadlineMs }: { endMs: number; deadlineMs: number },
   ): Promise<Tunnel> {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    let isOpen = false
+    let phase: 'requested' | 'accepted' | 'open' = 'requested'
     const stream = session.open(JSON.stringify(request), {
-      accepted: resolve,
+      accepted() {
+        phase = 'accepted'
+        resolve()
+      },
       data: (bytes) => tunnel.received(bytes),
       ended: () => tunnel.ended(),
-      reset: (reason) => (isOpen ? tunnel.wasReset(reason) : reject(decodeRefusal(reason))),
+      reset(reason) {
+        if (phase === 'requested') reject(decodeRefusal(reason))
+        else if (phase === 'open') tunnel.wasReset(reason)
+        // It arrived together with the accept, so the caller has yet to get the tunnel and add its listeners.
+        else setImmediate(() => tunnel.wasReset(reason))
+      },
     })
-    const tunnel = new TunnelStream(stream)
+    // A reset before the caller listens must not be an uncaught error. TunnelReader still reports it.
+    const tunnel: TunnelStream = new TunnelStream(stream).on('error', () => {})
     // With a negative delay, Bun writes a warning that is not JSON into the log.
     const leftMs = Math.max(0, endMs - performance.now())
     const timer = setTimeout(() => {
@@ -84,7 +93,7 @@ class LinkTunnels implements ListedTunnels {
     }, leftMs)
     try {
       await promise
-      isOpen = true
+      phase = 'open'
       return tunnel
     } finally {
       clearTimeout(timer)
@@ -112,14 +121,7 @@ class LinkTunnels implements ListedTunnels {
   }
 
   async #opening(stream: SessionStream, text: string, peer: PeerKey): Promise<void> {
-    const tunnel = new TunnelStream(stream)
-    stream.events = {
-      data: (bytes) => tunnel.received(bytes),
-      ended: () => tunnel.ended(),
-      reset: (reason) => tunnel.wasReset(reason),
-    }
-    // Whoever takes it has listeners of its own; one that is refused has none.
-    tunnel.on('error', () => {})
+    const tunnel = tunnelOf(stream)
     try {
       const request = parseRequest(text)
       const served = this.purposes.get(request.purpose)

@@ -1,3 +1,4 @@
+import { getStreamError, type Stream } from 'streamx'
 import type { Tunnel } from './tunnels.ts'
 
 /** Resolves when the tunnel takes more; rejects when it is gone. */
@@ -26,6 +27,7 @@ export class TunnelReader {
   /** streamx 2.28: its own iterator learns of the end only when the other direction has ended too. */
   constructor(tunnel: Tunnel) {
     this.#tunnel = tunnel
+    if (tunnel.destroyed) this.#error = getStreamError(tunnel as Stream) ?? new Error('the tunnel is closed')
     tunnel.on('readable', () => this.#wake?.())
     tunnel.on('end', () => {
       this.#hasEnded = true
