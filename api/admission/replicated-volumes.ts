@@ -61,6 +61,9 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
   // The schema reports missing fields.
   if (!spec || !status) return undefined
   if (spec.mode !== before.spec.mode) return "a Volume's mode cannot change: clone its PVC into the other class"
+  // Skein adds the field only to a `copied` volume, and only after it has raised the feature level.
+  if (spec.prefersMirror && before.spec.prefersMirror === undefined)
+    return 'spec.prefersMirror cannot be added to a Volume: run skein protect to turn its copy into a mirror'
   if (spec.sizeBytes < before.spec.sizeBytes) return 'a Volume cannot shrink'
   if (status.epoch < before.status.epoch + Number(status.primary !== before.status.primary))
     return "a Volume's epoch cannot decrease, and a new primary needs a new epoch: use skein volumes promote"

@@ -1,6 +1,7 @@
 /** Upstream: pkg/registry/customresource/tableconvertor of k8s.io/apiextensions-apiserver. */
 import { columnsOf, nameOf, type Printer, printer, since, type TableColumn } from '../codec/printer/column.ts'
 import type { KubernetesObject } from '../object/object.ts'
+import { modeOf, type ReplicatedVolume, replicatedVolumes } from '../object/volume-kind.ts'
 import type { CustomResourceColumnDefinition } from '../schema/generated/types/apiextensions-v1.ts'
 import { parseJsonPath } from './json-path.ts'
 
@@ -24,8 +25,17 @@ export function customPrinter(given: readonly CustomResourceColumnDefinition[] =
   })
   return printer([...columnsOf('Name'), ...shown], (object, nowMs) => [
     nameOf(object),
-    ...read.map((cell) => cell(object, nowMs)),
+    ...read.map((cell) => cell(withEffectiveMode(object), nowMs)),
   ])
+}
+
+/** A Volume's row shows the mode in effect, which no JSONPath can compute. */
+function withEffectiveMode(object: KubernetesObject): KubernetesObject {
+  if (object.kind !== 'Volume' || !object.apiVersion?.startsWith(`${replicatedVolumes.group}/`)) return object
+  const volume = object as ReplicatedVolume
+  if (!volume.spec || !volume.status) return object
+  const shown: ReplicatedVolume = { ...volume, spec: { ...volume.spec, mode: modeOf(volume) } }
+  return shown
 }
 
 function cellOf(value: unknown, type: string, nowMs: number): unknown {

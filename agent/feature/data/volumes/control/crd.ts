@@ -126,6 +126,7 @@ export const volumeCrd: CustomResourceDefinition = {
         additionalPrinterColumns: [
           { name: 'Namespace', type: 'string', jsonPath: '.spec.claim.namespace' },
           { name: 'PVC', type: 'string', jsonPath: '.spec.claim.name' },
+          // api/custom/printer.ts shows the mode in effect here.
           { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
           { name: 'Primary', type: 'string', jsonPath: '.status.primary' },
           { name: 'Mirror', type: 'string', jsonPath: '.status.mirror.peer' },
