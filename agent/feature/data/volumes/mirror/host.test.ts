@@ -4,6 +4,7 @@ import { drbdPackage } from '../node/drbd-package.ts'
 import { Drbd } from './drbd.ts'
 import { chooseEndpoints } from './endpoints.ts'
 import { conflictOn } from './host.ts'
+import { ModuleProbe } from './module-probe.ts'
 import { parseGenerations, parseStatus } from './status.ts'
 
 const procDrbd = `version: 8.4.11 (api:1/proto:86-101)
@@ -63,4 +64,31 @@ test.each([
   ['rocky', '9.5', '5.14.0-503.el9.x86_64', undefined],
 ])('DRBD for %s %s with the kernel %s is in %s', (id, version, kernel, name) => {
   expect(drbdPackage({ osRelease: `VERSION_ID="${version}"\nID=${id}\n`, kernel })).toBe(name)
+})
+
+function moduleThatFails(times: number): { probe: ModuleProbe; host: { loads: number; nowMs: number } } {
+  const host = { loads: 0, nowMs: 0 }
+  const probe = new ModuleProbe({
+    stamp: () => '',
+    isInstalled: async () => true,
+    load: async () => ++host.loads > times,
+    nowMs: () => host.nowMs,
+    sleep: async () => {},
+  })
+  return { probe, host }
+}
+
+test('a passing failure of modprobe does not make DRBD unusable', async () => {
+  const { probe, host } = moduleThatFails(2)
+  expect([await probe.isUsable(), host.loads]).toEqual([true, 0])
+  expect(await probe.tryLoad()).toBe(true)
+})
+
+test('a module that does not load is tried every ten minutes, and is unusable until it loads', async () => {
+  const { probe, host } = moduleThatFails(4)
+  expect([await probe.tryLoad(), await probe.tryLoad(), host.loads]).toEqual([false, false, 3])
+  host.nowMs += 600_000
+  expect([await probe.isUsable(), await probe.tryLoad(), host.loads]).toEqual([false, false, 4])
+  host.nowMs += 600_000
+  expect(await probe.isUsable()).toBe(true)
 })

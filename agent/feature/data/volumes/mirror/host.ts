@@ -4,6 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { release } from 'node:os'
 import { runProgram } from '../../../../../mesh/program/program.ts'
 import { succeeds } from '../image/program.ts'
+import { ModuleProbe } from './module-probe.ts'
 
 const helperParameter = '/sys/module/drbd/parameters/usermode_helper'
 /**
@@ -75,26 +76,19 @@ export async function loadModule(): Promise<void> {
   for (const path of ['/run/lock', '/var/lock']) await succeeds(mkdir(path))
 }
 
-let lastProbe: { stamp: string; isUsable: Promise<boolean> } | undefined
+const probe = new ModuleProbe({
+  stamp() {
+    const paths = [`/lib/modules/${release()}/modules.dep`, '/etc/modprobe.d', '/etc/drbd.d']
+    return [textOf(helperParameter), ...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs)].join()
+  },
+  isInstalled: async () => !(await mirrorObstacle()),
+  load: async () => isModuleOurs() || succeeds(loadModule()),
+  nowMs: () => performance.now(),
+  sleep: (ms) => Bun.sleep(ms),
+})
 
-/** Like `mirrorObstacle`, but it runs no program until a package or an administrator has changed the modules. */
-export function isDrbdUsable(): Promise<boolean> {
-  const paths = [`/lib/modules/${release()}/modules.dep`, '/etc/modprobe.d', '/etc/drbd.d']
-  const stamp = [
-    textOf(helperParameter),
-    ...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
-  ].join()
-  if (lastProbe?.stamp !== stamp) lastProbe = { stamp, isUsable: mirrorObstacle().then((obstacle) => !obstacle) }
-  return lastProbe.isUsable
-}
-
-/** A module that is installed but does not load, as with Secure Boot or a blacklist, is unusable from then on. */
-export async function tryLoadModule(): Promise<boolean> {
-  if (!(await isDrbdUsable())) return false
-  if (isModuleOurs() || (await succeeds(loadModule()))) return true
-  lastProbe!.isUsable = Promise.resolve(false)
-  return false
-}
+export const isDrbdUsable = (): Promise<boolean> => probe.isUsable()
+export const tryLoadModule = (): Promise<boolean> => probe.tryLoad()
 
 /** Otherwise the fencing handlers of DRBD's next user would never run. */
 export async function releaseModule(): Promise<void> {
