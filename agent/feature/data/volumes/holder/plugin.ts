@@ -51,6 +51,8 @@ export interface HeldVolume {
 export interface BlockLayer {
   /** `complete` once the image has the volume's data, also after a power cut. */
   readonly progress: 'none' | 'connected' | 'complete'
+  /** The primary has kept making offers for minutes, and none has led to a connection. */
+  readonly isBlocked?: boolean
   /** Whether this host cannot provide the device. Always false below feature level 10, at which a volume waits for DRBD. */
   isMissing(): Promise<boolean>
   /**

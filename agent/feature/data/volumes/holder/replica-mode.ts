@@ -66,7 +66,9 @@ export class ReplicaMode {
     this.#stalledSinceMs = isStalled ? (this.#stalledSinceMs ?? performance.now()) : undefined
     if (isOpen && held.record?.uncheckedEpoch === undefined && (await held.layer?.isMissing()))
       return this.#giveUp(status, 'it cannot use DRBD; see skein check')
-    if (performance.now() - (this.#stalledSinceMs ?? Infinity) < connectMs) return isNew ? checkMs : undefined
+    const isBlocked = isOpen && !isNew && held.record?.uncheckedEpoch === undefined && held.layer?.isBlocked
+    if (!isBlocked && performance.now() - (this.#stalledSinceMs ?? Infinity) < connectMs)
+      return isNew ? checkMs : undefined
     await this.#giveUp(
       status,
       `it has not connected to ${status.primary}; check its free space and TCP ports 29000-29999`,

@@ -9,12 +9,16 @@ import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
 
 const maxDiscarded = 16
+/** Both must be reached: offers can come in a burst, and a primary that is off makes none for a long time. */
+const blockedAfter = { offers: 4, ms: 100_000 }
 
 /** The device's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
   /** The image size for which this process has set the device up. */
   #upBytes: number | undefined
   #isShutDown = false
+  /** The offers that this node has accepted since its last connection. */
+  #offers: { count: number; firstMs: number; lastMs: number } | undefined
   /** What the metadata says, while this host has no DRBD. */
   stored: StoredDisk | undefined
 
@@ -32,6 +36,22 @@ export class MirrorLayer implements BlockLayer {
     const device = this.side.status()
     if (device && mayPromote(device, this.side.note)) return 'complete'
     return device && isConnected(device) ? 'connected' : 'none'
+  }
+
+  get isBlocked(): boolean {
+    const { count = 0, firstMs = 0, lastMs = 0 } = this.#offers ?? {}
+    return count >= blockedAfter.offers && lastMs - firstMs >= blockedAfter.ms
+  }
+
+  offerAccepted(): void {
+    const lastMs = performance.now()
+    const { count = 0, firstMs = lastMs } = this.#offers ?? {}
+    this.#offers = { count: count + 1, firstMs, lastMs }
+    if (this.isBlocked) this.side.held.wake()
+  }
+
+  forgetOffers(): void {
+    this.#offers = undefined
   }
 
   async isMissing(): Promise<boolean> {
@@ -118,6 +138,7 @@ export class MirrorLayer implements BlockLayer {
 
   async down(): Promise<void> {
     const { side } = this
+    this.forgetOffers()
     if (!side.note.hasMetadata || (await this.isMissing())) return side.close()
     await side.open()
     await side.locked(async () => {

@@ -5,7 +5,7 @@ import { isCurrentPeer } from '../decision/handover.ts'
 import type { HeldVolume, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { succeeds } from '../image/program.ts'
-import { force, mayForce, mayPromote } from './decisions.ts'
+import { force, isConnected, mayForce, mayPromote } from './decisions.ts'
 import { divergedVersions, keepDiverged, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
 import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
@@ -69,7 +69,10 @@ export class MirroredVolume implements VolumeHooks {
     return side.locked(async () => {
       if (!this.layer.isUp || this.isStopped) throw new Error(`node ${side.node.name} has not set up its image yet`)
       if (message.kind === 'ticket') return answerTicket(side, from, message.returned)
-      if (!this.#isDiverged && (await answerOffer(side, from, message)) === 'accepted') return {}
+      if (!this.#isDiverged && (await answerOffer(side, from, message)) === 'accepted') {
+        this.layer.offerAccepted()
+        return {}
+      }
       if (!this.#isDiverged) void this.#keepDiverged()
       throw new Error(`both nodes have written, and node ${side.node.name} is setting its version aside`)
     })
@@ -132,6 +135,7 @@ export class MirroredVolume implements VolumeHooks {
     if (!this.layer.isUp) return
     const { held, device } = this.#side
     const { link, disk, isPrimary, isFrozen } = device
+    if (isPrimary || isConnected(device)) this.layer.forgetOffers()
     const seen = [link, disk, isPrimary, isFrozen].join()
     if (seen !== this.#lastSeen) {
       this.#lastSeen = seen

@@ -43,6 +43,10 @@ test.each(chosen)('%s has its result with seed %d', async (name, seed) => {
   expect((await simulate(seed, scenes.get(name)!)).failure).toBeUndefined()
 })
 
+test('a mirror whose port becomes blocked turns into a copy that can take over', async () => {
+  expect((await simulate(0, scenes.get('mode-port-blocked')!)).failure).toBeUndefined()
+})
+
 test('random faults keep the invariants, and a seed gives the same history again', async () => {
   const traces: string[][] = [[], []]
   for (const trace of traces)

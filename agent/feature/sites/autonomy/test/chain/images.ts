@@ -64,6 +64,8 @@ export class MemoryImages extends Map<string, MemoryImage> {
   divergedCount = 0
   /** Whether the server's kernel has the module. */
   hasDrbd = false
+  /** Whether a firewall drops the traffic to the mirrors' ports. */
+  blocksDrbd = false
   /** Asked before and after each write. */
   losesPower = (): boolean => false
   list = (): MemoryImage[] => [...this.values(), ...this.#kept.values()]

@@ -245,7 +245,7 @@ export class Shop {
     if (servers.some(({ images }) => images.hasDrbd))
       for (const server of servers) {
         const reachable = server.others
-          .filter((other) => server.exchangesPacketsWith(other))
+          .filter((other) => server.exchangesPacketsWith(other) && !other.images.blocksDrbd)
           .flatMap(({ images }) => images.list())
         for (const { device } of server.images.values())
           device.advance(

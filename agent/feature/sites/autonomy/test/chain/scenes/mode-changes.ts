@@ -149,6 +149,17 @@ export const modeChanges: Record<string, History> = {
       expectNoLoss(shop)
     },
   },
+  'mode-port-blocked': {
+    shapes: { ...pair, mode: ['mirrored'] },
+    async run(shop) {
+      await shop.deploy()
+      for (const { images } of shop.servers) images.blocksDrbd = true
+      if (!(await shop.until(300, () => !shop.volume!.status.mirror))) shop.world.fail('the mirror becomes a copy', '')
+      await settle(shop, 'copied')
+      expectNoLoss(shop)
+      await isolatePrimary(shop)
+    },
+  },
   'mode-class-mirrored': {
     shapes: { ...pair, mode: ['mirrored'] },
     async run(shop, seed) {
