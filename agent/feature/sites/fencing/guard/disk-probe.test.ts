@@ -1,6 +1,7 @@
 import '../../../../../test/lab/needs-root.ts'
-import { expect, test } from 'bun:test'
+import { expect, spyOn, test } from 'bun:test'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { type FileHandle, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { output } from '../../../../../test/lab/command.ts'
@@ -37,6 +38,32 @@ test('a probe reads from the disk, writes nothing, and fails only with the disk'
     disk.shutDown()
     expect(await errorOfProbe()).toBe('EIO')
   } finally {
+    await disk.detach()
+    rmSync(folder, { recursive: true })
+  }
+}, 120_000)
+
+test('a probe flushes once a minute, and every time while the flush fails', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'skein-probe-'))
+  const images = join(folder, 'disk')
+  const disk = await SmallDisk.mount(images, 16)
+  await using file = await open(import.meta.path)
+  const flush = spyOn(Object.getPrototypeOf(file) as FileHandle, 'datasync')
+  const probe = new DiskProbe()
+  const flushesAfter = async (...seconds: number[]): Promise<number> => {
+    for (const second of seconds) {
+      probe.sample(images, second * 1000)
+      while (probe.sample(images, second * 1000).isWaiting) await Bun.sleep(5)
+    }
+    return flush.mock.calls.length
+  }
+  try {
+    await Bun.write(join(images, 'pvc.1/record.json'), '{}')
+    expect([await flushesAfter(0, 5, 55), await flushesAfter(60, 65)]).toEqual([1, 2])
+    flush.mockImplementation(() => Promise.reject(Object.assign(new Error('I/O error'), { code: 'EIO' })))
+    expect([await flushesAfter(120, 125), probe.sample(images, 125_000).error]).toEqual([4, 'EIO'])
+  } finally {
+    flush.mockRestore()
     await disk.detach()
     rmSync(folder, { recursive: true })
   }
