@@ -2,13 +2,14 @@
 import { modeOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { proposalFor, recordKeyOf } from '../../../../control/volume-state/ownership.ts'
-import { StoreError } from '../../../../framework/state/site-logs.ts'
+import { type RecordChange, StoreError } from '../../../../framework/state/site-logs.ts'
 import { announceShutdown, completeHandover } from '../decision/handover.ts'
 import type { HolderContext } from '../holder/plugin.ts'
 import { type Group, usesAny } from './plan.ts'
 import { type ShutdownSteps, until } from './sequence.ts'
 
 type Steps = Pick<ShutdownSteps, 'announce' | 'untilFlushed' | 'complete' | 'deletePods'>
+type OwnLog = NonNullable<HolderContext['node']['siteLogs']['own']>
 type Change = (volume: ReplicatedVolume) => VolumeState | undefined
 
 export function siteHandover(context: HolderContext, bootId: string, occasion = 'before a shutdown'): Steps {
@@ -19,43 +20,34 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
       if (volume?.status.epoch !== planned.status.epoch) throw new Error(`${nameOf(planned)} has a new epoch`)
       return volume
     })
-  /** Changes all volumes or none. Returns false if it has to be repeated. */
-  const commit = async (group: Group, change: Change): Promise<boolean> => {
-    const { own } = siteLogs
-    if (!own) throw new Error('the site has no log')
-    try {
+  /** Repeats the commit until the log accepts it. */
+  const commit = (changesFor: (own: OwnLog) => RecordChange[] | Promise<RecordChange[]>, signal: AbortSignal) =>
+    until(async () => {
+      const { own } = siteLogs
+      if (!own) throw new Error('the site has no log')
+      try {
+        const changes = await changesFor(own)
+        if (changes.length > 0) await siteLogs.of(own.status.site)!.commit(changes)
+        return true
+      } catch (error) {
+        if (error instanceof StoreError) return false
+        throw error
+      }
+    }, signal)
+  /** Changes all volumes or none. */
+  const update = (group: Group, change: Change, signal: AbortSignal) =>
+    commit(async (own) => {
       await own.barrier()
-      const changes = current(group).flatMap((volume) => {
+      return current(group).flatMap((volume) => {
         const status = change(volume)
         const proposal = status && proposalFor({ ...volume, status }, own.records.get(recordKeyOf(volume)), [])
         if (!Array.isArray(proposal)) throw new Error(`${nameOf(volume)} can no longer be handed over`)
         return proposal
       })
-      await siteLogs.of(own.status.site)!.commit(changes)
-      return true
-    } catch (error) {
-      if (error instanceof StoreError) return false
-      throw error
-    }
-  }
-  /** A StatefulSet's next pod waits for this. The pods have no processes and are deleted, so their cleanup need not come first. */
-  const releaseOrdinals = async (pods: Group['pods']): Promise<boolean> => {
-    const { own } = siteLogs
-    const changes = pods.flatMap((pod) => {
-      const record = own?.records.get<{ uid: string; job?: object }>(`pods/${keyOf(pod)}`)
-      return record?.value.uid === uidOf(pod) && !record.value.job ? { ...record, value: null } : []
-    })
-    try {
-      if (changes.length > 0) await siteLogs.of(own!.status.site)!.commit(changes)
-      return true
-    } catch (error) {
-      if (error instanceof StoreError) return false
-      throw error
-    }
-  }
+    }, signal)
   return {
     announce: (group, to, signal) =>
-      until(() => commit(group, (volume) => announceShutdown(volume.status, modeOf(volume), to, bootId)), signal),
+      update(group, (volume) => announceShutdown(volume.status, modeOf(volume), to, bootId), signal),
     untilFlushed: (group, signal) =>
       until(() => {
         const states = current(group).map(({ status }) => status)
@@ -65,7 +57,7 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
     async complete(group, signal) {
       const to = current(group)[0]!.status.handover?.to
       // The scheduler may have requested this node, which would bring the volume back.
-      await until(() => commit(group, ({ status: { requested: _, ...state } }) => completeHandover(state)), signal)
+      await update(group, ({ status: { requested: _, ...state } }) => completeHandover(state), signal)
       for (const volume of group.volumes.map(nameOf)) {
         context.log.info('a volume was handed over', { volume, to })
         const message = `Moved the volume from ${context.nodeName} to ${to} with all its data, ${occasion}`
@@ -75,7 +67,14 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
     async deletePods({ volumes, pods }, signal) {
       const left = users.shutdown.pods().filter((pod) => usesAny(pod, volumes))
       await until(() => users.shutdown.remove(left), signal)
-      await until(() => releaseOrdinals(pods), signal)
+      if (siteLogs.own) await commit((own) => releasedOrdinals(own, pods), signal)
     },
   }
 }
+
+/** A StatefulSet's next pod waits for this. The pods have no processes and are deleted, so their cleanup need not come first. */
+const releasedOrdinals = ({ records }: OwnLog, pods: Group['pods']): RecordChange[] =>
+  pods.flatMap((pod) => {
+    const record = records.get<{ uid: string; job?: object }>(`pods/${keyOf(pod)}`)
+    return record?.value.uid === uidOf(pod) && !record.value.job ? { ...record, value: null } : []
+  })
