@@ -137,6 +137,10 @@ export const command: CommandModule<InstallFlags> = {
     const waits = flags.wait ?? context.isInteractive
     const advice = waits ? 'Ctrl-C only stops the waiting' : 'follow its progress with skein status --watch'
     report(`${news}the node starts now and at every boot (${unitFile}): ${advice}`)
+    if (entry === 'creates' && options.recoveryKeyFile !== undefined)
+      report(
+        `the node writes the recovery key to ${options.recoveryKeyFile}: move that file to a safe place outside the cluster, because you need it to restore backups`,
+      )
     if (waits) {
       const { node, cluster } = await untilReady({ directory, previous: invocation, timeoutMs, report })
       report(`node ${node} of cluster ${cluster} is ready`)

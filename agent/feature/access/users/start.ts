@@ -1,5 +1,7 @@
 import type { Revocations } from '../../../../api/auth/revocations.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { clusterrolebindings, rolebindings } from '../../../../api/schema/generated/resources.ts'
+import type { RoleBinding } from '../../../../api/schema/generated/types/rbac-v1.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -18,6 +20,7 @@ import { revocationCall } from './peer-rpc.ts'
 import type { UserChange } from './records.ts'
 import { userReports } from './report-api.ts'
 import { revocationsOf } from './revocations.ts'
+import { rolesOf } from './roles.ts'
 import { admitCall, kubeconfigCall, listCall, recordCall, revokeCall } from './rpc.ts'
 import { revocationUse } from './state.ts'
 import { UserCertificates } from './user-certificates.ts'
@@ -84,7 +87,14 @@ export async function start(
       ]
     },
     admin: [
-      handle(listCall, () => certificates.overview()),
+      handle(listCall, () => {
+        const [overview, view] = [certificates.overview(), localApi.registry.view()]
+        const bindings = [...view.list(clusterrolebindings), ...view.list(rolebindings)] as unknown as RoleBinding[]
+        return {
+          ...overview,
+          certificates: overview.certificates.map((one) => ({ ...one, roles: rolesOf(one, bindings) })),
+        }
+      }),
       handle(kubeconfigCall, async (order) => {
         const status = await node.running.status()
         return issueKubeconfig({ directory: node.directory, keyring: node.liveKeyring.current, status }, order)

@@ -17,7 +17,7 @@ export const paragraphs = (...parts: (string | false | undefined)[]): string => 
 export const targetText = ({ name, id }: Target): string => (name === undefined ? `certificate ${id}` : `user ${name}`)
 
 export function certificateTable(certificates: CertificateSummary[]): string {
-  const rows = certificates.map(({ id, name, groups, state, timeMs, expiresMs, node }) => [
+  const rows = certificates.map(({ id, name, groups, state, timeMs, expiresMs, node, roles }) => [
     shortId(id),
     name,
     groups.join(',') || '-',
@@ -25,8 +25,10 @@ export function certificateTable(certificates: CertificateSummary[]): string {
     state === 'unrecorded' || state === 'refused' ? '-' : dateOf(timeMs),
     dateOf(expiresMs),
     node,
+    ...(roles ? [roles.join(',') || '-'] : []),
   ])
-  return rows.length === 0 ? '' : table(['ID', 'USER', 'GROUPS', 'STATE', 'RECORDED', 'EXPIRES', 'NODE'], rows)
+  const heads = ['ID', 'USER', 'GROUPS', 'STATE', 'RECORDED', 'EXPIRES', 'NODE']
+  return rows.length === 0 ? '' : table(certificates[0]?.roles ? [...heads, 'ROLES'] : heads, rows)
 }
 
 export function overviewText({ certificates, revokedUsers, isRecordedOnly }: UserOverview): string {

@@ -16,6 +16,8 @@ export interface CertificateSummary {
   node: string
   /** The user who created its CertificateSigningRequest. */
   requester?: string
+  /** Only in `skein user list`: the roles of the user and its groups, as `ROLE` or `NAMESPACE/ROLE`. */
+  roles?: string[]
 }
 
 export interface UserOverview {

@@ -3,6 +3,7 @@ import { askNode, type RunningNodeFlags } from '../../../../framework/command/ru
 import { tableText } from '../../../../framework/command/table-text.ts'
 import { CommandError, type Subcommand } from '../../../../framework/command.ts'
 import { listVolumesCall } from '../../../../worker/rpc.ts'
+import type { VolumeFolder } from '../../../../worker/volume/local-path/folder-report.ts'
 import { claimText, summarizeTrashedFolder, unansweredLines, type VolumeListing } from '../listing.ts'
 import { listClusterVolumesCall, overviewCall } from '../rpc.ts'
 import { pvcText, type VolumeOverview } from '../shared/summary.ts'
@@ -11,7 +12,7 @@ import { paragraphs, timeText, titledTable } from './text.ts'
 
 export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: string }> = {
   name: 'list',
-  summary: 'list the volumes with their usage, copies and last backup, their folders, and the trash',
+  summary: 'list the volumes with their usage, copies and last backup, orphaned folders, and the trash',
   examples: { 'skein volumes list': 'Check the copies, and find deleted and orphaned volumes.' },
   declare(command) {
     command.option('--node <name>', 'ask only this node (default: all full peers)')
@@ -44,7 +45,9 @@ export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: st
       overview.deleted = overview.deleted.filter(isShown)
       overview.orphanImages = []
     }
-    const rows = folders.map((folder) => [folder.path, folder.state, claimText(folder)])
+    const rows = folders
+      .filter((folder) => node !== undefined || !isSummarized(folder, overview))
+      .map((folder) => [folder.path, folder.state, claimText(folder)])
     const none =
       namespace !== undefined || overview?.summaries.length
         ? ''
@@ -65,10 +68,14 @@ export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: st
   },
 }
 
+/** A folder that is in use already has its row in the table of volumes. */
+const isSummarized = ({ state, volume, name }: Omit<VolumeFolder, 'path'>, overview?: VolumeOverview): boolean =>
+  state === 'used' && Boolean(overview?.summaries.some((one) => one.name === (volume ?? name)))
+
 export function clusterSections(listing: VolumeListing & { self: string }, overview?: VolumeOverview): string[] {
   const { summaries = [], orphanImages = [], deleted = listing.trash.map(summarizeTrashedFolder) } = overview ?? {}
   const others = listing.volumes
-    .filter(({ node }) => node !== listing.self)
+    .filter((one) => one.node !== listing.self && !isSummarized(one, overview))
     .map((one) => [one.name, one.node, one.state, claimText(one)])
   const volumes = summaries.map((one) => [
     one.pvc ? pvcText(one) : one.name,

@@ -79,9 +79,12 @@ const trust: Subcommand<RunningNodeFlags & { remove?: string }> = {
       .argument('[file]', 'an Ed25519 public key in SSH format')
       .option('--remove <fingerprint>', 'stop trusting this key')
   },
-  async run(flags, [file], { print, output }) {
+  async run(flags, [file], { print, output, log }) {
     const add = file === undefined ? undefined : parseSigningKey(await readText(file)).text
     const { fingerprints } = await askNode(flags, trustCall, { add, remove: flags.remove })
+    // Scripts read the fingerprints from standard output.
+    if (output === 'text' && fingerprints.length > 0 && (add || flags.remove))
+      log.info('the cluster now accepts releases that are signed with one of these keys')
     print(output === 'json' ? JSON.stringify({ fingerprints }) : fingerprints.join('\n') || 'No key is trusted.')
     return 0
   },
