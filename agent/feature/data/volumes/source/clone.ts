@@ -1,5 +1,8 @@
+import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
 import { type VolumeSource, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import { namespaces, nodes } from '../../../../../api/schema/generated/resources.ts'
+import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { FolderOwner } from '../../../../worker/volume/local-path/folder-owner.ts'
@@ -8,6 +11,7 @@ import { boundClaim } from './fill/bound-claim.ts'
 import type { SourceContext } from './fill/context.ts'
 import { followFill } from './fill/follow.ts'
 import { createClaim } from './fill/new-volume.ts'
+import { cloneStream } from './fill/peer-rpc.ts'
 import type { CloneRequest, FillUpdate } from './fill/rpc.ts'
 import { orphanData } from './orphan.ts'
 
@@ -22,11 +26,11 @@ export async function* clone(
   if (csi?.driver !== volumeDriver)
     throw new AdminRefusal(`the PVC ${request.pvc} is neither copied nor mirrored: see skein volumes convert`)
   const { to, diverged, storageClass = storageClassName } = request
-  const source: VolumeSource =
-    diverged === undefined
-      ? { kind: 'clone', volume: nameOf(bound) }
-      : await findDiverged(context, nameOf(bound), diverged)
   const namespace = namespaceOf(claim)
+  const version = diverged === undefined ? undefined : await findDiverged(context, nameOf(bound), diverged)
+  if (version && (await wouldLeaveSite(context, namespace, version.node)))
+    return yield* cloneOn(context, version.node, { ...request, storageClass }, signal)
+  const source: VolumeSource = version ? { kind: 'snapshot', ...version } : { kind: 'clone', volume: nameOf(bound) }
   const wanted = {
     namespace,
     name: to,
@@ -35,6 +39,30 @@ export async function* clone(
     storageClassName: storageClass,
   }
   yield* fillNewClaim(context, wanted, source, signal)
+}
+
+/** The pods of a bound namespace run only in its site, so a clone elsewhere would cross the line twice. */
+async function wouldLeaveSite({ client, nodeName }: SourceContext, namespace: string, from: string): Promise<boolean> {
+  const site = boundSiteOf(await client.resource(namespaces).get(namespace))
+  const isInSite = async (node: string) => siteOf(await client.resource(nodes).get(node)) === site
+  return site !== undefined && (await isInSite(from)) && !(await isInSite(nodeName))
+}
+
+async function* cloneOn(
+  { peers }: SourceContext,
+  node: string,
+  request: CloneRequest,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  const member = peers.members().find(({ name }) => name === node)
+  if (!member) throw new AdminRefusal(`${node} has left the cluster`)
+  yield { progress: { step: `cloning on ${node}, so that the data stays in its site` } }
+  try {
+    yield* cloneStream.ask(peers.tunnels, member.key, request, signal)
+  } catch (error) {
+    if (!(error instanceof UnknownPurposeError)) throw error
+    throw new AdminRefusal(`${node} is still starting or runs an older release: add --node ${node}`)
+  }
 }
 
 async function* cloneOrphan(
@@ -68,7 +96,11 @@ async function* fillNewClaim(
 }
 
 /** Asks every node, because a former primary need not be a holder any more. */
-async function findDiverged({ fills, peers }: SourceContext, volume: string, version: string): Promise<VolumeSource> {
+async function findDiverged(
+  { fills, peers }: SourceContext,
+  volume: string,
+  version: string,
+): Promise<{ volume: string; node: string; snapshot: string }> {
   const results = await Promise.allSettled(peers.members().map(({ name }) => fills.holder?.reports.ask(name)))
   const all = results
     .flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : []))
@@ -76,7 +108,7 @@ async function findDiverged({ fills, peers }: SourceContext, volume: string, ver
     .filter((report) => report.volume.startsWith(volume))
     .flatMap(({ node, diverged = [] }) => diverged.map(({ snapshot }) => ({ volume, node, snapshot })))
   const [found, ...others] = all.filter(({ node, snapshot }) => [snapshot, `${node}/${snapshot}`].includes(version))
-  if (found && others.every(({ node }) => node === found.node)) return { kind: 'snapshot', ...found }
+  if (found && others.every(({ node }) => node === found.node)) return found
   const names = all.map(({ node, snapshot }) => `${node}/${snapshot}`).join(', ')
   throw new AdminRefusal(
     names ? `--diverged: expected one of ${names}` : 'no reachable node has a diverged version of this volume',

@@ -11,7 +11,7 @@ import { possibleHolders } from '../decision/possible-holders.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { SourceContext } from './fill/context.ts'
 import { Fills } from './fill/fills.ts'
-import { convertStream } from './fill/peer-rpc.ts'
+import { cloneStream, convertStream } from './fill/peer-rpc.ts'
 import { type ReplicatedData, replicatedData } from './fill/replicated-data.ts'
 import { cancelConversionCall, cloneCall, convertCall, definitionsCall } from './fill/rpc.ts'
 import { volumeSnapshotOrphaned } from './warnings.ts'
@@ -56,6 +56,9 @@ export async function start({
   }
   convertStream.serve(mesh.tunnels, async function* (request, signal) {
     for await (const update of (await conversions()).convert(context, request, signal)) yield [update]
+  })
+  cloneStream.serve(mesh.tunnels, async function* (request, signal) {
+    for await (const update of (await import('./clone.ts')).clone(context, request, signal)) yield [update]
   })
   return {
     gives: { fills: context.fills, replicatedData: replicatedData(context) },
