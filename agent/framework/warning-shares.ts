@@ -7,14 +7,14 @@ const maxPerNamespace = 10
 
 type Marked = Warning & Partial<NodeWarning>
 
-const bySeverity = (a: Marked, b: Marked): number =>
-  Number(b.severity === 'critical') - Number(a.severity === 'critical')
+const isUrgent = ({ severity, loss }: Marked): boolean => severity === 'critical' || loss !== undefined
+const bySeverity = (a: Marked, b: Marked): number => Number(isUrgent(b)) - Number(isUrgent(a))
 /** Acknowledging a warning frees its place in the share. */
 const urgency = (a: Marked, b: Marked): number =>
   Number(a.acknowledged ?? 0) - Number(b.acknowledged ?? 0) || bySeverity(a, b)
 
 /**
- * Critical warnings come first. Among equals, those without a namespace lead, and then the namespaces
+ * Critical warnings and losses come first. Among equals, those without a namespace lead, and then the namespaces
  * take turns. `counts` has a warning for each namespace that exceeds its share.
  */
 export function withinShares<One extends Marked>(all: readonly One[]): { listed: One[]; counts: NodeWarning[] } {

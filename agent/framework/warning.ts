@@ -52,13 +52,25 @@ export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope'
   line: string
   /** The other node, for a health check of the path to it. */
   peer?: string
+  loss?: LossDetails
   /** The nodes that it is about, if those are not simply the reporting node. Release 0.4.0 does not send this field. */
   aboutNodes?: readonly string[]
   /** The site that it is about. Release 0.4.0 does not send this field. */
   aboutSite?: string
 }
 
-interface Occurrence extends Pick<Warning, 'peer' | 'aboutNodes' | 'aboutSite'> {
+/** Every warning of the part `loss` has these. */
+export interface LossDetails {
+  /** The PVC, as `NAMESPACE/NAME`. */
+  volume: string
+  /** The period of the lost writes. A time that is unknown is absent. */
+  from?: string
+  until?: string
+  /** The reporter is the server that had the writes, so it knows best whether they can be read. */
+  isFirstHand?: boolean
+}
+
+interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite'> {
   /** Must stay the same while the problem lasts. */
   subject?: string
   /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
@@ -93,6 +105,7 @@ export function defineWarning<Args extends unknown[]>(
       text,
       remedy,
       separator = ': ',
+      loss,
       peer,
       aboutNodes,
       aboutSite,
@@ -108,6 +121,7 @@ export function defineWarning<Args extends unknown[]>(
       remedy: printable(remedy ?? kind.remedy),
       line: printable(remedy === undefined ? text : text + separator + remedy),
       ...(namespace && { namespace }),
+      ...(loss && { loss }),
       ...(isHealthCheck && { isHealthCheck }),
       ...(peer !== undefined && { peer }),
       ...(aboutNodes && { aboutNodes }),

@@ -54,6 +54,8 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
     return undefined
   const before = current as unknown as ReplicatedVolume
   if (operation === 'DELETE') {
+    if (before.status.purged && before.status.lostWrites?.length)
+      return `the Volume ${name} records a loss of data, and is deleted when you acknowledge that: see skein health`
     if (before.status.purged) return undefined
     return `the Volume ${name} records which node has the current data: delete its PVC instead, and free the space with skein volumes purge`
   }

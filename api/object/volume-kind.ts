@@ -62,6 +62,8 @@ export interface Mirror {
   state: 'current' | 'outdated'
   /** Increased by each fencing, so that the write changes the object even if the peer was outdated already. */
   fencings: number
+  /** An outdated peer has every write before this time. Absent if unknown. */
+  outdatedAt?: string
   /** Unique in the cluster. It gives the DRBD minor and port. */
   slot: number
 }
@@ -82,14 +84,14 @@ export interface UserSnapshot {
   orphaned?: boolean
 }
 
-/** The writes that an automatic failover may have lost. */
+/** The writes that a failover or a promotion may have lost. */
 export interface LostWrites {
   /** The epoch that the failover began. */
   epoch: number
-  /** The former primary. */
-  from: string
-  /** The writes were made between these two times. */
-  since: string
+  /** The former primary. Absent if the primary stayed, and the data of the other holders was given up. */
+  from?: string
+  /** The writes were made between these two times. The start is absent if it is unknown. */
+  since?: string
   until: string
   /** How many seconds of writes at most. Absent if unknown. */
   seconds?: number

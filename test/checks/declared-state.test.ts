@@ -61,7 +61,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'SiteDeployment 2 0b5018d3',
     'SiteStack 1 58a53bf9',
     'Upgrade 2 d5b84bbd',
-    'Volume 6 5cefa425',
+    'Volume 7 c984b84d',
     'VolumeSnapshot 1 6d5cf0b0',
   ])
 })

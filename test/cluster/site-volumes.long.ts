@@ -99,7 +99,7 @@ test.each(['during', 'at the start of'])(
         /retail\/data may have lost \d+s of writes between/.test(await health()),
       )
       await skein(
-        .../skein (status --acknowledge \S+ --subject \S+@\d+)/
+        .../skein (status --acknowledge \S+ --subject \S+@\w+)/
           .exec((await health()).replace(/\s+/g, ' '))![1]!
           .split(' '),
       )

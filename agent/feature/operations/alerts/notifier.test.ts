@@ -101,3 +101,9 @@ test.each([
   expect(() => parseReceiver('ops', settings)).toThrow(sentence)
   expect(() => parseReceiver('ops', settings)).not.toThrow('hush')
 })
+
+test('a loss is alerted in the next round', async () => {
+  await using cluster = await AlertingCluster.open(1)
+  cluster.warnings.s1 = [{ ...warningOf('lost', 'writes were lost'), loss: { volume: 'shop/data' } }]
+  expect(await cluster.during(0.25)).toEqual(['ops by s1: Problem: on s1: writes were lost'])
+}, 120_000)

@@ -7,8 +7,8 @@ import { keyFor, keyOf, nameOf } from '../../../../control/object/meta.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
 import { warningKey } from '../../../../framework/warning.ts'
 import { acknowledgementsIn, acknowledgementsName } from '../../../operations/alerts/index.ts'
-import { lossWarningId } from '../decision/loss.ts'
-import { claimKeyOf, type VolumeView, writeState } from './volume-view.ts'
+import { lossWarningId } from '../decision/loss-record.ts'
+import { type VolumeView, writeState } from './volume-view.ts'
 
 const key = keyFor(settingsNamespace, acknowledgementsName)
 
@@ -24,7 +24,7 @@ export async function forgetAcknowledgedLosses(
   if (!lostWrites) return
   const stored = acknowledgementsIn(view.context.informers.of(configmaps).get(key)?.data)
   const acknowledged = new Set([...stored.values()].map(warningKey))
-  const left = lostWrites.filter((lost) => !acknowledged.has(warningKey(lossWarningId(claimKeyOf(volume), lost))))
+  const left = lostWrites.filter((lost) => !acknowledged.has(warningKey(lossWarningId(volume, lost))))
   if (left.length < lostWrites.length)
     await writeState(writer, volume, left.length > 0 ? { ...rest, lostWrites: left } : rest)
 }

@@ -62,12 +62,16 @@ const status = object(
     populated: flag('The first content is on disk.'),
     capacityBytes: integer(0, 'The size that is available.'),
     retiring: nodes('Former holders, which keep their data until the copies are complete.'),
-    mirror: object('The synchronous replica.', {
-      peer: name,
-      state: oneOf('current', 'outdated'),
-      fencings: integer(0, 'How often the peer was marked as outdated.'),
-      slot: integer(0, 'Selects the DRBD device and port.'),
-    }),
+    mirror: object(
+      'The synchronous replica.',
+      {
+        peer: name,
+        state: oneOf('current', 'outdated'),
+        fencings: integer(0, 'How often the peer was marked as outdated.'),
+        slot: integer(0, 'Selects the DRBD device and port.'),
+      },
+      { outdatedAt: typed.text },
+    ),
     handover: object(
       'A planned change of the primary.',
       { to: name },
@@ -110,7 +114,7 @@ const status = object(
   },
 )
 
-export const revision = 6
+export const revision = 7
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

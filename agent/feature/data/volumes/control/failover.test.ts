@@ -73,6 +73,7 @@ test('by default a person promotes, and until then neither holder can be removed
   const plan = await planPromotion(client, scene.holders, (await scene.volume()).metadata!.name!)
   expect(plan.volumes.map(({ loss }) => loss.kind)).toEqual(['since-copy', 'since-copy'])
   await applyPromotion(client, plan)
+  expect((await scene.volume()).status.lostWrites).toMatchObject([{ from: 'node-0' }])
   await scene.pass(3)
   expect(await scene.podNode()).toBe('node-1')
   expect(await onlyOn('node-0')).toEqual([])

@@ -15,7 +15,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { updateTogether } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
-import { promoteSet, reportOf, type SetOptions } from '../decision/failover.ts'
+import { promoteSet, recordLoss, reportOf, type SetOptions } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { possibleLossSeconds } from '../decision/loss.ts'
 import { setOf } from '../decision/volume-set.ts'
@@ -73,10 +73,10 @@ export async function planPromotion(
     from,
     to: result.to,
     isHolderDown,
-    volumes: result.promoted.map(({ state, loss }, index) => {
+    volumes: result.promoted.map((promoted, index) => {
       const member = members[index]!
       const lagSeconds = possibleLossSeconds(member, reportOf(member, result.to), facts, Date.now())
-      return { volume: set[index]!, state, loss: loss.kind === 'since-copy' ? { ...loss, lagSeconds } : loss }
+      return { volume: set[index]!, ...recordLoss(member, promoted, facts.get(from), Date.now(), lagSeconds) }
     }),
   }
 }

@@ -20,3 +20,19 @@ test('the trash counts the time for which the leader runs', async () => {
   }
   expect(monotonicMs / hourMs).toBe(7 * 24 + 1)
 })
+
+test('a purged Volume stays until its loss is acknowledged', async () => {
+  const view = {
+    trashSteps: new Map(),
+    purgeDelays: new Map(),
+    persistentVolumeOf() {},
+    nodes: () => new Map(),
+    context: { clock: { nowMs: Date.now } },
+  }
+  const purged = { metadata: { name: 'pv' }, status: { primary: 'a', copies: [], purged: true } }
+  const lossy = { ...purged, status: { ...purged.status, lostWrites: [{ epoch: 2 }] } }
+  const deleted: object[] = []
+  const writer = { delete: async (_: unknown, volume: object) => deleted.push(volume) }
+  for (const volume of [lossy, purged]) await reclaim(view as never, volume as never, writer as never)
+  expect(deleted).toEqual([purged])
+})

@@ -31,7 +31,8 @@ export async function reclaim(view: VolumeView, volume: ReplicatedVolume, writer
     else if (!status.purged) await followClaim(view, volume, persistent, writer)
     return undefined
   }
-  if (status.purged) return deleteWhenEmpty(view, volume, writer)
+  // The holders delete the data meanwhile. Only the record of the loss waits for its acknowledgement.
+  if (status.purged) return status.lostWrites?.length ? undefined : deleteWhenEmpty(view, volume, writer)
   if (status.trashedAt) {
     if (trashLeftMs(status) > 0) return countTrashAge(view, volume, writer)
     if (purgeObstacle(volume, view.volumes.list())) return hourMs

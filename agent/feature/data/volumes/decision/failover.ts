@@ -15,8 +15,8 @@ import {
   possibleLossSeconds,
   type Wait,
   waitsFor,
-  withLoss,
 } from './loss.ts'
+import { withLoss } from './loss-record.ts'
 import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { promote } from './promote.ts'
 
@@ -28,8 +28,10 @@ export interface Member extends Pick<ReplicatedVolume, 'metadata' | 'spec' | 'st
   reports: readonly HolderReport[]
 }
 
+type Promoted = { state: VolumeState; loss: Loss }
+
 /** `promoted` is in the order of the members. */
-export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: Loss }[] } | { refusal: string }
+export type SetPromotion = { to: string; promoted: Promoted[] } | { refusal: string }
 
 /** Whether the site's log accepts a promotion only once the primary is fenced, or by force. */
 export const awaitsFence = (member: Omit<Member, 'reports'>): boolean =>
@@ -96,11 +98,24 @@ export function failOver(
     const copy = reportOf(member, result.to)
     const seconds = lossOn(result.to, member)
     waits.push(...waitsFor(member, copy, primary, seconds ?? Infinity, obstacleOn?.(result.to)?.reason))
-    const lost = { epoch: state.epoch, from: primary.name, seconds, ...lostPeriod(member, copy, primary, nowMs) }
-    const lostWrites = withLoss(state.lostWrites ?? [], lost)
-    return { state: { ...state, lostWrites }, loss: { ...loss, lagSeconds: seconds } }
+    return recordLoss(member, { state, loss }, primary, nowMs, seconds)
   })
   return { to: result.to, promoted, waits }
+}
+
+/** @param seconds See `possibleLossSeconds`. */
+export function recordLoss(
+  member: Member,
+  { state, loss }: Promoted,
+  primary: NodeFacts | undefined,
+  nowMs: number,
+  seconds: number | undefined,
+): Promoted {
+  if (loss.kind === 'nothing') return { state, loss }
+  const period = lostPeriod(member, reportOf(member, state.primary), primary, nowMs, seconds)
+  const lost = { from: member.status.primary, ...period }
+  if (loss.kind !== 'since-copy') return { state: withLoss(state, lost), loss }
+  return { state: withLoss(state, { ...lost, seconds }), loss: { ...loss, lagSeconds: seconds, since: period.since } }
 }
 
 export const reportOf = ({ reports }: Member, node: string): HolderReport => reports.find((one) => one.node === node)!

@@ -1,3 +1,4 @@
+import type { LostWrites } from '../../../../../api/object/volume-kind.ts'
 import type { PlaceVersion } from '../shared/place.ts'
 
 /** What a node says of an image that it holds. It is asked for when needed and never stored in the log. */
@@ -44,6 +45,8 @@ export interface HolderReport {
   }
   /** Versions that this node wrote while another node was primary. */
   diverged?: { snapshot: string; keptAtMs: number }[]
+  /** The loss of a promotion without quorum, until the Volume has it. */
+  unstoredLoss?: LostWrites
   /** The Volume names this node as its primary, but the node does not have the data. */
   missing?: boolean
   /** The epoch in which this node last was the primary, if it still has that data. */

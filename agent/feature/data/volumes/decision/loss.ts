@@ -17,9 +17,6 @@ const verdictMs = 30_000
 /** Even after an ordinary power cut, a measured loss includes the link's timeout and a short transfer. */
 const measuringSeconds = 10
 
-/** For each volume. */
-const maxLostWrites = 8
-
 /** A primary writes `behindSince` once a copy has lacked writes for this long. */
 export const overdueAfterMs = (everySeconds: number): number => 2000 * everySeconds + 10_000
 
@@ -133,27 +130,25 @@ export function waitsFor(
 export function lostPeriod(
   volume: Volume,
   copy: HolderReport,
-  primary: NodeFacts,
+  primary: NodeFacts | undefined,
   nowMs: number,
+  lossSeconds?: number,
 ): Pick<LostWrites, 'since' | 'until'> {
-  const sinceMs =
-    copy.currentAgoMs === undefined || copy.isUnchecked ? copy.newest!.takenAtMs : nowMs - copy.currentAgoMs
-  const endedAgoMs = Math.max(0, stoppedForMs(copy, primary) - (siteOwnerOf(volume) ? fencedAfterMs : 0))
-  const untilMs = Math.max(sinceMs, nowMs - endedAgoMs)
-  return { since: timestamp(sinceMs), until: timestamp(untilMs + 999) }
+  const { mirror } = volume.status
+  const stoppedMs = primary ? stoppedForMs(copy, primary) : 0
+  const untilMs = nowMs - Math.max(0, stoppedMs - (siteOwnerOf(volume) ? fencedAfterMs : 0))
+  const from = (sinceMs: number) => ({ since: timestamp(sinceMs), until: timestamp(Math.max(sinceMs, untilMs) + 999) })
+  if (mirror?.peer === copy.node) {
+    const outdatedAt = mirror.state === 'outdated' && !copy.isUnchecked && Date.parse(mirror.outdatedAt ?? '')
+    return outdatedAt ? from(outdatedAt) : { until: timestamp(untilMs + 999) }
+  }
+  const { takenAtMs } = copy.newest!
+  if (copy.isUnchecked) return from(takenAtMs)
+  if (copy.currentAgoMs !== undefined) return from(nowMs - copy.currentAgoMs)
+  // The snapshot of an idle volume is old, although the copy was current until shortly before the last contact.
+  const missedMs = Math.max(
+    stoppedMs,
+    copy.primarySilentMs ?? (primary?.health === 'ready' ? 0 : (primary?.forMs ?? 0)),
+  )
+  return from(Math.max(takenAtMs, nowMs - missedMs - contactMs - (lossSeconds ?? Infinity) * 1000))
 }
-
-/** In a full list, the oldest entry grows to cover the second. */
-export function withLoss(earlier: readonly LostWrites[], lost: LostWrites): LostWrites[] {
-  const [first, second, ...rest] = earlier
-  if (!first || !second || earlier.length < maxLostWrites) return [...earlier, lost]
-  const seconds =
-    first.seconds === undefined || second.seconds === undefined ? undefined : first.seconds + second.seconds
-  return [{ ...first, until: second.until, seconds }, ...rest, lost]
-}
-
-/** Each failover has its own subject, so an acknowledgement never covers a later loss. */
-export const lossWarningId = (pvc: string, { epoch }: LostWrites): { code: string; subject: string } => ({
-  code: 'volume-writes-lost',
-  subject: `${pvc}@${epoch}`,
-})

@@ -1,6 +1,6 @@
 /** Making another holder the primary without the old primary's help. */
 import { holdersOf, type VolumeMode, type VolumeState } from '../../../../../api/object/volume-kind.ts'
-import type { Loss } from '../shared/promotion.ts'
+import { type Loss, lostAfter } from '../shared/promotion.ts'
 import { isCurrentPeer } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
 import { withPrimary } from './primary-change.ts'
@@ -61,5 +61,5 @@ export function lossOf(
 export function describeLoss(loss: Loss): string {
   if (loss.kind === 'nothing') return 'no acknowledged write is lost'
   if (loss.kind !== 'since-copy') return 'it lacks the writes since the mirror was disconnected'
-  return `it lacks any writes after ${new Date(loss.takenAtMs).toISOString().slice(0, 19)}Z`
+  return `it lacks any writes after ${lostAfter(loss)}`
 }

@@ -1,8 +1,9 @@
 /** What a node does with its image, given the Volume and its own disk. Pure. */
 
-import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { LostWrites, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { type Choice, choose } from '../decision/choice.ts'
 import { type Evidence, inventoryOf } from '../decision/inventory.ts'
+import { withLoss } from '../decision/loss-record.ts'
 import { departureNeed, startNeed } from '../decision/needs.ts'
 import { withPrimary, withRetiring } from '../decision/primary-change.ts'
 import type { ImageRecord } from '../image/image.ts'
@@ -10,7 +11,7 @@ import type { Place, PlaceVersion } from '../shared/place.ts'
 import type { Role } from './plugin.ts'
 import type { HolderReport } from './report.ts'
 
-export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term' | 'uncheckedEpoch'>
+export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term' | 'uncheckedEpoch' | 'notes'>
 
 export function roleOf({ primary, mirror, copies, retiring }: VolumeState, node: string): Role {
   if (primary === node) return 'primary'
@@ -26,7 +27,15 @@ export function roleOf({ primary, mirror, copies, retiring }: VolumeState, node:
 export function withDiskEpoch(state: VolumeState, node: string, disk: DiskState | undefined): VolumeState | undefined {
   const term = disk && disk.primaryEpoch === disk.epoch ? { epoch: disk.epoch, primary: node } : disk?.term
   if (!term || term.epoch <= state.epoch) return undefined
-  return { ...withPrimary(state, term.primary, term.epoch), ...(disk?.term && { populated: true }) }
+  const next = { ...withPrimary(state, term.primary, term.epoch), ...(disk?.term && { populated: true }) }
+  const lost = unstoredLossOf(state, disk)
+  return lost ? withLoss(next, lost) : next
+}
+
+/** A mirror that is promoted without quorum notes the loss on its disk. It reaches the Volume together with the epoch. */
+export function unstoredLossOf(stored: VolumeState, disk: DiskState | undefined): LostWrites | undefined {
+  const lost = disk?.notes?.loss as LostWrites | undefined
+  return lost && lost.epoch > stored.epoch ? lost : undefined
 }
 
 /** Adds a holder that a restored Volume has forgotten, so that its data is compared and can be promoted. Otherwise undefined. */

@@ -1,4 +1,5 @@
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { unstoredLossOf } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 import type { HolderReport } from './report.ts'
 
@@ -56,6 +57,7 @@ export class ReportCache {
     const error = (record && this.#fault) ?? this.error()
     if (!record && !error) return []
     const { claim } = this.held.volume.spec
+    const unstoredLoss = unstoredLossOf(this.held.stored.status, record)
     return [
       {
         volume: name,
@@ -69,6 +71,7 @@ export class ReportCache {
         ...(isMissing && role === 'primary' && { missing: true }),
         ...(isWaiting && role === 'primary' && { isWaiting }),
         ...(record?.uncheckedEpoch !== undefined && { isUnchecked: true }),
+        ...(unstoredLoss && { unstoredLoss }),
         ...(error && { error }),
       },
     ]

@@ -8,6 +8,7 @@ import { succeeds } from '../image/program.ts'
 import { force, isConnected, mayForce, mayPromote } from './decisions.ts'
 import { divergedVersions, keepDiverged, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
+import { forcedLoss } from './lost-period.ts'
 import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
 import { Primary } from './primary.ts'
 import { answerOffer, answerTicket } from './secondary.ts'
@@ -92,8 +93,10 @@ export class MirroredVolume implements VolumeHooks {
       // A sealed primary may write again only in a new epoch.
       const epoch = side.held.seal ? forced.epoch + 1 : forced.epoch
       const mirror = { ...side.note, ...forced.note, forcedEpoch: epoch, aloneEpoch: epoch }
+      const takesOver = side.state.primary !== side.node.name
+      const notes = { mirror, ...(takesOver && { loss: forcedLoss(side.state, epoch, Date.now()) }) }
       await side.disconnect()
-      await side.held.image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined, notes: { mirror } })
+      await side.held.image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined, notes })
       side.held.log.warn('an administrator forced this node to be the primary', { epoch })
       this.#wake()
       side.held.wake()

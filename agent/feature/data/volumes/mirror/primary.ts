@@ -18,6 +18,7 @@ import {
   primaryStep,
   sealedStep,
 } from './decisions.ts'
+import { withOutdatedTime } from './lost-period.ts'
 import type { Side } from './side.ts'
 
 /** An update may still be stored after this time, which the decisions allow for. */
@@ -121,7 +122,7 @@ export class Primary {
     let next: VolumeState | undefined
     const update = held.update((stored) => {
       next = change(withDiskEpoch(stored, node.name, held.image.record) ?? stored, seen)
-      return next
+      return next && withOutdatedTime(stored, next, this.side.note.forcedEpoch === seen.epoch, Date.now())
     })
     await within(updateTimeoutMs, update, () => new Error('the cluster does not answer'))
     return next !== undefined

@@ -18,6 +18,7 @@ import { isStale } from '../decision/loss.ts'
 import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { periodText } from '../shared/text.ts'
+import { lossWarnings } from './losses.ts'
 import * as warn from './warnings.ts'
 
 export type NodeLookup = (name: string) => Node | undefined
@@ -35,11 +36,12 @@ export function volumeWarnings(
   nodeOf: NodeLookup,
   nowMs: number = Date.now(),
 ): Warning[] {
-  if (volume.status.trashedAt) return []
+  const losses = lossWarnings(volume, reports, nodeOf)
+  if (volume.status.trashedAt) return losses
   const ofHolders = reports
     .filter(({ role }) => role !== 'orphan')
     .flatMap((report) => holderWarnings(volume, report, nodeOf))
-  return [...objectWarnings(volume, nodeOf, nowMs), ...ofHolders]
+  return [...objectWarnings(volume, nodeOf, nowMs), ...losses, ...ofHolders]
 }
 
 export function nodeWarnings(
@@ -68,7 +70,6 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     const stage = nowMs - (failureTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
     yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
   }
-  for (const lost of status.lostWrites ?? []) yield warn.volumeWritesLost(pvc, lost)
   if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
   const { length } = status.copies.filter((name) => !isDead(name))

@@ -2,6 +2,7 @@
 
 import { objectWhen } from '../../../../../api/client/object-when.ts'
 import { sites } from '../../../../../api/object/site-kind.ts'
+import { timestamp } from '../../../../../api/object/time.ts'
 import {
   type ReplicatedVolume,
   replicatedVolumes,
@@ -14,6 +15,7 @@ import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
 import { isPrimaryFenced } from '../control/node-view.ts'
 import { awaitsFence } from '../decision/failover.ts'
+import { withLoss } from '../decision/loss-record.ts'
 import { confirmPrimary } from '../decision/promote.ts'
 import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
@@ -93,9 +95,9 @@ async function keepWaitingPrimary(
   if (!volume) throw new AdminRefusal(needsQuorum(cached))
   const digest = digestOf('keep', name, epoch, volume.status.epoch)
   const loss = { kind: 'other-holders' } as const
+  const state = withLoss(confirmPrimary(volume.status), { until: timestamp(Date.now()) })
   const sides = { from: primary, to: primary }
-  if (isConfirmed(request, digest))
-    await applyPromotion(client, { ...sides, volumes: [{ volume, state: confirmPrimary(volume.status), loss }] })
+  if (isConfirmed(request, digest)) await applyPromotion(client, { ...sides, volumes: [{ volume, state, loss }] })
   return { ...sides, isPrimaryRunning: false, volumes: [{ name, pvc: pvcOf(volume), loss }], digest }
 }
 

@@ -1,6 +1,6 @@
-import type { LostWrites } from '../../../../../api/object/volume-kind.ts'
+import type { LostWrites, ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { defineWarning } from '../../../../framework/warning.ts'
-import { lossWarningId } from '../decision/loss.ts'
+import { lossWarningId } from '../decision/loss-record.ts'
 import { periodText } from '../shared/text.ts'
 
 export const volumeWithoutCopy = defineWarning(
@@ -148,19 +148,27 @@ export const volumeWritesLost = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
+    part: 'loss',
     summary:
-      'A copied volume failed over automatically, and lacks any writes of the stated period. The warning stays until you acknowledge it.',
+      'A volume lacks any writes of the stated period, after a failover to a copy or a forced promotion. The warning stays until you acknowledge it.',
     remedy:
       'Recover the writes from the diverged version if the former primary returns. Then run skein status --acknowledge volume-writes-lost.',
   },
-  (pvc: string, lost: LostWrites) => {
-    const { code, subject } = lossWarningId(pvc, lost)
-    const amount = lost.seconds === undefined ? '' : `${periodText(lost.seconds)} of `
+  (volume: ReplicatedVolume, lost: LostWrites, advice: string, isFirstHand: boolean) => {
+    const { code, subject } = lossWarningId(volume, lost)
+    const { from, since, until, seconds } = lost
+    const pvc = `${volume.spec.claim.namespace}/${volume.spec.claim.name}`
+    const amount = seconds === undefined ? '' : `${periodText(seconds)} of `
+    const period = since ? `between ${since} and ${until}` : `from an unknown time until ${until}`
+    const cause = from
+      ? `failed over from ${from} (more if that server was only isolated)`
+      : 'was forced to continue with data that may be old'
     return {
       object: pvc,
       subject,
-      text: `the PVC ${pvc} may have lost ${amount}writes between ${lost.since} and ${lost.until}, when it failed over from ${lost.from} (more if that server was only isolated)`,
-      remedy: `if ${lost.from} returns, it keeps them as a diverged version. Check the data, then run skein status --acknowledge ${code} --subject ${subject}`,
+      loss: { volume: pvc, from: since, until, isFirstHand },
+      text: `the PVC ${pvc} may have lost ${amount}writes ${period}, when it ${cause}`,
+      remedy: `${advice}. Check the data, then run skein status --acknowledge ${code} --subject ${subject}`,
     }
   },
 )

@@ -4,7 +4,7 @@ import { periodText } from './text.ts'
 export type Loss =
   | { kind: 'nothing' }
   /** Whatever was written after this snapshot. `lagSeconds` bounds that period up to the copy's last contact with the primary. */
-  | { kind: 'since-copy'; takenAtMs: number; lagSeconds?: number }
+  | { kind: 'since-copy'; takenAtMs: number; lagSeconds?: number; since?: string }
   /** Whatever was written since the mirror was fenced. */
   | { kind: 'since-fencing' }
   /** Whatever only other holders have. The waiting primary stays. */
@@ -48,6 +48,10 @@ export function planText({ from, to, volumes, isAlone }: PromotionPlan): string 
   return lines.join('\n')
 }
 
+/** `since` is later than the snapshot if the volume was idle. */
+export const lostAfter = ({ since, takenAtMs }: Extract<Loss, { kind: 'since-copy' }>): string =>
+  since ?? `${new Date(takenAtMs).toISOString().slice(0, 19)}Z`
+
 function lossText(loss: Loss, from: string): string {
   if (loss.kind === 'nothing') return 'no acknowledged write'
   if (loss.kind !== 'since-copy') return 'all writes since its mirror became outdated'
@@ -55,7 +59,7 @@ function lossText(loss: Loss, from: string): string {
     loss.lagSeconds === undefined
       ? ''
       : ` (at most ${periodText(loss.lagSeconds)} of writes until the last contact with ${from})`
-  return `all writes after ${new Date(loss.takenAtMs).toISOString().slice(0, 19)}Z${bound}`
+  return `all writes after ${lostAfter(loss)}${bound}`
 }
 
 /** What to do instead of a promotion while the primary runs. */

@@ -36,6 +36,8 @@ export interface ActiveAlert extends TrackedAlert {
   legacyIds: string[]
   /** A health check has already confirmed it by several attempts. */
   isConfirmed: boolean
+  /** A loss of data does not pass, so no receiver's delay applies. */
+  isLoss?: boolean
   /** It is acknowledged, or part of an incident. It is not sent, but stays open if it was. */
   isMuted: boolean
 }
@@ -89,6 +91,7 @@ export function alertOf(warning: Warning, reporter: string | undefined, rules: A
     codedIds: [codedId],
     legacyIds: [legacyId],
     isConfirmed: isHealthCheck,
+    ...(warning.loss && { isLoss: true }),
     isMuted: rules.acknowledged.has(warningKey(warningId)),
   }
 }

@@ -43,7 +43,7 @@ export class Debouncer {
     this.#observed = new Set(active.map(({ id }) => id))
     const beganMs = new Map(fresh.map(({ id }) => [`wrong${id}`, nowMs - (lastedMs?.get(id) ?? 0)]))
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? beganMs.get(key) ?? nowMs]))
-    const prompt = changes.wrong.filter(({ isConfirmed }) => isConfirmed && afterMs <= promptMs)
+    const prompt = changes.wrong.filter(({ isConfirmed, isLoss }) => isLoss || (isConfirmed && afterMs <= promptMs))
     const ageMs = (key: string) =>
       prompt.some(({ id }) => key === `wrong${id}`) ? afterMs : nowMs - this.#sinceMs.get(key)!
     if (!keys.some((key) => ageMs(key) >= afterMs)) return undefined

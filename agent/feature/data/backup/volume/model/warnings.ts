@@ -125,11 +125,13 @@ export const volumeRestored = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
+    part: 'loss',
     summary: 'A lost volume was restored automatically, and lacks the writes since its last backup.',
     remedy: `Check the application's data. Then remove the annotation ${restoredAnnotation} from the PV.`,
   },
   (claim: string, volume: string, time: string) => ({
     object: claim,
+    loss: { volume: claim, from: time },
     text: `the PVC ${claim} was lost and restored from a backup, so its writes between ${time} and the loss are missing`,
     remedy: `check the data, then run kubectl annotate pv ${volume} ${restoredAnnotation}-`,
   }),

@@ -26,5 +26,10 @@ export async function refill(
     volume.status.epochFloor ?? 0,
     await checkRestore(context, name, isRequested),
   )
-  await volumes.update({ ...volume, spec, status: refilledState(nodeName, epoch) })
+  const { lostWrites } = volume.status
+  await volumes.update({
+    ...volume,
+    spec,
+    status: { ...refilledState(nodeName, epoch), ...(lostWrites && { lostWrites }) },
+  })
 }
