@@ -35,6 +35,19 @@ scene('a short loss of the quorum opens nothing', async (site, a) => {
 })
 
 scene(
+  'the only voter opens nothing while its probes time out',
+  async (site, a, b, c) => {
+    site.setLine(false)
+    b.crash()
+    c.crash()
+    a.branch!.suspect(true)
+    await sleep(60_000)
+    expect(a.calls).toEqual([])
+  },
+  ({ main }) => ({ main: { ...main, isOnlyVoter: () => true } }),
+)
+
+scene(
   'a disabled site opens nothing',
   async (site, a) => {
     site.setLine(false)

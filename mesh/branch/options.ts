@@ -77,6 +77,8 @@ export interface Main {
   sync(): Promise<void>
   /** How long ago a leader was last heard. */
   silenceMs(): number
+  /** This node is a quorum by itself, so failed probes mean that it is slow, and not that it is cut off. */
+  isOnlyVoter(): boolean
   /** Calls the listener repeatedly while the leader is overdue, until the returned function is called. */
   onOverdue(listener: () => void): () => void
 }

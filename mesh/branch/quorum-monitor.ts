@@ -53,6 +53,7 @@ export class QuorumMonitor {
   }
 
   get isBranchDue(): boolean {
+    if (this.#main.isOnlyVoter()) return false
     return this.#unansweredMs >= minProbingMs && (this.isUrgent || this.#main.silenceMs() >= minSilenceMs)
   }
 

@@ -61,10 +61,11 @@ test('a learner probes the quorum, and the leader is silent to it once it is cut
   const cluster = new TestCluster(join(root, 'cluster'))
   try {
     cluster.setMembers('12')
-    await cluster.start('1')
+    const voter = await cluster.start('1')
     const { consensus } = await cluster.start('2')
     await until('a leader', () => consensus.leadership.leader)
     const main = consensusMain(consensus, new MemoryStore({ clock: consensus.clock }))
+    expect([consensusMain(voter.consensus, main.store).isOnlyVoter(), main.isOnlyVoter()]).toEqual([true, false])
     cluster.links.cut('2')
     await until('silence', () => main.silenceMs() > 500)
     await main.sync()

@@ -1,5 +1,6 @@
 import { missedPulseMs } from '../../clock/mesh-timing.ts'
 import type { Consensus } from '../../consensus/consensus.ts'
+import { votersOf } from '../../raft/configuration.ts'
 import { StoreError } from '../../store/store.ts'
 import type { Main } from '../options.ts'
 
@@ -16,6 +17,10 @@ export function consensusMain(consensus: Consensus, store: Main['store']): Main 
     },
     sync: () => consensus.log.flush(),
     silenceMs: () => consensus.leaderSilenceMs,
+    isOnlyVoter() {
+      const { role, configuration } = consensus.status
+      return role === 'leader' && votersOf(configuration).length === 1
+    },
     onOverdue: (listener) =>
       consensus.onCheck(() => {
         if (consensus.leadership.leader === null || consensus.leaderSilenceMs > missedPulseMs) listener()

@@ -22,6 +22,7 @@ export function memoryMain({ store, clock, hasQuorum, sync = async () => {} }: M
     store,
     sync,
     silenceMs,
+    isOnlyVoter: () => false,
     async probe() {
       if (!hasQuorum()) await sleep(2900)
       if (!hasQuorum()) throw new StoreError('NoQuorum', 'no quorum responded in time')
