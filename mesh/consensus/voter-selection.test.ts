@@ -126,9 +126,22 @@ test.each([
   ['the other of two', 'a, b', 'b'],
   ['the faster of several', 'a, b: slow, c', 'c'],
   ['nobody that is silent, behind or unknown', 'a, b: silent, c: behind, d: untold', undefined],
+  ['a node of the same site', 'a: @x, b: @y, c: @x slow', 'c'],
+  ['a node of the home site', 'a: @x, b: @y, c: @home slow', 'c'],
+  ['no server of a shop', 'a: @home, b: @x, c: @x', undefined],
+  ['the other of two in any site', 'a: @home, b: @x', 'b'],
   ['nobody where there is none', 'a', undefined],
 ])('who votes when the only voter stops: %s', (_, text, successor) => {
   expect(chooseSuccessor('a', members(text))).toBe(successor)
+})
+
+test.each([
+  [5000, undefined],
+  [10_000, ['c']],
+])('the only vote, when a node of the home site has been back for %d ms, moves to %j', (presentForMs, voters) => {
+  const facts = members('a: @x, b: @x, c: @home').map((member) => ({ ...member, presentForMs }))
+  const { target } = chooseVoters('a', configuration('a/bc'), facts, { ...voterRules, wantedVoters: 1 })
+  expect<unknown>(target?.voters).toEqual(voters)
 })
 
 test.each([

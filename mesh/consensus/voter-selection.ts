@@ -96,7 +96,12 @@ export function chooseSuccessor(
   members: readonly MemberFacts[],
   rules: VoterRules = voterRules,
 ): NodeId | undefined {
-  const eligible = members.filter((member) => member.id !== self && ineligible(member, false, rules) === undefined)
+  const own = members.find(({ id }) => id === self)
+  // A shop whose server dies with the cluster's only vote has no arbiter. Two nodes in different sites need none.
+  const isWellPlaced = ({ site, isHome }: MemberFacts) => members.length <= 2 || isHome || site === own?.site
+  const eligible = members.filter(
+    (member) => member.id !== self && isWellPlaced(member) && ineligible(member, false, rules) === undefined,
+  )
   return rank(self, [], eligible, new Map(), rules).chosen[0]?.id
 }
 
@@ -118,6 +123,8 @@ function betterPlaced(
   // Without a home site, working voters do not move only to spread them.
   const hasHome = [...voters, ...learners].some(({ isHome }) => isHome)
   const ready = learners.filter((learner) => ineligible(learner, false, rules) === undefined).sort(byPlace)
+  // Release 0.4.0 lends the only vote to any site. The short wait outlasts the lender's stop.
+  const waitMs = voters.length === 1 && learners.length > 1 ? 3 * rules.presentMs : rules.probationMs
   for (const voter of voters.toSorted(byPlace).reverse()) {
     const staying = voters.filter((other) => other !== voter)
     const isRelayed = relayedTo(voter, staying).some((other) => !linkBetween(voter, other, 'direct'))
@@ -126,7 +133,7 @@ function betterPlaced(
     const successor = ready.find(
       (learner) =>
         ((hasHome && improvesPlacement(learner, voter, voters)) || endsRelay(learner)) &&
-        (learner.presentForMs >= rules.probationMs || voter.joinedForMs < rules.probationMs) &&
+        (learner.presentForMs >= waitMs || voter.joinedForMs < rules.probationMs) &&
         (isFast(learner) || !isFast(voter)) &&
         (learner.isHome || learner.isPublic || !voter.isPublic) &&
         linkBetween(learner, voter, 'any') &&

@@ -66,9 +66,6 @@ async function expectToRun(executable: string, servers = till.shop.cluster.serve
 async function untilAllRun(goal: UpgradePhase, executable: string): Promise<void> {
   await upgrade.until(({ phase, nodes }) => phase === goal && nodes.every((node) => node.phase === 'Done'))
   await expectToRun(executable)
-  // Head office has handed the cluster's only vote to a server of the shop. Until it is back, that server's death leaves no arbiter.
-  const hasVote = async (): Promise<boolean> => (await upgrade.first.status())!.quorum!.role === 'leader'
-  await till.shop.until('head office has the vote again', hasVote, 300_000)
 }
 
 async function upgradeOnly(canary: Server, partner: Server): Promise<void> {
