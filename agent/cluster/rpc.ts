@@ -1,5 +1,6 @@
 /** The admin calls about members, join tokens and cluster time. */
 
+import type { ServerStatus } from '../../api/object/health/server-state.ts'
 import type { Role } from '../../mesh/link/links.ts'
 import { isEmpty } from '../framework/admin-call/policy.ts'
 import { adminCall } from '../framework/admin-rpc.ts'
@@ -12,6 +13,9 @@ export interface NodeDetails {
   voter?: boolean
   /** Absent for release 0.3.0 and earlier. */
   version?: string
+  /** Release 0.4.0 lacks both. */
+  status?: ServerStatus
+  siteStatus?: ServerStatus
 }
 
 export interface ListedNode extends NodeDetails {
@@ -90,7 +94,7 @@ export const revokeTokenCall = adminCall('token-revoke', { id: field.string })
 
 export const listNodesCall = adminCall('node-list').reads().delegable().returns<ListedNode[]>()
 
-/** The part of that response that comes from the Node objects. */
+/** The part of that response that comes from the Node objects and from health. It can take 2 s while a node is unreachable. */
 export const nodeDetailsCall = adminCall('node-details').reads().delegable().returns<NodeDetails[]>()
 
 /** The former members that a restored or recovered cluster awaits. */

@@ -7,7 +7,7 @@ export const nodeSilent = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'No other node has a link to a node.',
-    remedy: "Check the node's power and network, then run skein status on it.",
+    remedy: 'Run skein health, which says whether the server is dead or cut off, or only its agent does not respond.',
   },
-  (node: string) => ({ subject: node, text: `${node} is down`, remedy: 'check its power and its network' }),
+  (node: string) => ({ subject: node, text: `${node} is unreachable`, remedy: 'run skein health to see why' }),
 )

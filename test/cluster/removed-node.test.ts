@@ -36,7 +36,7 @@ describe('the only voter of two', () => {
     await first.end('SIGKILL')
     await until('the link is lost', async () => (await second.ask('node', 'list')).includes('away'))
     const health = await second.skein(['health', '--data-dir', second.dataDirectory])
-    expect(health.stdout).toMatch(/CRITICAL: s1 is down.*\n( +- .*\n)* +- .*until quorum is restored/)
+    expect(health.stdout).toMatch(/CRITICAL: .*\[node-.*\n( +- .*\n)* +- .*until quorum is restored/)
     expect(health.stdout).toContain('Unknown: s2 has no quorum')
     expect([health.exitCode, health.stdout.match(/\[(node|quorum|no)-/g)]).toEqual([1, ['[node-']])
     const refused = second.ask('node', 'remove', 's1')

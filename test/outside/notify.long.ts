@@ -77,14 +77,14 @@ test("a node's trouble goes out from the one node that reaches the world", async
 
 test('sites that fall silent are reported, also by the last node, and each thing once', async () => {
   await s1.powerOff()
-  await toldToBoth('Problem: s1 is down')
+  await toldToBoth('Problem: s1 is cut off')
   await cluster.cutOff(s2)
   await s3.end('SIGKILL')
   await s3.start()
-  await toldToBoth('Problem: s2 is down')
+  await toldToBoth('Problem: s2 is cut off')
   await Promise.all([s1.start(), cluster.plugIn(s2)])
-  for (const name of ['s1', 's2']) await toldToBoth(`Resolved: ${name} is down`)
-  for (const words of ['broken.yaml', 'Problem: s1 is down', 'Problem: s2 is down', 'Resolved: s1 is down']) {
+  for (const name of ['s1', 's2']) await toldToBoth(`Resolved: ${name} is cut off`)
+  for (const words of ['broken.yaml', 'Problem: s1 is cut off', 'Problem: s2 is cut off', 'Resolved: s1 is cut off']) {
     expect([
       words,
       arrived(words)
@@ -92,7 +92,7 @@ test('sites that fall silent are reported, also by the last node, and each thing
         .sort(),
     ]).toEqual([words, ['ops@shop.test', 'webhook']])
   }
-  expect(arrived('s3 is down')).toEqual([])
+  expect(arrived('s3 is cut off')).toEqual([])
   const logs = cluster.servers.map(({ directory }) => readFileSync(join(directory, 'agent.log'), 'utf8'))
   expect(logs + (await s3.ask('notify', 'list', '--output', 'json'))).not.toContain('hush')
 }, 900_000)

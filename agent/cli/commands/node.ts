@@ -1,3 +1,4 @@
+import { stateText, statusLines } from '../../../api/object/health/server-state.ts'
 import {
   type AwaitedNode,
   drainAndRemoveCall,
@@ -34,6 +35,10 @@ const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
     context.print(
       context.output === 'json' ? JSON.stringify(nodes, undefined, 2) : nodesText(nodes, context.isTerminal),
     )
+    if (context.output === 'json') return 0
+    const notes = nodes.flatMap(({ name, status }) => (status?.state === 'starting' ? [] : statusLines(name, status)))
+    if (!context.isTerminal) for (const note of notes) context.log.warn(note)
+    else if (notes.length > 0) context.print(['', ...notes].join('\n'))
     return 0
   },
 }
@@ -66,7 +71,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
     return [
       ...(flags.drain ? [`evict the pods of ${name}, and delete its Node object`] : []),
-      `permanently remove the node ${name} (${member ? (stateWords[member.state] ?? member.state) : 'not a member'}) from the cluster`,
+      `permanently remove the node ${name} (${member ? stateWord(member) : 'not a member'}) from the cluster`,
       ...data.map((phrase) => `${fate} this data: ${phrase}`),
       ...folders.map(
         (volume) =>
@@ -142,24 +147,27 @@ function votersText({ wanted, members, voters }: VotersView): string {
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`
 }
 
-/** The words of `skein health`. JSON keeps the values of earlier releases. */
-const stateWords: Record<string, string> = { linked: 'up', away: 'down' }
+function stateWord({ state, status }: Pick<ListedNode | AwaitedNode, 'state' | 'status'>): string {
+  return status && state !== 'this node' ? stateText(status.state) : state
+}
 
 /** In a pipe, the table keeps the columns and words that scripts rely on. */
 function nodesText(nodes: (ListedNode | AwaitedNode)[], isTerminal: boolean): string {
   const hasEdges = nodes.some(({ role }) => role === 'edge')
-  const rows = nodes.map(({ name, role = 'peer', state, key, joined, addresses, site = '-', voter, version = '-' }) => {
-    const details = [site, voter === undefined ? '-' : voter ? 'yes' : 'no', version]
-    return [
-      name,
-      ...(hasEdges ? [role] : []),
-      (isTerminal && stateWords[state]) || state,
-      key.slice(0, 8),
-      joined,
-      ...(isTerminal ? details : []),
-      addresses.join(' '),
-    ]
-  })
+  const rows = nodes.map(
+    ({ name, role = 'peer', state, status, key, joined, addresses, site = '-', voter, version = '-' }) => {
+      const details = [site, voter === undefined ? '-' : voter ? 'yes' : 'no', version]
+      return [
+        name,
+        ...(hasEdges ? [role] : []),
+        isTerminal ? stateWord({ state, status }) : state,
+        key.slice(0, 8),
+        joined,
+        ...(isTerminal ? details : []),
+        addresses.join(' '),
+      ]
+    },
+  )
   const detailTitles = isTerminal ? ['SITE', 'VOTER', 'VERSION'] : []
   return tableText(
     ['NAME', ...(hasEdges ? ['ROLE'] : []), 'STATE', 'KEY', 'JOINED', ...detailTitles, 'ADDRESSES'],

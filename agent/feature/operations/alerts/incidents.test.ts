@@ -169,5 +169,5 @@ test('a shop that has lost the only other site suspects its own connection first
   cluster.hasQuorum = false
   cluster.network.cut('s1')
   cluster.offline.add('s1')
-  expect((await cluster.during(8)).join()).toContain('the internet connection of the site shop')
+  expect((await cluster.during(8)).join()).toContain('the site shop (s2, s3) is cut off')
 })

@@ -59,6 +59,7 @@ export class Incidents {
         hasLeader() && !symptoms.some(({ id, nodes }) => id.code === 'quorum-lost' && nodes.includes(nodeName)),
       nodes: facts.nodes(),
       symptoms,
+      sightings: reports.flatMap(({ sightings = [] }) => sightings),
       uncertain: uncertainNodes(withCodes, members),
       acknowledged: new Set(acknowledgements.list().map(warningKey)),
       impact: facts.impact,

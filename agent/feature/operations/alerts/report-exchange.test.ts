@@ -75,3 +75,14 @@ test('a receiver that stays unreachable is tried from a few nodes at a time, and
   expect(later).toHaveLength(8)
   expect(new Set(later).size).toBe(7)
 })
+
+test("a neighbour's sighting is announced once, and decides the alert's remedy", async () => {
+  await using cluster = await idleCluster()
+  cluster.network.cut('s5')
+  cluster.barred.add('s5')
+  cluster.sightings = [{ node: 's5', by: 's4', sign: 'guard' }]
+  expect(await cluster.during(5)).toEqual([
+    expect.stringMatching(/the agent on s5 is not responding.*Do not power-cycle/),
+  ])
+  expect(cluster.takeCalls().filter((call) => call === 's4 s1 notify-changed')).toHaveLength(1)
+})

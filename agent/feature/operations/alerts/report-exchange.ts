@@ -4,7 +4,7 @@ import type { PeerKey } from '../../../../mesh/link/links.ts'
 import { elect, precedesThisNode } from '../../../framework/election.ts'
 import { linkedMembers, type Peer, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { blamedNodes } from '../cluster-health/index.ts'
+import { blamedNodes, type ClusterFacts, type Sighting } from '../cluster-health/index.ts'
 import { isPublished } from './applications/warnings.ts'
 import type { Ledger, LedgerEntry } from './model/ledger.ts'
 import { type Report, reportOf } from './model/report.ts'
@@ -14,6 +14,7 @@ export interface ReportExchangeOptions {
   nodeName: string
   peers: Peers
   clock: Clock
+  facts: Pick<ClusterFacts, 'sightings'>
   /** Whether every member announces changes of its warnings. Otherwise the coordinator polls. */
   isQuiet(): boolean
   /** Only a leader notices that a node behind an idle link is down. Without one the coordinator polls. */
@@ -33,6 +34,7 @@ interface LocalState {
 /** What another node knows of this node's warnings. */
 interface Reported {
   warnings: readonly Warning[]
+  sightings: Sighting[]
   atMs: number
 }
 
@@ -116,9 +118,10 @@ export class ReportExchange {
     const { ledger } = this.#local
     const linked = linkedMembers(peers).map(({ name }) => name)
     if (precedesThisNode(peers, asker)) this.#askedMs = clock.monotonicMs()
-    const warnings = await this.#ownWarnings()
-    this.#reported.set(asker, { warnings, atMs: clock.monotonicMs() })
-    const report = reportOf(nodeName, warnings, linked)
+    const current = await this.#current()
+    this.#reported.set(asker, current)
+    const report = reportOf(nodeName, current.warnings, linked)
+    if (current.sightings.length > 0) report.sightings = current.sightings
     if (asker === peers.links.self) report.warnings?.push(...this.#options.published())
     return { ...report, ...(digest !== ledger.digest && { ledger: ledger.entries }) }
   }
@@ -134,7 +137,7 @@ export class ReportExchange {
    * 4 ... nodes at a time, so that one failed node causes few calls and an isolated node finishes soon.
    */
   async #reachCoordinator(mustCall: boolean): Promise<boolean> {
-    const { peers, clock } = this.#options
+    const { peers } = this.#options
     const linked = linkedMembers(peers)
     const earlier = linked.slice(
       0,
@@ -144,7 +147,7 @@ export class ReportExchange {
       ),
     )
     if (earlier.length === 0) return false
-    const current = { warnings: await this.#ownWarnings(), atMs: clock.monotonicMs() }
+    const current = await this.#current()
     const reach = async ({ key }: Peer): Promise<boolean> => {
       if (!mustCall && isKnown(current, this.#reported.get(key))) return true
       // Set first, because the coordinator may request a newer report before the call returns.
@@ -159,8 +162,10 @@ export class ReportExchange {
     return false
   }
 
-  async #ownWarnings(): Promise<Warning[]> {
-    return (await this.#local.warnings()).filter((warning) => !isPublished(warning))
+  async #current(): Promise<Reported> {
+    const { facts, clock } = this.#options
+    const warnings = (await this.#local.warnings()).filter((warning) => !isPublished(warning))
+    return { warnings, sightings: facts.sightings(), atMs: clock.monotonicMs() }
   }
 
   #announce(peer: PeerKey): Promise<boolean> {
@@ -232,7 +237,7 @@ export class ReportExchange {
 }
 
 function isKnown(current: Reported, reported: Reported | undefined): boolean {
-  if (reported === undefined) return false
+  if (reported === undefined || !Bun.deepEquals(current.sightings, reported.sightings)) return false
   const hasText = current.atMs - reported.atMs >= textIntervalMs
   const summary = ({ warnings }: Reported) =>
     JSON.stringify(warnings.map(({ code, subject, line }) => [code, subject, hasText ? line : '']).sort())

@@ -10,7 +10,7 @@ import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { volumeMetrics } from '../../../worker/volume/volume-metrics.ts'
-import { clusterFacts, type HealthSource } from '../cluster-health/index.ts'
+import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { monitorApplications } from './applications/monitor.ts'
@@ -31,7 +31,7 @@ import {
 } from './rpc.ts'
 import { receiverSecrets } from './settings.ts'
 
-interface Needs {
+interface Needs extends LocalSigns {
   running: RunningNode
   directory: DataDirectory
   assignment: NodeAssignment
@@ -64,7 +64,7 @@ export async function start({
     return applications.list(leader === null ? undefined : term)
   }
   const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
-  const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership)
+  const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership, node)
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     const { Notifier } = await import('./notifier.ts')
@@ -120,6 +120,7 @@ export async function start({
     facts,
     observe: async () => (await open()).observe(),
     outages: () => currentOutages(localApi.registry.view(), sources.nowMs()),
+    open: async () => (await open()).incidents.open,
     past: async () => (await open()).incidents.past,
   }
   return {

@@ -59,6 +59,7 @@ function seen(
       isVoter: /^(o1|a2|b1)$/.test(name),
       isEdge: false,
       isGone: false,
+      verdict: 'dead',
     })),
     symptoms: warnings.map((warning) => ({ id: warningIdOf(warning, observer), warning, nodes: [observer] })),
     uncertain: warnings.flatMap(({ code, subject }) => (code === 'node-silent' ? subject : [])),
@@ -96,10 +97,11 @@ test('a dead server is one incident with one remedy', () => {
       - 2 of 3 voters answer here, not a2: one more loss stops all writes
       - 2 PVCs lack a copy: shop/x, shop/y
       - the Deployment shop/web moved to a1
+      Evidence: its neighbours get no response from it on the local network
       To do: check its power and its network; start a2, or run skein volumes promote shop/db
 
     SITE  STATE     UP   NODES
-    a     critical  1/2  a2 (down), a1
+    a     critical  1/2  a2 (dead), a1
     b     healthy   2/2  b1, b2
     o     healthy   1/1  o1"
   `)
@@ -161,7 +163,7 @@ test('fifty servers, of which half are down, fit on one screen', () => {
   const names = Array.from({ length: 50 }, (_, index) => `shop${index >> 1}${index % 2}`)
   const health = clusterHealth('shop', seen(silent(...names.filter((name) => name.endsWith('1'))), {}, names), [])
   expect(healthText(health).split('\n').length).toBeLessThanOrEqual(31)
-  expect(healthText(health)).toContain('and 17 more: see skein health --all')
+  expect(healthText(health)).toContain('and 20 more: see skein health --all')
   expect(healthText(health, true).match(/CRITICAL/g)).toHaveLength(25)
 })
 

@@ -1,7 +1,9 @@
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
+import { currentStates, sightingsCall } from './current-states.ts'
 import type { ClusterFacts, Observation } from './incident/observation.ts'
 import type { Outage } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
@@ -14,15 +16,19 @@ export interface HealthSource {
   facts: ClusterFacts
   observe(): Promise<{ seen: Observation; open: IncidentRecord[] }>
   outages(): Outage[]
+  open(): Promise<IncidentRecord[]>
   past(): Promise<Incident[]>
 }
 
 interface Needs {
   assignment: NodeAssignment
+  mesh: Mesh
   healthSource: HealthSource
 }
 
-export async function start({ assignment, healthSource }: Needs): Promise<Started> {
+export async function start({ assignment, mesh, healthSource }: Needs): Promise<Started> {
+  const { facts } = healthSource
+  sightingsCall.serve(mesh.tunnels, async () => facts.sightings())
   /** Concurrent callers share one query of the nodes. */
   let observing: ReturnType<HealthSource['observe']> | undefined
   return {
@@ -35,9 +41,17 @@ export async function start({ assignment, healthSource }: Needs): Promise<Starte
         return clusterHealth(assignment.clusterName, seen, open, healthSource.outages())
       }),
       handle(pastIncidentsCall, () => healthSource.past()),
-      handle(nodeDetailsCall, () =>
-        healthSource.facts.nodes().map(({ name, site, isVoter, version }) => ({ name, site, voter: isVoter, version })),
-      ),
+      handle(nodeDetailsCall, async () => {
+        const { servers, sites } = await currentStates(assignment.nodeName, mesh, facts, await healthSource.open())
+        return facts.nodes().map(({ name, site, isVoter, version }) => ({
+          name,
+          site,
+          voter: isVoter,
+          version,
+          status: servers.get(name),
+          siteStatus: sites.get(site ?? ''),
+        }))
+      }),
     ],
   }
 }

@@ -1,8 +1,10 @@
 /** The health of the cluster and of each site. Pure. */
+
 import { groupIncidents } from './incident/group.ts'
 import { type NodeFact, namesText, type Observation } from './incident/observation.ts'
 import { type Outage, withOutages } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
+import { failedEarlierIn, statesOf } from './incident/states.ts'
 import type { ClusterHealth, HealthState, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
 
 export function clusterHealth(
@@ -21,18 +23,20 @@ export function clusterHealth(
     if (isIn('site-cut-off', name)) return 'cut-off'
     return uncertain.includes(name) || (isEdge && !hasQuorum) ? 'unknown' : 'up'
   }
+  const states = statesOf(seen, failedEarlierIn(open))
   const byName = (a: { name: string }, b: { name: string }) => a.name.localeCompare(b.name, 'en', { numeric: true })
   const sites = [...Map.groupBy(nodes.toSorted(byName), ({ site = '' }) => site)].map(([name, members]): SiteHealth => {
     const own = incidents.filter((one) => members.some((node) => one.nodes.includes(node.name)))
     const listed = members.map((one) => ({
       name: one.name,
       state: nodeState(one),
+      status: states.servers.get(one.name),
       voter: one.isVoter,
       version: one.version,
     }))
     const isCutOff = own.some(({ code, state }) => code === 'site-cut-off' && state === 'open')
     const isUnsure = listed.some(({ state }) => state === 'unknown')
-    return { name, state: isCutOff ? 'cut-off' : stateOf(own, isUnsure), nodes: listed }
+    return { name, state: isCutOff ? 'cut-off' : stateOf(own, isUnsure), status: states.sites.get(name), nodes: listed }
   })
   const unreported = nodes.filter((node) => nodeState(node) === 'unknown').map(({ name }) => name)
   const unknown = [

@@ -6,6 +6,7 @@ import { namesText } from './incident/observation.ts'
 import {
   brokenOf,
   type ClusterHealth,
+  evidenceOf,
   type Incident,
   type Loss,
   type NodeHealth,
@@ -19,7 +20,7 @@ const maxPast = 20
 const siteOrder: SiteHealth['state'][] = ['cut-off', 'critical', 'unknown', 'warning', 'healthy']
 
 const timeText = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`
-const stateText = (state: string): string => state.replace('-', ' ')
+const stateText = (state: string): string => state.replaceAll('-', ' ')
 const upText = (nodes: NodeHealth[]): string => `${nodes.filter(({ state }) => state === 'up').length}/${nodes.length}`
 
 function durationText(from: string, to: string): string {
@@ -29,10 +30,10 @@ function durationText(from: string, to: string): string {
 }
 
 export function healthText(health: ClusterHealth, isFull = false): string {
-  const { cluster, node, sites, risks = [], losses = [], unknown, hasQuorum, time } = health
+  const { cluster, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
   const nodes = sites.flatMap((site) => site.nodes)
   const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
-  const broken = brokenOf(health).map((one) => incidentLines(one, time, isFull))
+  const broken = brokenOf(health).map((one) => incidentLines(one, health, isFull))
   return [
     [`cluster ${cluster}: ${headline(health)} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`],
     partLines('Broken', broken, isFull),
@@ -86,21 +87,29 @@ function riskLines(risks: Risk[], isFull: boolean): string[] {
   return [...partLines('At risk', entries, isFull), ...hidden.map((text) => `${text}: see skein health --all`)]
 }
 
-function incidentLines(incident: Incident, now: string, isFull: boolean): string[] {
+function incidentLines(incident: Incident, health: ClusterHealth, isFull: boolean): string[] {
   const { title, since, severity, acknowledged, consequences, details, remedy, code, subject } = incident
-  const age = since ? `, since ${timeText(since)} (${durationText(since, now)})` : ''
+  const age = since ? `, since ${timeText(since)} (${durationText(since, health.time)})` : ''
   const head = `${acknowledged ? 'acknowledged' : severity.toUpperCase()}: ${title}${age} [${warningName({ code, subject })}]`
   if (acknowledged && !isFull) return [head]
   const listed =
     isFull && incident.kind !== 'other' ? details.map((one) => `${one.text} [${warningName(one)}]`) : consequences
-  return [head, ...listed.map((text) => `  - ${text}`), `  To do: ${remedy}`]
+  const evidence = evidenceOf(incident, health)
+  return [
+    head,
+    ...listed.map((text) => `  - ${text}`),
+    ...(evidence ? [`  Evidence: ${evidence}`] : []),
+    `  To do: ${remedy}`,
+  ]
 }
 
 function siteLines(sites: SiteHealth[], isFull: boolean): string[] {
   const sorted = sites.toSorted((a, b) => siteOrder.indexOf(a.state) - siteOrder.indexOf(b.state))
   const rest = isFull ? [] : sorted.splice(maxSites)
-  const rows = sorted.map(({ name, state, nodes }) => {
+  const rows = sorted.map(({ name, state: severity, status, nodes }) => {
+    const state = status && !['up', 'starting'].includes(status.state) ? status.state : severity
     const names = nodes
+      .map((one) => ({ name: one.name, state: one.status?.state ?? one.state }))
       .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
       .map((one) => (one.state === 'up' || one.state === state ? one.name : `${one.name} (${stateText(one.state)})`))
     return [name || '<none>', stateText(state), upText(nodes), namesText(names, isFull ? Infinity : 4)]

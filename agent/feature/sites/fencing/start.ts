@@ -12,7 +12,7 @@ import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
 import { type CleanerNeeds, createCleaner } from './cleaner.ts'
 import { FencingGate } from './gate.ts'
-import { grantEvidence } from './grants/contacts.ts'
+import { grantEvidence, hearsGuardOf } from './grants/contacts.ts'
 import { type FollowGuardRules, GuardPaths, type PathNeeds } from './grants/guard-paths.ts'
 import { guardedPod, isBound } from './guarded-pods.ts'
 import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
@@ -33,7 +33,14 @@ const guardStartMs = 20_000
 export async function start(
   node: Needs,
   machine: Machine = thisMachine(node),
-): Promise<Started<{ hungAgent?: HungAgent; followGuardRules: FollowGuardRules; guardHealth(): GuardHealth }>> {
+): Promise<
+  Started<{
+    hungAgent?: HungAgent
+    followGuardRules: FollowGuardRules
+    guardHealth(): GuardHealth
+    hearsGuardOf(name: string): boolean
+  }>
+> {
   const { siteLogs, podGates, neighbours } = node
   const { nodeName } = node.assignment
   const log = node.log.child('fencing')
@@ -164,6 +171,7 @@ export async function start(
   return {
     gives: {
       hungAgent: supervision.hungAgent,
+      hearsGuardOf: (name) => hearsGuardOf(files, name),
       followGuardRules: paths.followRules,
       guardHealth: () => ({ isFailing: status()?.error !== undefined, unreachable: paths.unreachable }),
     },

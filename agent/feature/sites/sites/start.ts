@@ -5,6 +5,7 @@ import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
+import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
@@ -23,7 +24,7 @@ import type { Sources } from './read-facts.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
 import { watchStandby } from './standby/watch.ts'
-import { type SiteSummary, voterCount } from './summary.ts'
+import { type SiteSummary, voterCount, withStatus } from './summary.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
@@ -86,6 +87,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const services = { admin: node.running.admin, levels: node.cluster.levels, log }
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
+  const nodeDetails = () => node.running.admin.call(nodeDetailsCall)
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     gives: {
@@ -102,12 +104,13 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     ],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
     admin: [
-      handle(listSitesCall, async () => ({
-        sites: (await (await admin()).readSites(client, voters())).summaries,
-        current: await isCurrent(),
-      })),
+      handle(listSitesCall, async () => {
+        const details = await nodeDetails()
+        const { summaries } = await (await admin()).readSites(client, voters())
+        return { sites: summaries.map((one) => withStatus(one, details)), current: await isCurrent() }
+      }),
       handle(showSiteCall, async ({ name }) => ({
-        ...(await (await admin()).showSite(client, voters(), name)),
+        ...withStatus(await (await admin()).showSite(client, voters(), name), await nodeDetails()),
         settings: settings.of(name),
         current: await isCurrent(),
       })),
@@ -119,7 +122,14 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
         return { outlook: homeOutlook(name, (await readSites(client, [])).nodes, voters()) }
       }),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
-      handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(sources, request)),
+      handle(checkSitesCall, async (request) => {
+        const { runCheck } = await import('./run-check.ts')
+        const [reports, details = []] = await Promise.all([runCheck(sources, request), nodeDetails()])
+        return reports.map((report) => {
+          const own = details.filter(({ site }) => site === report.site)
+          return { ...report, status: own[0]?.siteStatus, nodes: own.map(({ name, status }) => ({ name, status })) }
+        })
+      }),
       handle(planProtectionCall, async (request) => (await protection()).protect(sources, services, request, true)),
       handle(protectCall, async (request) => (await protection()).protect(sources, services, request, false)),
     ],

@@ -1,9 +1,11 @@
 /** The state of each site, from its Nodes. Pure. */
 
 import { isWorkerDisabled } from '../../../../api/object/capabilities.ts'
+import type { ServerStatus } from '../../../../api/object/health/server-state.ts'
 import { siteNamePattern, siteOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
 import { defaultLostAfter, type Site, type SitePhase } from '../../../../api/object/site-kind.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { NodeDetails } from '../../../cluster/rpc.ts'
 import { isReady, readiness } from './check/readiness.ts'
 
 /** Printed as JSON: fields are only added. */
@@ -12,7 +14,17 @@ export interface SiteSummary {
   phase: SitePhase
   home: boolean
   lostAfter: string
-  nodes: { name: string; ready: boolean; voter: boolean; verdict?: Verdict }[]
+  nodes: { name: string; ready: boolean; voter: boolean; verdict?: Verdict; status?: ServerStatus }[]
+  /** As in `skein health`. `phase` follows the Node objects, so it changes later, and only with quorum. */
+  status?: ServerStatus
+}
+
+export function withStatus<T extends SiteSummary>(summary: T, details: readonly NodeDetails[] = []): T {
+  const nodes = summary.nodes.map((node) => ({
+    ...node,
+    status: details.find(({ name }) => name === node.name)?.status,
+  }))
+  return { ...summary, nodes, status: details.find(({ site }) => site === summary.name)?.siteStatus }
 }
 
 /** The node's site, unless the label cannot be the name of a Site. */

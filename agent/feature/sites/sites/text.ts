@@ -1,10 +1,21 @@
 /** The text output of `skein site`. */
+import { type ServerState, stateText, statusLines } from '../../../../api/object/health/server-state.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { SiteDetails, SiteList } from './rpc.ts'
-import { readyText, voterCount } from './summary.ts'
+import { readyText, type SiteSummary, voterCount } from './summary.ts'
 
-/** The words of `skein health`. A pipe gets the verdict itself, as scripts expect. */
-const verdictWords = { dead: 'down', 'cut-off': 'cut off', lost: 'lost' }
+const phaseWords: Partial<Record<ServerState, string>> = { 'cut-off': 'CutOff', lost: 'Lost', unknown: 'Unknown' }
+
+function phaseText({ phase, status, nodes }: SiteSummary): string {
+  if (status === undefined) return phase
+  const isReady = phase === 'Ready' && nodes.every((node) => node.status?.state === 'up')
+  return phaseWords[status.state] ?? (isReady ? 'Ready' : 'Degraded')
+}
+
+function statusNotes(sites: readonly SiteSummary[]): string {
+  const lines = sites.flatMap(({ nodes }) => nodes.flatMap(({ name, status }) => statusLines(name, status)))
+  return lines.length > 0 ? `\n\n${lines.join('\n')}` : ''
+}
 
 const staleNote = (isCurrent: boolean): string =>
   isCurrent ? '' : '\n\nThis node has no quorum. This is the last state that it knows.'
@@ -13,9 +24,11 @@ export function listText({ sites, current }: SiteList): string {
   if (sites.length === 0) return 'no sites yet: they are found once a node of this release is the leader'
   const rows = sites.map((site) => {
     const nodes = site.nodes.map(({ name }) => name).join(', ') || '-'
-    return [site.name, site.phase, readyText(site), String(voterCount(site)), site.home ? 'yes' : '-', nodes]
+    return [site.name, phaseText(site), readyText(site), String(voterCount(site)), site.home ? 'yes' : '-', nodes]
   })
-  return tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) + staleNote(current)
+  return (
+    tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) + statusNotes(sites) + staleNote(current)
+  )
 }
 
 export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTerminal: boolean): string {
@@ -24,7 +37,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
       .map((pair) => pair.join('='))
       .join(', ') || '-'
   const fields = [
-    ['Status:', site.phase],
+    ['Status:', phaseText(site)],
     ['Home:', site.home ? 'yes' : 'no'],
     ['Lost after:', site.lostAfter],
     ['ARP targets:', site.witnesses.join(', ') || '-'],
@@ -32,13 +45,15 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
     ['Labels:', pairs(site.labels)],
     ['Values:', pairs(site.values)],
   ]
-  const nodes = site.nodes.map(({ name, ready, voter, verdict }) => [
+  const nodes = site.nodes.map(({ name, ready, voter, verdict, status }) => [
     name,
-    (verdict && isTerminal ? verdictWords[verdict] : verdict) ?? (ready ? 'ready' : 'not ready'),
+    // A pipe gets the verdict, as scripts expect.
+    (isTerminal && status && status.state !== 'up' ? stateText(status.state) : verdict) ??
+      (ready ? 'ready' : 'not ready'),
     voter ? 'voter' : 'learner',
   ])
   const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]
   const settings = site.settings?.map((one) => [one.setting, one.site, one.value ?? '-', one.object]) ?? []
   if (settings.length > 0) tables.push(tableText(['SETTING', 'SITE', 'VALUE', 'OBJECT'], settings))
-  return tables.join('\n\n') + staleNote(site.current)
+  return tables.join('\n\n') + statusNotes([site]) + staleNote(site.current)
 }

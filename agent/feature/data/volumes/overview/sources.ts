@@ -2,6 +2,7 @@ import type { Client } from '../../../../../api/client/client.ts'
 import { ApiError } from '../../../../../api/object/api-error.ts'
 import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { NodeDetails } from '../../../../cluster/rpc.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { ClusterVolumes } from '../cluster-volumes.ts'
 import type { Holders } from '../holder/holders.ts'
@@ -16,6 +17,7 @@ export interface Sources {
   holders: Holders
   clusterVolumes: ClusterVolumes
   nodeNames(): string[]
+  nodeDetails?(): Promise<NodeDetails[] | undefined>
   isEdge(node: string): boolean
   possibleHolders(): string[]
   /** Bytes by the name of a `local-path` folder. */

@@ -6,6 +6,7 @@ import { virtualKind } from '../../../../../api/server/verb/virtual-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../../cluster/mesh.ts'
+import { nodeDetailsCall } from '../../../../cluster/rpc.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../../framework/feature.ts'
@@ -116,6 +117,7 @@ function sourcesOf({
     siteClient: withSiteVolumes(siteClient('system:skein:volumes'), siteLogs),
     siteLogs,
     nodeNames: () => members().map(({ name }) => name),
+    nodeDetails: () => running.admin.call(nodeDetailsCall),
     isEdge: (node) => mesh.membership?.nodeNamed(node)?.role === 'edge',
     possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
     async folderUsage(node) {

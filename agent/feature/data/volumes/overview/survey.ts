@@ -1,5 +1,6 @@
 /** Asks nodes about their volumes when somebody wants to see them. */
 
+import { statusLines } from '../../../../../api/object/health/server-state.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { bindMountKindOf } from '../../../../../api/schema/bind-mount.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
@@ -142,6 +143,12 @@ async function overviewOf(
   for (const volume of volumes.filter(({ status }) => !status.trashedAt)) {
     const name = nameOf(volume)
     summaries.set(name, summarizeReplicated(volume, summaries.get(name), reportsOf.get(name) ?? [], nodeOf))
+  }
+  for (const { name, status } of (silent.size > 0 && (await sources.nodeDetails?.())) || []) {
+    const held = [...summaries.values()].filter(
+      ({ primary, copies }) => primary === name || copies.some(({ node }) => node === name),
+    )
+    if (silent.has(name)) for (const one of held) one.problems = [...one.problems, ...statusLines(name, status)]
   }
   return {
     summaries: [...summaries.values()].sort((a, b) => pvcText(a).localeCompare(pvcText(b))),

@@ -4,6 +4,7 @@ import { nodeSilent } from '../../../../cluster/warnings.ts'
 import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../../framework/warning.ts'
 import { withinShares } from '../../../../framework/warning-shares.ts'
 import { componentStarting, featureFailed, moreInNamespace } from '../../../../framework/warnings.ts'
+import type { Sighting } from '../../cluster-health/index.ts'
 import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 
@@ -14,6 +15,8 @@ export interface Report extends LegacyFields {
   warnings?: Warning[]
   /** Names of the nodes that it has a link to. */
   linked: string[]
+  /** Absent while all its neighbours are connected, and in release 0.4.0. */
+  sightings?: Sighting[]
 }
 
 /** One occurrence of a warning in the cluster. */

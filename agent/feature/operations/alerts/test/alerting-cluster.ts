@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { linkedPeers } from '../../../../framework/test/peers.ts'
 import type { Acknowledgement, Warning } from '../../../../framework/warning.ts'
+import type { Sighting } from '../../cluster-health/index.ts'
 import type { AcknowledgeSources } from '../acknowledge.ts'
 import type { Notification } from '../notification.ts'
 import { Notifier } from '../notifier.ts'
@@ -31,6 +32,7 @@ export class AlertingCluster {
   settings: Record<string, string> = {}
   hasQuorum = true
   gone: string[] = []
+  sightings: Sighting[] = []
   sites: Record<string, string> = {}
   /** Nodes that cannot connect to the webhook. */
   readonly offline = new Set<string>()
@@ -123,8 +125,17 @@ export class AlertingCluster {
           facts: {
             nodes: () =>
               peers.members().map(({ name }) => {
-                return { name, site: this.sites[name], isVoter: true, isEdge: false, isGone: this.gone.includes(name) }
+                return {
+                  name,
+                  site: this.sites[name],
+                  isInHomeSite: this.sites[name] === 'office',
+                  isVoter: true,
+                  isEdge: false,
+                  isGone: this.gone.includes(name),
+                  verdict: 'dead',
+                }
               }),
+            sightings: () => this.sightings.filter(({ by }) => by === nodeName),
             impact: () => ({ facts: [], volumeWarnings: new Set() }),
           },
           status: async () => ({ warnings: warnings().map((one) => ({ ...one, acknowledged: false })) }),

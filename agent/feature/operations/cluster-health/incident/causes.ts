@@ -1,7 +1,11 @@
 /** Finds the problems that explain other problems. Pure. */
+
+import type { ServerState } from '../../../../../api/object/health/server-state.ts'
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
-import { type NodeFact, namesText, type Observation, type Symptom } from './observation.ts'
+import type { Isolation } from './isolation.ts'
+import { namesText, type Observation, type Symptom } from './observation.ts'
+import { isSilence, statesOf } from './states.ts'
 
 export interface Cause extends Pick<Incident, 'kind' | 'code' | 'subject' | 'title' | 'remedy' | 'nodes'> {
   warningId: WarningId
@@ -9,70 +13,81 @@ export interface Cause extends Pick<Incident, 'kind' | 'code' | 'subject' | 'tit
   failed: string[]
   /** The warnings that are the cause itself. */
   signs: Symptom[]
+  /** For a silent server or site. */
+  state?: ServerState
 }
-
-export const isSilence = ({ id }: Symptom): boolean => id.code === 'node-silent' || id.code === 'edge-silent'
 
 /** @param failedEarlier nodes that were already unreachable while there was quorum */
 export function findCauses(seen: Observation, failedEarlier: readonly string[]): Cause[] {
-  const { nodes, symptoms, hasQuorum } = seen
+  const { nodes, symptoms } = seen
+  const { servers, sites, isolation } = statesOf(seen, failedEarlier)
   const silent = new Map(symptoms.filter(isSilence).map((one) => [one.id.subject, one]))
-  // Only a leader finds out whether an edge node is reachable.
-  const isUnheard = ({ name, isEdge }: NodeFact) => silent.has(name) || (isEdge && !hasQuorum)
   const causes: Cause[] = []
   const add = (cause: Omit<Cause, 'signs'>) => {
     const own = symptoms.filter(({ id }) => warningName(id) === warningName(cause.warningId))
     causes.push({ ...cause, signs: [...new Set([...own, ...cause.failed.flatMap((name) => silent.get(name) ?? [])])] })
     for (const name of cause.failed) silent.delete(name)
   }
-  const isolation = ownIsolation(seen, isUnheard, failedEarlier)
-  if (isolation) add(isolation)
-  for (const [site, members] of Map.groupBy(nodes, ({ site }) => site)) {
+  if (isolation) add(isolated(seen.observer, isolation))
+  for (const [site, members] of Map.groupBy(nodes, ({ site = '' }) => site)) {
     const names = members.map(({ name }) => name)
-    if (site && names.length > 1 && members.every(isUnheard) && names.some((name) => silent.has(name)))
-      add(siteCutOff(site, names))
+    const { state } = sites.get(site)!
+    const isAway = (state === 'cut-off' || state === 'lost') && !names.includes(seen.observer)
+    if (site && isAway && names.length > 1 && names.some((name) => silent.has(name)))
+      add(siteCutOff(site, names, state))
   }
-  const ownSite = nodes.find(({ name }) => name === seen.observer)?.site
-  const mayBeCutOff = !hasQuorum && nodes.every((node) => node.site === ownSite || isUnheard(node))
   for (const [name, { id }] of silent) {
-    const site = nodes.find((node) => node.name === name)?.site
-    const isAlone = site !== undefined && nodes.filter((node) => node.site === site).length === 1
-    const ownLine =
-      mayBeCutOff && ownSite && site !== ownSite ? `the internet connection of the site ${ownSite}, then ` : ''
-    const remedy = `check ${ownLine}${ownLine ? `${name}'s` : 'its'} power and its ${isAlone ? 'internet connection' : 'network'}`
-    add({ ...id, warningId: id, kind: 'node-down', title: `${name} is down`, remedy, nodes: [name], failed: [name] })
+    const state = servers.get(name)?.state ?? 'unknown'
+    add({ ...id, ...wordsFor(name, state), state, warningId: id, kind: 'node-down', nodes: [name], failed: [name] })
   }
   return [...causes, ...fullDisks(seen)]
 }
 
-function siteCutOff(site: string, nodes: string[]): Omit<Cause, 'signs'> {
-  const warningId = { code: 'site-cut-off', subject: site }
-  const title = `the site ${site} (${namesText(nodes.toSorted())}) is cut off`
-  const remedy = "check the site's internet connection and power"
-  return { ...warningId, warningId, kind: 'site-cut-off', title, remedy, nodes, failed: nodes }
+/** A server that may still be running has writes that its copies lack, so only a dead server gets "check its power". */
+function wordsFor(name: string, state: ServerState): Pick<Cause, 'title' | 'remedy'> {
+  const restart = `run systemctl restart skein on ${name}`
+  const ifRunning = `If the server is running, ${restart} rather than power-cycling it`
+  switch (state) {
+    case 'dead':
+      return { title: `${name} is down`, remedy: 'check its power and its network' }
+    case 'agent-not-responding':
+      return {
+        title: `the agent on ${name} is not responding`,
+        remedy: `restart the agent: ${restart}. Do not power-cycle the server: its pods may have data that is not copied yet`,
+      }
+    case 'cut-off':
+      return {
+        title: `${name} is cut off`,
+        remedy: `check the site's internet connection, then whether ${name} is on. ${ifRunning}`,
+      }
+    case 'lost':
+      return { title: `${name} is lost`, remedy: `reconnect ${name}, or remove it with skein node remove ${name}` }
+    default:
+      return { title: `${name} is unreachable`, remedy: `check whether ${name} is on and connected. ${ifRunning}` }
+  }
 }
 
-/** If everything else vanishes at once, the likely cause is the observer's own connection. */
-function ownIsolation(
-  { observer, nodes, hasQuorum }: Observation,
-  isUnheard: (node: NodeFact) => boolean,
-  failedEarlier: readonly string[],
-): Omit<Cause, 'signs'> | undefined {
-  const site = nodes.find(({ name }) => name === observer)?.site
-  const heard = nodes.filter((node) => !isUnheard(node))
-  const isAlone = heard.length === 1
-  if (!isAlone && (site === undefined || heard.some((node) => node.site !== site))) return undefined
-  // If the quorum is on this side, its leader soon records all the others as gone.
-  const isSudden = ({ name, isGone }: NodeFact) => (hasQuorum || !isGone) && !failedEarlier.includes(name)
-  const lost = nodes.filter((one) => isUnheard(one) && isSudden(one) && !one.isEdge && (isAlone || one.site !== site))
-  if (new Set(lost.map((node) => (node.site && node.site !== site ? node.site : node))).size < (hasQuorum ? 3 : 2))
-    return undefined
-  const [names, failed] = [heard.map(({ name }) => name), lost.map(({ name }) => name)]
-  if (!isAlone) return { ...siteCutOff(site!, names), kind: 'isolated', failed }
+function siteCutOff(site: string, nodes: string[], state: 'cut-off' | 'lost'): Omit<Cause, 'signs'> {
+  const warningId = { code: 'site-cut-off', subject: site }
+  const title = `the site ${site} (${namesText(nodes.toSorted())}) is ${state === 'lost' ? 'lost' : 'cut off'}`
+  const remedy =
+    state === 'lost'
+      ? 'reconnect the site, or remove its nodes with skein node remove'
+      : "check the site's internet connection and power"
+  return { ...warningId, warningId, kind: 'site-cut-off', state, title, remedy, nodes, failed: nodes }
+}
+
+function isolated(observer: string, { site, inside, beyond }: Isolation): Omit<Cause, 'signs'> {
+  const remedy = `check ${site ? "the site's" : 'its network and'} internet connection. If that works, check ${namesText(beyond)}`
+  const common = { kind: 'isolated', state: 'cut-off', remedy, nodes: inside, failed: beyond } as const
+  if (site) return { ...siteCutOff(site, inside, 'cut-off'), ...common }
   const name = { code: 'node-isolated', subject: '' }
-  const title = `${observer} is cut off from all other nodes`
-  const remedy = 'check its network, then the power of the other nodes'
-  return { ...name, warningId: { ...name, node: observer }, kind: 'isolated', title, remedy, nodes: names, failed }
+  return {
+    ...name,
+    ...common,
+    warningId: { ...name, node: observer },
+    title: `${observer} is cut off from all other nodes`,
+  }
 }
 
 function fullDisks({ symptoms, acknowledged }: Observation): Cause[] {

@@ -1,3 +1,4 @@
+import type { Verdict } from '../../../../../api/object/site.ts'
 import type { Warning, WarningId } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
 
@@ -9,6 +10,27 @@ export interface NodeFact {
   isEdge: boolean
   /** A leader has recorded that it is unreachable. */
   isGone: boolean
+  /** Without a configured home site, the site of the oldest member counts. */
+  isInHomeSite?: boolean
+  /** The observer's link to it. An idle link may lead to a node that has just failed. */
+  link?: 'open' | 'idle' | 'down'
+  verdict?: Verdict
+  verdictMs?: number
+  isFenced?: boolean
+  /** Its Ready condition is absent or Unknown. */
+  hasNoStatus?: boolean
+  readySinceMs?: number
+  silentSinceMs?: number
+}
+
+/** What a node sees of a neighbour whose link is down. Sent between nodes: fields are only added. */
+export interface Sighting {
+  node: string
+  by: string
+  /** The best sign of life. `none` requires that another device on the same network responds. */
+  sign: 'guard' | 'arp' | 'none'
+  /** When the link failed. */
+  sinceMs?: number
 }
 
 /** A warning, or a fact in the same form. */
@@ -29,6 +51,8 @@ export interface Impact {
 
 export interface ClusterFacts {
   nodes(): NodeFact[]
+  /** This node's own. */
+  sightings(): Sighting[]
   /** Reads all pods. `areLost`: what the API says about pods on these nodes is out of date. */
   impact(nodes: readonly string[], options: { areLost: boolean; sinceMs: number }): Impact
 }
@@ -40,6 +64,7 @@ export interface Observation {
   hasQuorum: boolean
   nodes: readonly NodeFact[]
   symptoms: readonly Symptom[]
+  sightings?: readonly Sighting[]
   /** The members whose report is missing or incomplete. */
   uncertain: readonly string[]
   /** The keys of the acknowledged warnings. */

@@ -1,4 +1,5 @@
 /** The output of `skein health --output json`: fields are only added. Times are ISO. */
+import type { ServerStatus } from '../../../../../api/object/health/server-state.ts'
 
 /** A cause with its consequences. A warning that no other problem explains is an incident of its own. */
 export interface Incident {
@@ -56,6 +57,8 @@ export type HealthState = 'healthy' | 'warning' | 'critical' | 'unknown'
 export interface NodeHealth {
   name: string
   state: 'up' | 'down' | 'cut-off' | 'unknown'
+  /** More exact than `state`. Release 0.4.0 lacks it. */
+  status?: ServerStatus
   voter: boolean
   version?: string
 }
@@ -64,6 +67,8 @@ export interface SiteHealth {
   /** Empty for the nodes that have no site yet. */
   name: string
   state: HealthState | 'cut-off'
+  /** Release 0.4.0 lacks it. */
+  status?: ServerStatus
   nodes: NodeHealth[]
 }
 
@@ -88,4 +93,10 @@ export interface ClusterHealth {
 export function brokenOf({ incidents, risks = [], losses = [] }: ClusterHealth): Incident[] {
   const elsewhere = new Set([...risks, ...losses].map(({ id }) => id))
   return incidents.filter(({ id }) => !elsewhere.has(id))
+}
+
+/** Why a silent server is taken to be in the state that its incident names. */
+export function evidenceOf({ kind, state, subject }: Incident, { sites }: ClusterHealth): string | undefined {
+  if (kind !== 'node-down' || state !== 'open') return undefined
+  return sites.flatMap(({ nodes }) => nodes).find(({ name }) => name === subject)?.status?.evidence
 }

@@ -27,7 +27,7 @@ test('what a silent node said last does not count', () => {
   const silent = { ...c, isSilent: true }
   expect(waysOf(b, silent)).toEqual(['a b direct', 'a c down', 'b c down'])
   expect(meshView(a, [silent]).nodes[1]).toMatchObject({ answers: false, role: 'voter' })
-  expect(meshView(a, [silent]).warnings.map(({ text }) => text)).toEqual(['of a', 'c is down'])
+  expect(meshView(a, [silent]).warnings.map(({ text }) => text)).toEqual(['of a', 'c is unreachable'])
 })
 
 test('a warning about the cluster is listed once, one about a node for each node, and acknowledged ones stay', () => {

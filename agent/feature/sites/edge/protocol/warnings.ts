@@ -7,12 +7,12 @@ export const edgeSilent = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'No full peer hears an edge node.',
-    remedy: "Check the node's power and network, then run skein status on it.",
+    remedy: 'Run skein health, which says whether the server is dead or cut off, or only its agent does not respond.',
   },
   (node: string) => ({
     subject: node,
-    text: `the edge node ${node} is down`,
-    remedy: 'check its power and its network',
+    text: `the edge node ${node} is unreachable`,
+    remedy: 'run skein health to see why',
   }),
 )
 

@@ -1,3 +1,4 @@
+import type { ServerStatus } from '../../../../../api/object/health/server-state.ts'
 import type { Prediction, ThirdVote } from './prediction.ts'
 import { remedies } from './remedies.ts'
 
@@ -40,4 +41,7 @@ export interface SiteReport {
   thirdVote?: ThirdVote
   /** Empty if the standby is ready. Only for several servers with workloads in a bound namespace, and since release 0.5.0. */
   standby?: StandbyGap[]
+  /** The present state, as in `skein health`. Since release 0.5.0. */
+  status?: ServerStatus
+  nodes?: { name: string; status?: ServerStatus }[]
 }

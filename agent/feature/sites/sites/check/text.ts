@@ -1,3 +1,4 @@
+import { statusLines } from '../../../../../api/object/health/server-state.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
 import type { Finding, SiteReport, StandbyGap } from './finding.ts'
 import { type Prediction, subjectOf, type ThirdVote, worst } from './prediction.ts'
@@ -6,6 +7,7 @@ export function reportText(report: SiteReport): string {
   const { site, cut, nodeFailure, nodeFailureDuringCut, predictions = [], thirdVote, standby } = report
   return [
     `Site ${site}`,
+    ...(report.nodes ?? []).flatMap(({ name, status }) => statusLines(`  ${name}`, status)),
     ...costLines(predictions),
     ...(thirdVote ? voteLines(thirdVote) : []),
     ...(standby ? standbyLines(standby) : []),
