@@ -5,6 +5,7 @@ import { type NodeFact, namesText, type Observation } from './incident/observati
 import { type Outage, withOutages } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
 import { failedEarlierIn, statesOf } from './incident/states.ts'
+import { lossesOf } from './losses.ts'
 import type { ClusterHealth, HealthState, Incident, NodeHealth, SiteHealth } from './shared/health.ts'
 
 export function clusterHealth(
@@ -62,7 +63,7 @@ export function clusterHealth(
     incidents,
     unknown,
     risks: [],
-    losses: [],
+    losses: lossesOf(seen),
   }
 }
 

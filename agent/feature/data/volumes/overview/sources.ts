@@ -33,7 +33,14 @@ export function ignoreMissing(error: unknown): undefined {
 }
 
 export async function holderNodes(client: Client, volumes: readonly ReplicatedVolume[]): Promise<NodeLookup> {
-  const names = [...new Set(volumes.flatMap(({ status }) => holdersOf(status)))]
+  const names = [
+    ...new Set(
+      volumes.flatMap(({ status }) => [
+        ...holdersOf(status),
+        ...(status.lostWrites ?? []).flatMap(({ from }) => from ?? []),
+      ]),
+    ),
+  ]
   const read = async (name: string) =>
     [name, await client.resource(nodes).get(name, locally).catch(ignoreMissing)] as const
   const found = new Map(await Promise.all(names.map(read)))

@@ -45,9 +45,9 @@ export interface Loss {
   subject: string
   /** The PVC, as `NAMESPACE/NAME`. */
   volume: string
-  /** The period of the lost writes. `from` is absent if it is not known. */
+  /** The period of the lost writes. A time that is unknown is absent. */
   from?: string
-  until: string
+  until?: string
   text: string
   remedy: string
 }
