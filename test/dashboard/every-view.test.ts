@@ -163,7 +163,7 @@ test('one site is the start page; fifty sites are a list, with the troubled ones
   const visit = await Visit.open(browser, await pageLink(server))
   await visit.sees('site-s1', 'h1')
   await showFleet(visit)
-  await visit.sees('shop-49', '.gallery')
+  await visit.sees('Cut off', '.gallery')
   const order = await visit.page.locator('.gallery h2').allTextContents()
   expect([order.length, ...order.slice(0, 2)]).toEqual([50, 'shop-31', 'shop-7'])
   expect(await visit.routes('.site-links a')).toEqual([])

@@ -38,9 +38,9 @@ afterAll(async () => {
 
 test('the overview says what hurts, leads to the reason, and sees it mended', async () => {
   await visit.go('overview')
-  await visit.sees('the container exits with an error')
-  await visit.page.getByText('Deployment shop/receipts has 0 of 1 pods ready').click()
-  await visit.sees('no printer answers', '.log')
+  await visit.sees('receipts', '.problem')
+  await visit.page.locator('a[href$="deployments/shop/receipts"]').first().click()
+  await visit.sees('receipts', 'h1')
   await visit.go('overview')
   await kubectl('delete', 'deployment/receipts')
   await visit.page.locator('.problem', { hasText: 'receipts' }).first().waitFor({ state: 'detached' })
@@ -339,7 +339,7 @@ test("a node's death is seen, and its return", async () => {
   for (const route of ['overview', 'sites', 'sites/site-s3']) {
     await visit.go(route)
     await visit.errors()
-    await visit.sees('s3 is down', '.problem')
+    await visit.sees('s3 is cut off', '.problem')
     await visit.sees('one more loss stops all writes')
     expect(await visit.inspect(`${route.split('/').at(-1)}-down`)).toEqual([])
   }

@@ -1,6 +1,6 @@
 /** Objects with their own tabs that one node cannot have cheaply. The browser gets them instead of the API's response. */
 import { edgeLabel } from '../../api/object/edge-node.ts'
-import { siteLabel, verdictAnnotation } from '../../api/object/site.ts'
+import { siteLabel } from '../../api/object/site.ts'
 import type { Visit } from './visit.ts'
 
 const samples = [
@@ -58,11 +58,16 @@ export async function openSampleTabs(visit: Visit): Promise<string[]> {
   return samples.map(({ tab }) => tab)
 }
 
-function shopNode(shop: number, letter: string): object {
-  const verdict = shop === 31 ? 'cut-off' : shop === 7 && letter === 'b' ? 'dead' : undefined
-  const [labels, annotations] = [{ [siteLabel]: `shop-${shop}` }, { [verdictAnnotation]: verdict }]
-  const conditions = [{ type: 'Ready', status: verdict ? 'Unknown' : 'True' }]
-  return { metadata: { name: `till-${shop}${letter}`, labels, annotations }, status: { conditions } }
+function shop(number: number) {
+  const status = { state: number === 31 ? 'cut-off' : 'up', evidence: 'a sample' }
+  const name = `shop-${number}`
+  const nodes = ['a', 'b'].map((letter) => ({
+    name: `till-${number}${letter}`,
+    site: name,
+    addresses: [],
+    status: number === 7 && letter === 'b' ? { ...status, state: 'dead' } : status,
+  }))
+  return { name, status, nodes, state: [7, 31].includes(number) ? 'critical' : 'healthy' }
 }
 
 /** Adds 49 shops with two Nodes each, and a rollback. The real Node arrives through the watch. */
@@ -70,8 +75,21 @@ export async function showFleet({ page }: Visit): Promise<void> {
   const goal = 'a/b/back/0'
   const nodes = { s1: { goal, phase: 'Trial', version: '8.0.0', message: 'checking its health' } }
   const status = { phase: 'Progressing', version: '9.0.0', goal, nodes, message: 's1 is restarting' }
+  const sites = Array.from({ length: 49 }, (_, at) => shop(at + 1))
+  const members = sites.flatMap((site) => site.nodes)
+  const calls = { 'node-list': members, health: { state: 'critical', sites, incidents: [], unknown: [] } }
+  for (const [name, result] of Object.entries(calls)) {
+    const body = `${JSON.stringify({ result })}\n{"isDone":true}\n`
+    await page.route(
+      ({ pathname }) => pathname === `/admin/${name}`,
+      (route) => route.fulfill({ body }),
+    )
+  }
   const lists = {
-    'api/v1/nodes': Array.from({ length: 49 }, (_, at) => [shopNode(at + 1, 'a'), shopNode(at + 1, 'b')]).flat(),
+    'api/v1/nodes': members.map(({ name, site }) => ({
+      metadata: { name, labels: { [siteLabel]: site } },
+      status: { conditions: [{ type: 'Ready', status: 'True' }] },
+    })),
     'apis/skein.local/v1/upgrades': [{ metadata: { name: 'cluster' }, status }],
   }
   for (const [path, items] of Object.entries(lists)) {

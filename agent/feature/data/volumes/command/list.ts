@@ -94,7 +94,7 @@ export function clusterSections(listing: VolumeListing & { self: string }, overv
     remainingText(one.remainingMs),
   ])
   const orphans = orphanImages.map(({ name, node, sizeBytes }) => [name, node, bytesText(sizeBytes)])
-  const problems = summaries.flatMap((one) => one.problems).map((line) => `! ${line}`)
+  const problems = [...new Set(summaries.flatMap((one) => one.problems))].map((line) => `! ${line}`)
   return [
     titledTable('On other nodes:', ['VOLUME', 'NODE', 'STATE', 'PVC'], others),
     titledTable('Volumes:', ['PVC', 'CLASS', 'STATE', 'USED', 'PRIMARY', 'COPIES', 'LAST BACKUP'], volumes),

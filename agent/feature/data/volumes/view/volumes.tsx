@@ -63,7 +63,7 @@ function ReportFailure({ error }: { error: Error }) {
 function Problems({ summaries, orphanImages, silentNodes }: VolumeOverview) {
   const lines = [
     ...(silentNodes.length > 0 ? [`no response from ${silentNodes.join(', ')}`] : []),
-    ...summaries.flatMap(({ problems }) => problems),
+    ...new Set(summaries.flatMap(({ problems }) => problems)),
     ...orphanImages.map(({ name, node }) => `the volume image ${name} on ${node} is orphaned`),
   ]
   return <Notes lines={lines} />

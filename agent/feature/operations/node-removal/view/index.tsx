@@ -1,5 +1,5 @@
 import { ActionButton, type FeatureView } from '../../dashboard/browser/view-api.ts'
-import { AddServer } from './join.tsx'
+import { AddServer, ReplaceServer } from './join.tsx'
 import { RemoveServer } from './remove.tsx'
 import { JoinTokens } from './tokens.tsx'
 
@@ -13,6 +13,11 @@ export const view: FeatureView = {
     RowAction: ({ name }) => (
       <ActionButton call="node-drain-remove" dialog={<RemoveServer name={name} />}>
         Remove
+      </ActionButton>
+    ),
+    RepairAction: (server) => (
+      <ActionButton call={server.isEdge ? 'token-create-edge' : 'token-create'} dialog={<ReplaceServer {...server} />}>
+        Replace
       </ActionButton>
     ),
     Below: JoinTokens,

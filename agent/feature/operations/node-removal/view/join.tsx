@@ -17,7 +17,7 @@ interface NewToken {
 
 const hourMs = 3600_000
 
-function JoinSteps({ token, warning }: NewToken) {
+function JoinSteps({ token, warning, flags = '' }: NewToken & { flags?: string }) {
   return (
     <Dialog title="Join the new server" isSticky close={closeDialog}>
       <div class="stack">
@@ -29,7 +29,7 @@ function JoinSteps({ token, warning }: NewToken) {
         <p>
           2. Copy the <code>skein</code> executable to that server, and run these commands as root.
         </p>
-        <pre class="code">{'chmod 600 /root/skein.token\n./skein install --join /root/skein.token'}</pre>
+        <pre class="code">{`chmod 600 /root/skein.token\n./skein install --join /root/skein.token${flags}`}</pre>
         <Notes lines={warning ? [warning] : []} />
         <div class="row end">
           <Download file="skein.token" text={`${token}\n`}>
@@ -72,6 +72,26 @@ export function AddServer() {
           ['1', '1 hour'],
           ['24', '24 hours'],
           ['168', '7 days'],
+        ]}
+      />
+    </ActionDialog>
+  )
+}
+
+export function ReplaceServer({ name, isEdge }: { name: string; isEdge: boolean }) {
+  const run = async () => {
+    const token = await callAdmin<NewToken>(isEdge ? 'token-create-edge' : 'token-create', {
+      ttlMs: 24 * hourMs,
+      uses: 1,
+    })
+    return <JoinSteps {...token} flags={` --replace --node-name ${name}`} />
+  }
+  return (
+    <ActionDialog title={`Replace ${name}`} verb="Create a join token" run={run}>
+      <p>A new server takes the name of {name}. Nothing changes until it joins. The token expires after 24 hours.</p>
+      <Notes
+        lines={[
+          `Make sure that ${name} will not return. Fail its replicated volumes over first, and restore its local-path volumes from a backup.`,
         ]}
       />
     </ActionDialog>

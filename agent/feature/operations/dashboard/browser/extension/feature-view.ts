@@ -22,6 +22,8 @@ export interface ServersParts {
   Action?: ComponentType
   /** In the row of each server, except the server of this dashboard. */
   RowAction?: ComponentType<{ name: string }>
+  /** Beside the state of a server that may never return. */
+  RepairAction?: ComponentType<{ name: string; isEdge: boolean }>
   Above?: ComponentType
   Below?: ComponentType
 }

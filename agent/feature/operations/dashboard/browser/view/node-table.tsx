@@ -1,7 +1,6 @@
 import type { Server } from '../../model/server.ts'
 import { sumOf } from '../../model/workload.ts'
 import { nodes } from '../cluster/kinds.ts'
-import { useServers } from '../cluster/servers.ts'
 import { useUsage } from '../cluster/usage.ts'
 import { linkTo, linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
@@ -12,7 +11,11 @@ import { type Column, Table } from '../widget/table.tsx'
 const words = texts.mesh
 const tones = {
   up: 'good',
-  down: 'bad',
+  starting: 'warn',
+  'agent-not-responding': 'bad',
+  dead: 'bad',
+  lost: 'bad',
+  unknown: 'quiet',
   'cut-off': 'bad',
   notReady: 'bad',
   cordoned: 'warn',
@@ -25,8 +28,6 @@ interface Props {
   isLoading?: boolean
   lastColumn?: Column<Server>
 }
-
-export const NodeTable = () => <ServerList {...useServers()} />
 
 export function ServerList({ title, servers, isLoading, lastColumn }: Props) {
   const usage = useUsage(nodes, {})

@@ -1,10 +1,10 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { Incident } from '../../../cluster-health/shared/health.ts'
+import type { MeshWarning } from '../../model/protocol.ts'
 import { rolloutTones, type Tone } from '../../model/workload.ts'
 import { useAdmin } from '../cluster/admin.ts'
-import { useCollection } from '../cluster/collection.ts'
-import { nodes } from '../cluster/kinds.ts'
 import { useMesh } from '../cluster/mesh.ts'
+import { useServers } from '../cluster/servers.ts'
 import { disconnection } from '../cluster/streams.ts'
 import { useWorkloads } from '../cluster/workloads.ts'
 import { useLive } from '../state/live.ts'
@@ -17,8 +17,9 @@ import { Icon } from '../widget/icon.tsx'
 import { IncidentItem, IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
-import { NodeTable } from './node-table.tsx'
-import { nodeProblems, type Problem, warningProblems, withIncidents, workloadProblems } from './problems.ts'
+import { ServerList } from './node-table.tsx'
+import { isHealthy, unhealthyKey } from './site-contents.ts'
+import { SiteWorkloads } from './workloads.tsx'
 
 const words = { ...texts.overview, ...incidentTexts }
 const problemsAtFirst = 6
@@ -46,16 +47,19 @@ function Tile<Item>({
   )
 }
 
-const toneOf = (one: Problem | Incident) => ('id' in one ? incidentTone(one) : one.tone)
-
-function ProblemItem({ tone, what, advice, link, details }: Problem) {
-  return (
-    <li class={`problem ${tone}`}>
-      <a href={link}>{what}</a>
-      {advice && <p class="muted">{advice}</p>}
-      {details && <p class="muted">{details}</p>}
-    </li>
-  )
+/** For a user who may see warnings, but may not call health. */
+function asIncident({
+  key,
+  text,
+  code = '',
+  subject = '',
+  remedy = '',
+  nodes,
+  severity,
+  acknowledged,
+}: MeshWarning): Incident {
+  const lists = { nodes, sites: [], consequences: [], details: [] }
+  return { id: key, kind: 'other', state: 'open', title: text, code, subject, remedy, severity, acknowledged, ...lists }
 }
 
 function PastIncidents({ version }: { version: unknown }) {
@@ -76,9 +80,9 @@ function PastIncidents({ version }: { version: unknown }) {
 }
 
 /** `doubt`: why "all is well" cannot be said even without a problem. */
-function Verdict({ problems, doubt, notes }: { problems: (Problem | Incident)[]; doubt?: string; notes: string[] }) {
+function Verdict({ problems, doubt, notes }: { problems: Incident[]; doubt?: string; notes: string[] }) {
   const [count, setCount] = useState(problemsAtFirst)
-  const pending = problems.map(toneOf).filter((tone) => tone !== 'quiet')
+  const pending = problems.map(incidentTone).filter((tone) => tone !== 'quiet')
   const tone: Tone = pending[0] ?? (doubt ? 'quiet' : 'good')
   return (
     <Card>
@@ -92,15 +96,9 @@ function Verdict({ problems, doubt, notes }: { problems: (Problem | Incident)[];
         </div>
       </div>
       <ul class="list">
-        {problems
-          .slice(0, count)
-          .map((one) =>
-            'id' in one ? (
-              <IncidentItem key={one.id} incident={one} />
-            ) : (
-              <ProblemItem key={`${one.what} ${one.details}`} {...one} />
-            ),
-          )}
+        {problems.slice(0, count).map((one) => (
+          <IncidentItem key={one.id} incident={one} />
+        ))}
         {problems.length > count && (
           <li>
             <Button act={() => setCount(count + 50)}>{texts.common.more(problems.length - count)}</Button>
@@ -115,27 +113,26 @@ export function Overview() {
   const namespace = useLive(chosenNamespace)
   const isCutOff = useLive(disconnection) !== ''
   const mesh = useMesh()
-  const nodeList = useCollection(nodes, {})
+  const nodeList = useServers()
   const { workloads, podList, isLoading, error } = useWorkloads(namespace)
   const members = mesh.view?.nodes ?? []
-  const ofWorkloads = useMemo(() => (isLoading ? [] : workloadProblems(workloads, podList.rows)), [workloads])
-  const health = useHealth(ofWorkloads.map(({ subject }) => subject).join())
-  const ofObjects = [...nodeProblems(members, nodeList.rows), ...ofWorkloads]
-  // A user who may not make the call still sees the warnings, one by one.
-  const problems = health.value
-    ? withIncidents(health.value.incidents, ofObjects)
-    : [...warningProblems(health.isLoading ? [] : (mesh.view?.warnings ?? []), ofWorkloads), ...ofObjects]
-  problems.sort((a, b) => toneOrder.indexOf(toneOf(a)) - toneOrder.indexOf(toneOf(b)))
+  const notReady = workloads.filter((one) => !isHealthy(one))
+  const health = useHealth(nodeList.servers.map(({ state }) => state).join() + unhealthyKey(workloads))
+  const warnings = health.isLoading ? [] : (mesh.view?.warnings ?? [])
+  const problems = health.value ? [...health.value.incidents] : warnings.map(asIncident)
+  problems.sort((a, b) => toneOrder.indexOf(incidentTone(a)) - toneOrder.indexOf(incidentTone(b)))
   const isLooking =
     isLoading || podList.isLoading || nodeList.isLoading || health.isLoading || !(mesh.view ?? mesh.error)
   const unknown = health.value?.unknown ?? (health.error ? [health.error.message] : [])
-  const doubt = isCutOff || error || unknown.length > 0 ? words.unknown : isLooking ? words.looking : undefined
+  const reservation = notReady.length === 0 ? undefined : health.value ? words.noIncident : words.someNotReady
+  const doubt = isCutOff || error || unknown.length > 0 ? words.unknown : isLooking ? words.looking : reservation
   const voters = members.filter(({ role }) => role !== 'learner')
   return (
     <>
       <Heading title={texts.views.overview} />
       <Verdict {...{ problems, doubt }} notes={[words.scope(namespace, !mesh.error), ...unknown.map(words.notKnown)]} />
       <Failure error={error} />
+      {notReady.length > 0 && <SiteWorkloads title={words.notReady} workloads={notReady} />}
       <div class="tiles">
         {!mesh.error && (
           <Tile title={words.nodes} link={linkTo('servers')} of={members} isWell={(node) => node.answers} />
@@ -156,7 +153,7 @@ export function Overview() {
           isWell={({ cells }) => cells.Status === 'Running'}
         />
       </div>
-      {!nodeList.error && <NodeTable />}
+      {!nodeList.error && <ServerList {...nodeList} />}
       <PastIncidents version={health.value} />
       <Card title={words.warnings}>
         <Events of={{ namespace, fieldSelector: 'type=Warning' }} count={6} withObject />

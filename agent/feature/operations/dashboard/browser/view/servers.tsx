@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { statusLines } from '../../../../../../api/object/health/server-state.ts'
 import type { Server } from '../../model/server.ts'
 import { byName } from '../../model/site.ts'
 import { useMesh } from '../cluster/mesh.ts'
@@ -25,6 +26,20 @@ function versionsText(servers: Server[]): string {
   return texts.servers.versions(groups.sort(([a], [b]) => byName(a, b)).map(([version, own]) => [version, own.length]))
 }
 
+function StatusNote({ server: { key, status, state, role, isOtherMember } }: { server: Server }) {
+  const [line] = statusLines(key, status)
+  const mayBeGone = isOtherMember && ['dead', 'cut-off', 'lost'].includes(state)
+  return line ? (
+    <p>
+      {line}{' '}
+      {mayBeGone &&
+        parts.map(
+          ({ name, RepairAction }) => RepairAction && <RepairAction key={name} name={key} isEdge={role === 'edge'} />,
+        )}
+    </p>
+  ) : null
+}
+
 export function Servers() {
   const [filter, setFilter] = useState('')
   const { view, error: meshError } = useMesh()
@@ -48,6 +63,9 @@ export function Servers() {
         isLoading={isLoading}
         lastColumn={servers.some((one) => one.isOtherMember) ? actions : undefined}
       />
+      {shown.map((server) => (
+        <StatusNote key={server.key} server={server} />
+      ))}
       {view && <Mesh view={view} servers={shown} />}
       {view && <TrafficTable nodes={view.nodes.filter(({ name }) => names.includes(name))} />}
       {parts.map(({ name, Below }) => Below && <Below key={name} />)}

@@ -21,7 +21,7 @@ import { Badge } from '../widget/indicators.tsx'
 import { Card, Empty, Failure, Heading, Notes } from '../widget/layout.tsx'
 import { LinkTable } from './mesh.tsx'
 import { ServerList } from './node-table.tsx'
-import { affects, isHealthy, type Site, sitesOf, siteTones } from './site-state.ts'
+import { affects, isHealthy, type Site, sitesOf, siteTones, unhealthyKey } from './site-contents.ts'
 import { TrafficTable } from './traffic-table.tsx'
 import { SiteWorkloads } from './workloads.tsx'
 
@@ -68,7 +68,7 @@ function SiteTile({ site, health }: HealthProps & { site: Site }) {
       </header>
       <div class="muted">
         <p>{words.up(servers.filter(isUp).length, servers.length)}</p>
-        {workloads.length > 0 && state !== 'cut-off' && (
+        {workloads.length > 0 && state !== 'cut-off' && state !== 'lost' && (
           <p>{words.healthy(workloads.filter(isHealthy).length, workloads.length)}</p>
         )}
       </div>
@@ -147,7 +147,7 @@ export function Sites() {
   const [view, id] = useLive(route)
   const { servers, isLoading, error } = useServers()
   const { workloads } = useWorkloads(useLive(chosenNamespace))
-  const health = useHealth(servers.map(({ site, state }) => site + state).join())
+  const health = useHealth(servers.map(({ site, state }) => site + state).join() + unhealthyKey(workloads))
   const sites = sitesOf(servers, workloads, useLive(disconnection) ? undefined : health.value)
   const wanted = view === 'sites' ? id : undefined
   if (wanted === undefined && sites.length > 1) return <SiteList {...{ sites, health }} />

@@ -71,12 +71,12 @@ const columns = [...stateColumns, usedColumn('cpu'), usedColumn('memory')]
 
 const link = ({ kind, object }: Line): string => linkToObject(kind.id, object.metadata)
 
-export function SiteWorkloads({ workloads }: { workloads: Workload[] }) {
+export function SiteWorkloads({ workloads, title }: { workloads: Workload[]; title?: string }) {
   const namespace = useLive(chosenNamespace)
   const { podList, isLoading, error } = useWorkloads(namespace)
   const items = workloads.map((workload) => summed(workload, new Map()))
   return (
-    <Card title={texts.sites.workloads(namespace)}>
+    <Card title={title ?? texts.sites.workloads(namespace)}>
       {error ? (
         <Failure error={error} />
       ) : (

@@ -1,4 +1,4 @@
-/** Divides servers and workloads into sites, and judges each site. Pure. */
+/** Divides servers and workloads into sites. A site's state is the one that health reports. Pure. */
 import { siteLabel } from '../../../../../../api/object/site.ts'
 import type { ClusterHealth, Incident, SiteHealth } from '../../../cluster-health/shared/health.ts'
 import type { Server } from '../../model/server.ts'
@@ -9,13 +9,14 @@ import type { Workload } from '../cluster/workloads.ts'
 export interface Site {
   /** Empty for the servers whose site is not known yet. */
   name: string
-  state: SiteHealth['state']
+  state: SiteHealth['state'] | 'lost'
   servers: Server[]
   workloads: Workload[]
 }
 
 /** The most severe first. */
 export const siteTones = {
+  lost: 'bad',
   'cut-off': 'bad',
   critical: 'bad',
   unknown: 'quiet',
@@ -26,6 +27,10 @@ const rankOf = ({ state }: Site): number => Object.keys(siteTones).indexOf(state
 
 export const isHealthy = ({ rollout }: Workload): boolean =>
   !['down', 'short', 'stuck', 'failed'].includes(rollout.state)
+
+/** Changes when health is worth asking again. */
+export const unhealthyKey = (workloads: Workload[]): string =>
+  workloads.flatMap((one) => (isHealthy(one) ? [] : `${one.object.metadata.uid} ${one.rollout.state}`)).join()
 
 /** A workload belongs to the sites of its pods. A workload that selects a site belongs there even without pods. */
 function sharesOf(workload: Workload, siteByNode: Map<unknown, string>): (Workload & { site?: string })[] {
@@ -44,14 +49,6 @@ const asUnknown = (workload: Workload): Workload => ({
   rollout: { state: 'unknown', wanted: 0, ready: 0, updated: 0 },
 })
 
-/** Servers and workloads are watched, so they can make the last reported state worse. */
-function stateOf(servers: Server[], workloads: Workload[], reported: Site['state'] = 'unknown'): Site['state'] {
-  const has = (wanted: Server['state']): boolean => servers.some(({ state }) => state === wanted)
-  if (has('cut-off')) return 'cut-off'
-  if (has('down')) return 'critical'
-  return reported === 'healthy' && (has('notReady') || !workloads.every(isHealthy)) ? 'warning' : reported
-}
-
 /** Sites with problems come first. An only site stands for the whole cluster. */
 export function sitesOf(allServers: Server[], allWorkloads: Workload[], health?: ClusterHealth): Site[] {
   const siteByNode = new Map(allServers.map(({ key, site }) => [key, site]))
@@ -60,9 +57,10 @@ export function sitesOf(allServers: Server[], allWorkloads: Workload[], health?:
   return [...groups]
     .map(([name, servers]): Site => {
       const workloads = groups.size === 1 ? allWorkloads : shares.filter(({ site }) => site === name)
-      const reported = groups.size === 1 ? health : health?.sites.find((site) => site.name === name)
-      const state = stateOf(servers, workloads, reported?.state)
-      return { name, servers, state, workloads: state === 'cut-off' ? workloads.map(asUnknown) : workloads }
+      const reported = health?.sites.find((site) => site.name === name)
+      const state = reported?.status?.state
+      if (state === 'cut-off' || state === 'lost') return { name, servers, state, workloads: workloads.map(asUnknown) }
+      return { name, servers, workloads, state: (groups.size === 1 ? health : reported)?.state ?? 'unknown' }
     })
     .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
 }
