@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Incident } from '../../../cluster-health/shared/health.ts'
+import { brokenOf, type ClusterHealth, type Incident } from '../../../cluster-health/shared/health.ts'
 import type { MeshWarning } from '../../model/protocol.ts'
 import { rolloutTones, type Tone } from '../../model/workload.ts'
 import { useAdmin } from '../cluster/admin.ts'
@@ -17,6 +17,7 @@ import { Icon } from '../widget/icon.tsx'
 import { IncidentItem, IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
+import { caveatOf, RisksAndLosses } from '../widget/risks-and-losses.tsx'
 import { ServerList } from './node-table.tsx'
 import { isHealthy, unhealthyKey } from './site-contents.ts'
 import { SiteWorkloads } from './workloads.tsx'
@@ -80,16 +81,27 @@ function PastIncidents({ version }: { version: unknown }) {
 }
 
 /** `doubt`: why "all is well" cannot be said even without a problem. */
-function Verdict({ problems, doubt, notes }: { problems: Incident[]; doubt?: string; notes: string[] }) {
+function Verdict({
+  problems,
+  doubt,
+  notes,
+  health,
+}: {
+  problems: Incident[]
+  doubt?: string
+  notes: string[]
+  health?: ClusterHealth
+}) {
   const [count, setCount] = useState(problemsAtFirst)
   const pending = problems.map(incidentTone).filter((tone) => tone !== 'quiet')
-  const tone: Tone = pending[0] ?? (doubt ? 'quiet' : 'good')
+  const caveat = caveatOf(health)
+  const tone: Tone = pending[0] ?? (doubt ? 'quiet' : (caveat?.tone ?? 'good'))
   return (
     <Card>
       <div class={`verdict ${tone}`} role="status">
-        <Icon name={pending.length > 0 ? 'alert' : doubt ? 'waiting' : 'well'} />
+        <Icon name={pending.length > 0 ? 'alert' : doubt ? 'waiting' : caveat ? 'alert' : 'well'} />
         <div>
-          <h2>{pending.length > 0 ? words.needsYou(pending.length) : (doubt ?? words.allWell)}</h2>
+          <h2>{pending.length > 0 ? words.needsYou(pending.length) : (doubt ?? caveat?.text ?? words.allWell)}</h2>
           {notes.map((note) => (
             <p key={note}>{note}</p>
           ))}
@@ -119,7 +131,7 @@ export function Overview() {
   const notReady = workloads.filter((one) => !isHealthy(one))
   const health = useHealth(nodeList.servers.map(({ state }) => state).join() + unhealthyKey(workloads))
   const warnings = health.isLoading ? [] : (mesh.view?.warnings ?? [])
-  const problems = health.value ? [...health.value.incidents] : warnings.map(asIncident)
+  const problems = health.value ? brokenOf(health.value) : warnings.map(asIncident)
   problems.sort((a, b) => toneOrder.indexOf(incidentTone(a)) - toneOrder.indexOf(incidentTone(b)))
   const isLooking =
     isLoading || podList.isLoading || nodeList.isLoading || health.isLoading || !(mesh.view ?? mesh.error)
@@ -130,9 +142,14 @@ export function Overview() {
   return (
     <>
       <Heading title={texts.views.overview} />
-      <Verdict {...{ problems, doubt }} notes={[words.scope(namespace, !mesh.error), ...unknown.map(words.notKnown)]} />
+      <Verdict
+        {...{ problems, doubt }}
+        health={health.value}
+        notes={[words.scope(namespace, !mesh.error), ...unknown.map(words.notKnown)]}
+      />
       <Failure error={error} />
       {notReady.length > 0 && <SiteWorkloads title={words.notReady} workloads={notReady} />}
+      <RisksAndLosses health={health.value} />
       <div class="tiles">
         {!mesh.error && (
           <Tile title={words.nodes} link={linkTo('servers')} of={members} isWell={(node) => node.answers} />
