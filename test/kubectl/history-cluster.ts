@@ -7,6 +7,7 @@ import { addNodes, FakeWorkers, fakeNode } from '../../agent/control/test/fake-w
 import { historyAdmin, reversalAdmin } from '../../agent/feature/data/history/admin.ts'
 import { serveHistory } from '../../agent/feature/data/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/data/history/api/root-history.ts'
+import type { OwnNode } from '../../agent/feature/data/history/model/query-context.ts'
 import { controllers as featureControllers } from '../../agent/feature/network/load-balancer/controller/load-balancers.ts'
 import type { FindEvidence } from '../../agent/feature/operations/evidence/index.ts'
 import { start as startConflicts } from '../../agent/feature/sites/autonomy/conflicts/start.ts'
@@ -26,6 +27,7 @@ interface Options extends TestServerOptions {
   /** Without the leader's loops and workers: nothing happens by itself. */
   isStill?: boolean
   findEvidence?: FindEvidence
+  ownNode?: OwnNode
   /** Before the store opens it. */
   prepareView?(file: string): void
 }
@@ -38,7 +40,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   options.prepareView?.(viewFile)
   const store = await ReplicatedStore.open({ log, viewFile, clock, logger, attribute: withCommandAuthor })
   const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
-  const sources = { store, registry: t.api.registry, findEvidence: options.findEvidence }
+  const sources = { store, registry: t.api.registry, findEvidence: options.findEvidence, node: options.ownNode }
   serveHistory(sources)
   const conflicts = await startConflicts({ localApi: t.api, log: logger })
   const { adminSocket } = dataDirectoryAt(directory)

@@ -112,7 +112,7 @@ test('Tuesday: a bad rollout is explained, and undone beneath what came after it
   await as('ann', 'scale', 'deploy/web', '--replicas=2')
   const why = await inShop('why', `pod/${killed}`)
   expect(why).toMatch(
-    /^Container web was OOM-killed: the limit is 128Mi since \d+ \w+, \S+ UTC, 256Mi before; Deployment shop\/web was changed by ben with `kubectl apply` \("save memory"\)/,
+    /Container web was OOM-killed: the limit is 128Mi since \d+ \w+, \S+ UTC, 256Mi before; Deployment shop\/web was changed by ben with `kubectl apply` \("save memory"\)/,
   )
   expect(why).toMatch(
     /was created .* by the replicaset-controller.*\n {2}because ReplicaSet .* by the deployment-controller.*\n {2}because Deployment shop\/web was changed .* by ben .*limits.memory is 128Mi, 256Mi before/,

@@ -1,16 +1,55 @@
 import { afterAll, expect, test } from 'bun:test'
-import { configmaps, namespaces, nodes, pods, statefulsets } from '../../api/schema/generated/resources.ts'
+import { nodeDetailsCall } from '../../agent/cluster/rpc.ts'
+import { healthCall } from '../../agent/feature/operations/cluster-health/rpc.ts'
+import { nodeStatusCall } from '../../agent/feature/operations/node-control/rpc.ts'
+import { AdminRegistry, handle } from '../../agent/framework/admin-rpc.ts'
+import {
+  configmaps,
+  events,
+  namespaces,
+  nodes,
+  persistentvolumeclaims,
+  pods,
+  statefulsets,
+} from '../../api/schema/generated/resources.ts'
+import type { PodSpec, PodStatus } from '../../api/schema/generated/types/core-v1.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 
-const t = await startHistoryCluster({ isStill: true })
+const ownStatus = {
+  pulls: [
+    { image: 'big', sinceMs: Date.now(), progress: { receivedBytes: 56_700_000, totalBytes: 80_800_000 } },
+    { image: 'of-another-tenant', sinceMs: Date.now() },
+  ],
+  fencing: { frozen: ['default/frozen'] },
+}
+const admin = new AdminRegistry([
+  handle(nodeStatusCall, () => ownStatus as never),
+  handle(nodeDetailsCall, () => [{ name: 'off', status: { state: 'dead', evidence: 'no ARP reply' } }] as never),
+  handle(
+    healthCall,
+    () =>
+      ({
+        incidents: [{ kind: 'node-down', state: 'open', nodes: ['off'], details: [], remedy: 'switch it on' }],
+      }) as never,
+  ),
+])
+const t = await startHistoryCluster({ isStill: true, ownNode: { name: 'till', admin, branchView: () => undefined } })
+const kubectl = (line: string): Promise<string> => t.must(...line.split(' '))
+const conditions = [{ type: 'Ready', status: 'True' }]
+await t.client.resource(nodes).create({ metadata: { name: 'till' }, status: { conditions } })
+
+async function addPod(name: string, spec: Partial<PodSpec>, status: PodStatus = {}): Promise<void> {
+  const resource = t.client.resource(pods, 'default')
+  const containers = [{ name: 'main', image: 'big', ports: [{ containerPort: 8080 }] }]
+  await resource.create({ metadata: { name, labels: { app: name } }, spec: { containers, ...spec } })
+  await resource.patch(name, { status }, { type: 'merge' }, 'status')
+}
+
 afterAll(() => t.stop())
 
-test("why finds a workload's causes in its pods, their node and their ConfigMaps", async () => {
+test("why finds a workload's causes in its pods and their ConfigMaps", async () => {
   const client = t.api.client('ann')
   await client.resource(namespaces).create({ metadata: { name: 'shop' } })
-  await client
-    .resource(nodes)
-    .create({ metadata: { name: 'till' }, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } })
   await client.resource(configmaps, 'shop').create({ metadata: { name: 'site' } })
   await client.resource(configmaps, 'shop').delete('site')
   const envFrom = [{ configMapRef: { name: 'site' } }, { secretRef: { name: 'extras', optional: true } }]
@@ -31,11 +70,13 @@ test("why finds a workload's causes in its pods, their node and their ConfigMaps
   }
 
   const why = await t.told('why', 'statefulset', 'db', '-n', 'shop')
-  expect(why).toContain('Pod db-0: Its node till has not been heard from')
-  expect(why).toMatch(
-    /needs ConfigMap site, which does not exist.\n {2}because ConfigMap shop\/site was deleted .* by ann/,
+  expect(why).toStartWith(
+    'StatefulSet db has 0 of 2 pods ready.\n  because Pod db-0 is not ready on server till (and 1 more',
   )
-  expect(why).toContain('Pod db-0: Container db cannot pull its image: the image is postgers')
+  expect(why).toMatch(
+    /needs ConfigMap site, which does not exist.\n {6}because ConfigMap shop\/site was deleted .* by ann/,
+  )
+  expect(why).toContain('because Container db cannot pull its image: the image is postgers')
   expect(why).not.toMatch(/extras|db-1/)
   expect(await t.refusal('why', 'sts/db')).toContain('add -n shop')
 })
@@ -49,7 +90,7 @@ test('why names failing probes, and a container that keeps exiting with status 0
     readinessProbe: probe,
     startupProbe: probe,
   }))
-  await resource.create({ metadata: { name: 'app' }, spec: { containers } })
+  await resource.create({ metadata: { name: 'app' }, spec: { containers, nodeName: 'till' } })
   const containerStatuses = [
     { name: 'web', started: true, state: { running: {} } },
     { name: 'slow', started: false, state: { running: {} } },
@@ -60,4 +101,68 @@ test('why names failing probes, and a container that keeps exiting with status 0
   expect(why).toContain('Container web is running but not ready: the readiness probe is')
   expect(why).toContain('Container slow is running but not ready: the startup probe is')
   expect(why).toContain('Container once keeps exiting with status 0')
+})
+
+test('why shows the progress of a pull first, and the changes last', async () => {
+  await addPod('pulling', { nodeName: 'till' })
+  const why = await t.told('why', 'pod/pulling')
+  expect(why).toMatch(/image big for .*: 56.7 MB of 80.8 MB.\nWhat to do: wait.*\n\nHistory:\nPod default\/pulling was/)
+  expect(why).not.toContain('of-another-tenant')
+})
+
+test("a ready pod on a dead server is not running, and a namespace's user learns no more about the server", async () => {
+  await addPod(
+    'web',
+    { nodeName: 'off', volumes: [{ name: 'key', secret: { secretName: 'key' } }] },
+    { phase: 'Running', conditions },
+  )
+  await kubectl('create service clusterip web --tcp=80:8080')
+  await kubectl('create ingress web --class=typo --rule=/=web:80 --rule=/old=web:81')
+  const why = await t.told('why', 'ingress/web')
+  expect(why).toMatch(
+    /Service web has no pod.*\n.*Pod web is in an unknown state.*\n.*Server off is dead: no ARP reply/,
+  )
+  for (const text of ['What to do: switch it on', 'Secret key', 'has no port 81', 'IngressClass typo'])
+    expect(why).toContain(text)
+  expect((await t.linesOf('why', 'ingress/web'))[3]).toMatchObject({ part: 'state', depth: 1, level: 3 })
+
+  const whyAs = async (user: string, resources: string): Promise<string> => {
+    await kubectl(`create role ${user} --verb=get,list --resource=${resources}`)
+    await kubectl(`create rolebinding ${user} --role=${user} --user=${user}`)
+    const file = `${t.viewFile}.query`
+    await Bun.write(
+      file,
+      JSON.stringify({ apiVersion: 'history.skein.local/v1', kind: 'Explanation', spec: { object: 'ingress/web' } }),
+    )
+    return kubectl(`create --raw /apis/history.skein.local/v1/explanations -f ${file} --as ${user}`)
+  }
+  const limited = await whyAs('ben', 'ingresses,services,pods')
+  expect(limited).toContain('Server off does not respond')
+  expect(limited).not.toMatch(/ARP|switch it on|Secret key|IngressClass/)
+  expect(await whyAs('cat', 'ingresses,services')).not.toMatch(/Pod web|Server off/)
+})
+
+test('why explains a Service with a wrong selector, a wrong port or an exceeded quota', async () => {
+  await kubectl('create service clusterip api --tcp=80:81')
+  expect(await t.told('why', 'svc/api')).toContain('No pod matches its selector app=api')
+  const uid = await kubectl('create deployment api --image=app -o jsonpath={.metadata.uid}')
+  const event = { involvedObject: { uid, namespace: 'default' }, reason: 'FailedCreate', message: 'exceeded quota' }
+  await t.client.resource(events, 'default').create({ metadata: { name: 'quota' }, ...event })
+  expect(await t.told('why', 'svc/api')).toMatch(/Deployment api has 0 of 1 pods ready.\n.*exceeded quota/)
+  await addPod('api', { nodeName: 'till' }, { phase: 'Running', conditions })
+  expect(await t.told('why', 'svc/api')).toContain('targetPort 81, but its pods declare 8080')
+})
+
+test('why follows an unschedulable pod to its StorageClass, and sees that a ready pod is fenced', async () => {
+  await t.client.resource(persistentvolumeclaims, 'default').create({
+    metadata: { name: 'data' },
+    spec: { storageClassName: 'fast', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  })
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  await addPod('pending', { volumes }, { conditions: [{ type: 'PodScheduled', status: 'False' }] })
+  expect(await t.told('why', 'pod/pending')).toMatch(
+    /cannot be scheduled.\n.*PVC data is Pending.\n.*StorageClass fast, .*\nWhat to do: choose a class/,
+  )
+  await addPod('frozen', { volumes, nodeName: 'till' }, { phase: 'Running', conditions })
+  expect(await t.told('why', 'pod/frozen')).toStartWith('Pod frozen is paused by fencing on server till.')
 })

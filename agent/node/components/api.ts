@@ -34,6 +34,7 @@ import { refusedAddress } from '../status/refused-address.ts'
 import { auditPolicyInvalid, memoryBudgetExhausted, objectsNearLimit } from '../status/warnings.ts'
 
 interface Needs {
+  siteHints: ApiServers['hints']
   options: MemberOptions
   directory: DataDirectory
   assignment: NodeAssignment
@@ -97,7 +98,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     socketDirectory: join(directory.run, 'api'),
     version: versionInfo({ version: release.version, commit: release.commit, date: '' }),
   }
-  const hints: ApiServers['hints'] = {}
+  const hints = node.siteHints
   const server = await startApiServer({ ...settings, site: hints }).catch((error) => {
     throw refusedAddress(error, '--listen')
   })

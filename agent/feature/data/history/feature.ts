@@ -31,7 +31,7 @@ export const history = defineFeature({
     },
     {
       name: 'why',
-      summary: 'explain what caused the state or deletion of an object',
+      summary: 'explain the state of an object and its root cause',
       load: () => import('./commands/why.ts'),
     },
   ],

@@ -1,14 +1,21 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { SiteHints } from '../../../../api/server/request/server-context.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
+import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ClusterVolumes } from '../volumes/index.ts'
 import { undeleteWith } from '../volumes/light-index.ts'
 import { historyAdmin, reversalAdmin } from './admin.ts'
 import { serveHistory } from './api/group.ts'
-import type { HistorySources } from './model/query-context.ts'
+import type { HistorySources, OwnNode } from './model/query-context.ts'
 import { keptHistory } from './retention-status.ts'
 
-interface Needs extends Pick<HistorySources, 'findEvidence'> {
+interface Needs extends Pick<HistorySources, 'findEvidence'>, Pick<OwnNode, 'siteLogs'> {
+  assignment: NodeAssignment
+  mesh: NodeMesh
+  running: Pick<OwnNode, 'admin'>
+  siteHints: SiteHints
   cluster: OpenCluster
   localApi: LocalApi
   clusterVolumes: ClusterVolumes
@@ -30,10 +37,17 @@ function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes, fin
 export async function start(node: Needs): Promise<Started> {
   const sources = sourcesOf(node)
   const { store, decrypt, registry, findEvidence } = sources
-  serveHistory(sources)
+  const own: OwnNode = {
+    name: node.assignment.nodeName,
+    admin: node.running.admin,
+    peers: { tunnels: node.mesh.tunnels, members: () => node.cluster.membership.nodes },
+    siteLogs: node.siteLogs,
+    branchView: () => node.siteHints.branchView,
+  }
+  serveHistory({ ...sources, node: own })
   const kept = keptHistory(() => store.kept())
   return {
-    admin: historyAdmin({ store, decrypt, registry, findEvidence }),
+    admin: historyAdmin({ store, decrypt, registry, findEvidence, node: own }),
     status: async () => ({ history: await kept() }),
   }
 }

@@ -1,1 +1,2 @@
+export { nodeStatusCall } from './rpc.ts'
 export { statusOfNode } from './status.ts'

@@ -81,6 +81,8 @@ export const schemas = {
         object({
           text: text('Human-readable text.'),
           depth: count('1 if this sentence gives the cause of the previous one.'),
+          part: text('state for the present state, or action for what to do. Absent for crashes and changes.'),
+          level: count('Within the state: it is a cause of the nearest preceding sentence with a lower level.'),
           revision: count('The operation that the sentence describes.'),
           lines: list(text('The last log lines of the crash that the sentence describes.')),
         }),

@@ -1,9 +1,23 @@
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import type { Registry } from '../../../../../api/resource/registry.ts'
 import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
 import type { Decrypt, TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
+import type { AdminRegistry } from '../../../../framework/admin-rpc.ts'
+import type { Peers } from '../../../../framework/peer-rpc.ts'
+import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { FindEvidence } from '../../../operations/evidence/index.ts'
 import type { ClusterVolumes, Undelete } from '../../volumes/index.ts'
 import type { Permissions } from './permissions.ts'
+
+/** What `skein why` needs of the running node. */
+export interface OwnNode {
+  name: string
+  admin: Pick<AdminRegistry, 'call'>
+  peers?: Omit<Peers, 'links'>
+  siteLogs?: SiteLogs
+  /** Undefined unless the node's site is cut off and works on its branch. */
+  branchView(): ClusterView | undefined
+}
 
 export interface HistorySources {
   store: ReplicatedStore
@@ -15,6 +29,7 @@ export interface HistorySources {
   /** The same for `copied` and `mirrored` volumes. */
   undeleteReplicated?: Undelete
   findEvidence?: FindEvidence
+  node?: OwnNode
 }
 
 /** The data and permissions for one query, whether it comes from root's commands or from the API. */

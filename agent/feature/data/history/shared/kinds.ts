@@ -95,6 +95,10 @@ export interface Sentence {
   text: string
   /** 0 for an event. 1 for a cause of the preceding sentence of depth 0. */
   depth: number
+  /** The present state, or what to do about it. Absent for crashes and changes. */
+  part?: 'state' | 'action'
+  /** Within the state: the sentence is a cause of the nearest preceding sentence with a lower level. */
+  level?: number
   /** The revision of the operation that it describes. */
   revision?: number
   /** The last log lines of the crash that it describes, without control characters. */

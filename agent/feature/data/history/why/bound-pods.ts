@@ -6,7 +6,8 @@ import { isOfStatus, subjectsOf } from '../model/origins.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { controllerOf, keyOf, keyOfOwner, nameOf, parsedObject, presentObject } from '../model/stored-object.ts'
 import { outlinesAt } from '../reversal/command.ts'
-import { maxOwnerDepth } from './related.ts'
+
+export const maxOwnerDepth = 3
 
 /** A pod that was bound to a node, and a revision at which it existed. */
 export interface BoundPod {

@@ -84,14 +84,8 @@ async function stopSentences(
     ({ type }) => type === 'Ready',
   )
   const hasReported = evidence.length > 0 && evidence[0]!.restartedMs === undefined
-  if (ready?.status === 'Unknown' && unreachable.includes(node) && !hasReported) {
-    const since = ready.lastTransitionTime ? ` since ${dayText(Date.parse(ready.lastTransitionTime))}` : ''
-    const guess = 'It may have lost power or its connection, or its agent may have crashed.'
-    sentences.push({
-      text: `Node ${node} has been down${since}, and no report of a stop was found. ${guess}`,
-      depth: 0,
-    })
-  }
+  if (ready?.status === 'Unknown' && unreachable.includes(node) && !hasReported)
+    sentences.push({ text: `The other nodes have no report of a stop that explains why ${node} is silent.`, depth: 0 })
   for (const stop of evidence) {
     const { cause, atMs, restartedMs } = stop
     const when = atMs === restartedMs ? '' : ` on ${dayText(atMs)}`

@@ -7,7 +7,7 @@ import { controllerOf, keyOfOwner, nameOf } from '../model/stored-object.ts'
 import { valueText } from '../reversal/plan/plan.ts'
 import type { Sentence } from '../shared/kinds.ts'
 import { authorText, dayText, type ObjectChange, objectChangesOf, subjectText } from './change.ts'
-import type { ObjectProblem, Setting } from './problem.ts'
+import type { ObjectProblem, Setting } from './state/problem.ts'
 
 const podSpecPaths = ['spec', 'spec.template.spec', 'spec.jobTemplate.spec.template.spec'].map((path) =>
   path.split('.'),

@@ -8,9 +8,10 @@ import { controllerOf, keyOf, nameOf, presentObject } from '../model/stored-obje
 import type { ExplanationSpec, ExplanationStatus, Sentence } from '../shared/kinds.ts'
 import { changeOf, changeText, type ObjectChange, objectChangesOf, subjectText } from './change.ts'
 import { evidenceSentences } from './evidence.ts'
-import { conditionProblems, podProblems } from './problem.ts'
-import { dependencySentences, otherNamespaces, podSentences } from './related.ts'
+import { otherNamespaces } from './other-namespaces.ts'
+import { presentSentences } from './present.ts'
 import { ownerKeyOf, problemSentence } from './setting.ts'
+import { conditionProblems, podProblems } from './state/problem.ts'
 
 /** The limit for all cause chains of one explanation. Most steps are status writes, which are not shown. */
 const maxSteps = 2000
@@ -43,15 +44,14 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
   }
   const present = presentObject(inquiry.registry, key)
   // A pod's deletion request stays in the history, and includes its status at that time.
-  const last = present ?? newest.get('deleted')?.after ?? newest.get('deleted')?.before
+  const last = present ? undefined : (newest.get('deleted')?.after ?? newest.get('deleted')?.before)
   const troubles = !last ? [] : isPod ? podProblems(last as unknown as Pod) : conditionProblems(last)
-  const sentences: Sentence[] = []
+  const [sentences, evidence] = await Promise.all([
+    presentSentences(inquiry, key),
+    present || newest.size > 0 ? evidenceSentences(inquiry, key) : [],
+  ])
   for (const trouble of troubles) sentences.push(await problemSentence(inquiry, key, last!, trouble))
-  if (present)
-    sentences.push(
-      ...(await (isPod ? dependencySentences(inquiry, present as unknown as Pod) : podSentences(inquiry, present))),
-    )
-  if (present || newest.size > 0) sentences.push(...(await evidenceSentences(inquiry, key)))
+  sentences.push(...evidence)
   const origins = new Origins(pastWithCauses(inquiry), maxSteps)
   for (const deed of newest.values()) {
     for (const [at, link] of (await chainOf(inquiry, origins, deed)).entries()) {

@@ -1,5 +1,5 @@
-import type { ApiObject } from '../../../../../api/object/object.ts'
-import type { Container, ContainerStatus, Pod, PodSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { ApiObject } from '../../../../../../api/object/object.ts'
+import type { Container, ContainerStatus, Pod, PodSpec } from '../../../../../../api/schema/generated/types/core-v1.ts'
 
 /** A field that a user set in a pod or in its template. */
 export interface Setting {
@@ -12,6 +12,11 @@ export interface Setting {
 export interface ObjectProblem {
   text: string
   setting?: Setting
+  action?: string
+  /** The runtime's message. */
+  detail?: string
+  /** The container whose failed probes may be the cause. */
+  probed?: string
 }
 
 export function podProblems({ metadata, spec, status = {} }: Pod): ObjectProblem[] {
@@ -22,7 +27,11 @@ export function podProblems({ metadata, spec, status = {} }: Pod): ObjectProblem
   if (reason) troubles.push({ text: told(reason, message) })
   for (const { type, status: holds, reason, message } of conditions) {
     if (type === 'DisruptionTarget' && holds === 'True') troubles.push({ text: told(reason ?? type, message) })
-    if (type === 'PodScheduled' && holds === 'False') troubles.push({ text: told('It cannot be scheduled', message) })
+    if (type === 'PodScheduled' && holds === 'False')
+      troubles.push({
+        text: told('It cannot be scheduled', message),
+        action: "change the pod's requests or placement rules, or add a server that fits",
+      })
   }
   return troubles
 }
@@ -48,24 +57,51 @@ function probeProblem({ name, state, ready, started }: ContainerStatus, spec: Po
     return port ? `on port ${port}${httpGet?.path ? ` at ${httpGet.path.split('?')[0]}` : ''}` : exec?.command?.[0]
   })
   return state?.running && !ready && setting.in(spec)
-    ? { text: `Container ${name} is running but not ready`, setting }
+    ? {
+        text: `Container ${name} is running but not ready`,
+        setting,
+        probed: name,
+        action: "if it is not just starting, check the probe's port and path, and read kubectl logs",
+      }
     : undefined
 }
 
-function containerTrouble({ name, state, lastState }: ContainerStatus): ObjectProblem | undefined {
+function containerTrouble({ name, state, lastState, ready, restartCount }: ContainerStatus): ObjectProblem | undefined {
   const image = containerSetting(name, 'the image', ({ image }) => image)
   const { reason = '', message } = state?.waiting ?? {}
   const ended = state?.terminated ?? lastState?.terminated
-  if (pullFailures.has(reason)) return { text: `Container ${name} cannot pull its image`, setting: image }
+  if (pullFailures.has(reason))
+    return {
+      text: `Container ${name} cannot pull its image`,
+      setting: image,
+      detail: message,
+      action: "check the image's name, its pull secret and the connection to the registry",
+    }
   if (reason.endsWith('Error')) return { text: told(`Container ${name} cannot start`, message ?? reason) }
+  const action = ready ? undefined : 'read kubectl logs --previous. If a change caused the exits, see skein undo'
   if (ended?.reason === 'OOMKilled') {
     const limit = containerSetting(name, 'the limit', ({ resources }) => resources?.limits?.memory)
-    return { text: `Container ${name} was OOM-killed`, setting: limit }
+    return {
+      text: `Container ${name} was OOM-killed`,
+      setting: limit,
+      action: 'raise the memory limit, or make the application use less memory',
+    }
   }
   if (reason === 'CrashLoopBackOff' && ended?.exitCode === 0)
-    return { text: `Container ${name} keeps exiting with status 0, but is expected to keep running`, setting: image }
+    return {
+      text: `Container ${name} keeps exiting with status 0, but is expected to keep running`,
+      setting: image,
+      probed: name,
+      action,
+    }
+  const restarts = restartCount > 0 ? ` (restarts: ${restartCount})` : ''
   return ended?.exitCode
-    ? { text: `Container ${name} exited with status ${ended.exitCode}`, setting: image }
+    ? {
+        text: `Container ${name} exited with status ${ended.exitCode}${restarts}`,
+        setting: image,
+        action,
+        probed: ended.exitCode > 128 ? name : undefined,
+      }
     : undefined
 }
 

@@ -1,0 +1,96 @@
+import { persistentvolumes, pods, storageclasses } from '../../../../../../api/schema/generated/resources.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import { sizeText } from '../../../../../../api/schema/size-text.ts'
+import type { VolumeSummary } from '../../../volumes/index.ts'
+import type { Facts, Finding } from './facts.ts'
+import { ifMissing, lastEvent, missing } from './finding.ts'
+import { isSilent, silentServer } from './server.ts'
+
+export const claimNamesOf = ({ metadata, spec }: Pod): string[] =>
+  (spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
+    ephemeral ? `${metadata!.name}-${name}` : (persistentVolumeClaim?.claimName ?? []),
+  )
+
+/** @param explainUser absent if the explanation has come from the PVC's pod */
+export function explainClaim(facts: Facts, claim: PersistentVolumeClaim, explainUser?: (pod: Pod) => Finding): Finding {
+  const { name = '', deletionTimestamp, annotations = {} } = claim.metadata!
+  const { storageClassName, volumeName } = claim.spec ?? {}
+  const { phase = 'Pending' } = claim.status ?? {}
+  const user = facts.list(pods)?.find((pod) => claimNamesOf(pod).includes(name))
+  if (deletionTimestamp)
+    return {
+      text: `PVC ${name} is being deleted${user ? `, and waits until pod ${user.metadata!.name} is gone` : ''}`,
+      action: 'if you still need its data, see skein undo before you stop its pods',
+    }
+  const stored = explainVolume(facts, claim)
+  if (stored) return stored
+  const text = `PVC ${name} is ${phase}`
+  if (phase === 'Bound') return { text, isHealthy: true }
+  if (volumeName)
+    return { text, causes: [...ifMissing(facts, persistentvolumes, volumeName), ...lastEvent(facts, [claim])] }
+  const storageClass = storageClassName ? facts.get(storageclasses, storageClassName) : 'none'
+  const action = 'choose a class from kubectl get storageclass, and create the PVC again; it has no data yet'
+  if (storageClass === 'none')
+    return { text: `${text}: it has no StorageClass, and no PersistentVolume matches it`, action }
+  if (!storageClass) return { text, causes: [{ ...missing(storageclasses, storageClassName!), action }] }
+  const waitsForPod = storageClass !== 'hidden' && storageClass.volumeBindingMode === 'WaitForFirstConsumer'
+  if (!waitsForPod || annotations['volume.kubernetes.io/selected-node'])
+    return {
+      text: `${text}: it waits for a volume of the class ${storageClassName}`,
+      causes: lastEvent(facts, [claim], () => true),
+    }
+  return {
+    text: `${text} until a pod that uses it is scheduled`,
+    isHealthy: true,
+    causes: user && explainUser ? [explainUser(user)] : [],
+  }
+}
+
+function explainVolume(facts: Facts, claim: PersistentVolumeClaim): Finding | undefined {
+  const volume = facts.volumeOf(claim)
+  if (!volume) return undefined
+  const { primary, replicated } = volume
+  const subject = `PVC ${claim.metadata!.name}`
+  if (isSilent(facts, primary)) {
+    const isFailover = ({ reason = '' }): boolean => ['FailoverBlocked', 'FailoverDelayed'].includes(reason)
+    const hasReplica = replicated && (replicated.mirror || replicated.copies.length > 0)
+    return {
+      text: `${subject} is on server ${primary}, and ${hasReplica ? 'no failover is known' : 'has no replica to fail over to'}`,
+      causes: [...lastEvent(facts, [claim], isFailover, facts.server(primary).since), silentServer(facts, primary)],
+    }
+  }
+  const summary = facts.volumeSummary(primary, volume.name)
+  const transfers = summary?.copies.flatMap(copyProgress) ?? []
+  const problems = summary?.problems.map((problem) => ({ text: `The volume has a problem: ${problem}` })) ?? []
+  if (summary?.state === 'unavailable')
+    return { text: `${subject} is unavailable on server ${primary}`, causes: problems }
+  if (replicated && (!replicated.populated || replicated.provisioning))
+    return { text: `${subject} is being created on server ${primary}`, causes: lastEvent(facts, [claim], () => true) }
+  const target = replicated?.handover?.to ?? replicated?.requested?.node ?? primary
+  if (target !== primary)
+    return {
+      text: `${subject} is moving from server ${primary} to ${target}`,
+      causes: isSilent(facts, target) ? [silentServer(facts, target)] : transfers,
+      action: 'wait, and keep both servers on',
+    }
+  const replicas = [replicated?.mirror?.peer ?? [], replicated?.copies ?? []].flat()
+  const silent = replicas
+    .filter((node) => isSilent(facts, node))
+    .map((node) => ({ text: `Its replica on server ${node} cannot be reached`, causes: [silentServer(facts, node)] }))
+  return {
+    text: `${subject} is ${claim.status?.phase}, and its data is on server ${primary}`,
+    isHealthy: true,
+    notes: [...transfers, ...silent, ...problems],
+  }
+}
+
+function copyProgress({ node, role, transfer, lagSeconds }: VolumeSummary['copies'][number]): Finding[] {
+  const subject = `Its ${role === 'mirror' ? role : 'copy'} on server ${node}`
+  if (!transfer) return lagSeconds ? [{ text: `${subject} is ${Math.ceil(lagSeconds)} s behind` }] : []
+  const { sentBytes, percent } = transfer
+  const amounts = [
+    sentBytes === undefined ? [] : sizeText(sentBytes),
+    percent === undefined ? [] : `${Math.floor(percent)}%`,
+  ]
+  return [{ text: `${subject} is receiving data: ${amounts.flat().join(', ')} so far` }]
+}

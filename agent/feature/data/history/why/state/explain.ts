@@ -1,0 +1,30 @@
+import type { KubernetesObject } from '../../../../../../api/object/object.ts'
+import type { PersistentVolumeClaim } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import { explainClaim } from './claim.ts'
+import type { Facts, Finding } from './facts.ts'
+import { explainIngress } from './ingress.ts'
+import { explainPod } from './pod.ts'
+import { explainNode } from './server.ts'
+import { explainService } from './service.ts'
+import { explainJob, explainOther, explainWorkload } from './workload.ts'
+
+const explainers: Record<string, (facts: Facts, object: never) => Finding> = {
+  pods: explainPod,
+  nodes: explainNode,
+  services: explainService,
+  'ingresses.networking.k8s.io': explainIngress,
+  persistentvolumeclaims: (facts, claim: PersistentVolumeClaim) =>
+    explainClaim(facts, claim, (pod) => explainPod(facts, pod)),
+  'deployments.apps': (facts, object) => explainWorkload(facts, 'Deployment', object),
+  'statefulsets.apps': (facts, object) => explainWorkload(facts, 'StatefulSet', object),
+  'daemonsets.apps': (facts, object) => explainWorkload(facts, 'DaemonSet', object),
+  'replicasets.apps': (facts, object) => explainWorkload(facts, 'ReplicaSet', object),
+  'jobs.batch': (facts, object) => explainJob(facts, 'Job', object),
+  'cronjobs.batch': (facts, object) => explainJob(facts, 'CronJob', object),
+}
+
+/** @param resource such as `deployments.apps` */
+export function explainState(facts: Facts, resource: string, object: KubernetesObject): Finding[] {
+  const finding = explainers[resource]?.(facts, object as never)
+  return finding ? [finding, ...(finding.notes ?? [])] : explainOther(facts, object)
+}
