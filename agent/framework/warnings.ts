@@ -5,8 +5,8 @@ export const componentFailed = defineWarning(
     code: 'component-failed',
     severity: 'critical',
     scope: 'node',
-    causedBy: ['disk-full', 'disk-failed'],
-    signals: 'component',
+    causedBy: ['disk-full', 'disk-failed', 'store'],
+    signals: (name) => (name === 'runtime' || name === 'network' ? 'runtime' : undefined),
     summary: 'A component of the agent has failed.',
     remedy: "Read the agent's log, correct the cause, and restart the agent.",
   },
@@ -34,12 +34,15 @@ export const componentStarting = defineWarning(
     code: 'component-starting',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['return', 'cpu', 'component'],
+    causedBy: ['return', 'cpu', 'store', 'runtime'],
     summary: 'The node is not ready because a component is still starting.',
     remedy: "If this lasts, run skein status on the node and read the agent's log.",
   },
   (name: string) => ({ subject: name, text: `this node is not ready: its ${name} is still starting` }),
 )
+
+/** No pod can start without these features. */
+const podFeatures = ['payload-space', 'unpacking', 'payload', 'network-links', 'network-address', 'network', 'runtime']
 
 export const featureFailed = defineWarning(
   {
@@ -48,6 +51,7 @@ export const featureFailed = defineWarning(
     scope: 'node',
     isHealthCheck: true,
     causedBy: ['disk-full', 'disk-failed'],
+    signals: (name) => (podFeatures.includes(name) ? 'runtime' : undefined),
     summary: 'An optional feature cannot start. The node runs without it, and without the features that need it.',
     remedy: 'Correct the cause that the warning names. The node tries again every minute.',
   },
@@ -77,7 +81,7 @@ export const siteStepFailing = defineWarning(
     code: 'site-step-failing',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['disk-full', 'disk-failed', 'neighbour', 'no-quorum', 'component'],
+    causedBy: ['disk-full', 'disk-failed', 'neighbour', 'no-quorum', 'store', 'runtime'],
     summary:
       'Work on the pods, volumes or fences of a site has failed for a minute, so pods may not start or fail over.',
     remedy: 'Correct the cause that the warning names. The node keeps trying.',

@@ -22,6 +22,7 @@ import type { WorkerContext } from './pod/context/worker-context.ts'
 import { wakeAffectedPods } from './pod/hardware-change.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { PodWorkers } from './pod/pod-workers.ts'
+import { startWarnings } from './pod/start-failure.ts'
 import { type ReplicatedUsers, replicatedUsers } from './replicated-users.ts'
 import { runtimeMessage } from './runtime/connection.ts'
 import { RuntimeEvents } from './runtime/event-stream.ts'
@@ -193,6 +194,7 @@ export class NodeWorker implements Worker {
     const pressure = { warnings: this.#given.parts.pressure.conditions.map((condition) => nodePressure(condition)) }
     return [
       runtime,
+      { warnings: startWarnings(this.#given.parts, this.pods) },
       pressure,
       this.#staticPods,
       this.#shutdown,

@@ -236,8 +236,15 @@ function nodeCredentials(options: WorkerOptions, kubelet: KubeletDirectory, runt
   )
 }
 
-async function readiness({ connection: { runtime }, isShuttingDown }: WorkerContext): Promise<Readiness> {
-  if (isShuttingDown) return { ready: false, message: 'node is shutting down' }
+async function readiness(parts: WorkerContext): Promise<Readiness> {
+  if (parts.isShuttingDown) return { ready: false, message: 'node is shutting down' }
+  const sinceMs = parts.runtimeFailure?.sinceMs ?? parts.clock.monotonicMs()
+  const state = await runtimeReadiness(parts)
+  parts.runtimeFailure = state.ready ? undefined : { message: state.message, sinceMs }
+  return state
+}
+
+async function runtimeReadiness({ connection: { runtime } }: WorkerContext): Promise<Readiness> {
   try {
     const { status } = await runtime.status({}, { timeoutMs: 10_000 })
     // Other conditions are informational, such as containerd's deprecation warnings.

@@ -42,3 +42,17 @@ export const cniAddOnUnused = defineWarning(
     text: `pod ${pod} mounts ${directory}, but this node never calls CNI plugins that are configured there`,
   }),
 )
+
+export const podsCannotStart = defineWarning(
+  {
+    code: 'pods-cannot-start',
+    severity: 'critical',
+    scope: 'node',
+    causedBy: ['disk-full', 'disk-failed', 'cpu'],
+    signals: 'runtime',
+    summary: 'For 30 seconds, the container runtime has not been ready, or has failed to create the sandbox of a pod.',
+    remedy:
+      'Correct the stated error, or restart the agent with skein node restart. Running pods are not stopped by that.',
+  },
+  (error: string) => ({ text: `this node cannot start pods: ${error}` }),
+)

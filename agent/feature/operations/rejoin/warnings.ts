@@ -5,7 +5,7 @@ export const nodeAwaited = defineWarning(
     code: 'node-awaited',
     severity: 'warning',
     scope: 'cluster',
-    causedBy: ['named-node'],
+    causedBy: [],
     summary: 'A member from before a restore or recovery has not rejoined yet.',
     remedy:
       'Run skein node admit for it, unless it was removed or stolen. If it will not return, give it up with skein node remove --drain.',

@@ -1,26 +1,45 @@
-/** Which warnings follow from which cause. A warning that no rule here names is never grouped. Pure. */
-import type { Warning } from '../../../../framework/warning.ts'
+/** Whether a warning follows from unreachable nodes, by the causes that its kind declares. Pure. */
+import { type Warning, warningKindOf } from '../../../../framework/warning.ts'
+import type { Fault, WarningCause } from '../../../../framework/warning-causes.ts'
 import type { Cause } from './causes.ts'
-import type { Impact, Symptom } from './observation.ts'
+import type { Impact, NodeFact, Symptom } from './observation.ts'
 
-/** What a node reports while its connection to the other sites is down. */
-const ofOffline = [
-  'alert-delivery-failed',
-  'dht-unreachable',
-  'oidc-provider-unreachable',
-  'outside-dns',
-  'snapshot-fetch-failed',
-  'snapshot-upload-failed',
-  'udp-blocked',
+export const causesOf = ({ code }: Warning): readonly WarningCause[] => warningKindOf(code)?.causedBy ?? []
+
+/** The fault that a warning is the evidence of. */
+export function faultOf({ code, subject }: Warning): Fault | undefined {
+  const signals = warningKindOf(code)?.signals
+  return typeof signals === 'function' ? signals(subject) : signals
+}
+
+/** Release 0.4.0 names the nodes of these warnings only in their subjects. New codes do not belong here. */
+const legacyCodes = [
+  'edge-warnings',
+  'link-unstable',
+  'member-refused',
+  'node-without-runtime',
+  'quorum-lost',
+  'server-cannot-yield',
+  'server-yielded',
+  'volume-copy-stale',
+  'voters-unreachable',
 ]
-const ofNoQuorum = ['no-leader', 'node-isolated', 'site-on-branch', 'snapshot-overdue']
-const ofFullDisk = ['audit-events-lost', 'retention-failing', 'snapshot-failed', 'snapshot-fetch-failed', 'store']
 
-/** The other nodes that a warning says are unreachable. */
-export function blamedNodes({ code, subject, peer }: Warning): string[] {
-  if (['voters-unreachable', 'quorum-lost', 'link-unstable'].includes(code)) return subject.split(',')
-  if (code === 'volume-copy-stale') return subject.split('@').slice(1)
-  return peer === undefined ? [] : [peer]
+export function namedNodes({ code, subject, peer, aboutNodes }: Warning): readonly string[] {
+  if (aboutNodes) return aboutNodes
+  if (peer !== undefined) return [peer]
+  return legacyCodes.includes(code) ? subject.split('@').at(-1)!.split(',') : []
+}
+
+/** The other nodes that may be unreachable, according to a warning. */
+export function blamedNodes(warning: Warning): readonly string[] {
+  return causesOf(warning).includes('named-node') ? namedNodes(warning) : []
+}
+
+/** Whether the workload or volume of a warning depends on the failed nodes in this way. */
+export function isInImpact(declared: WarningCause, { code, subject }: Warning, impact: Impact): boolean {
+  if (declared === 'pod-node') return impact.facts.some((fact) => fact.code === code && fact.subject === subject)
+  return impact.volumeWarnings.has(`${declared} ${subject}`)
 }
 
 export interface Circumstances {
@@ -30,24 +49,39 @@ export interface Circumstances {
   hasCostQuorum: boolean
   /** The failed nodes of all causes. */
   allFailed: readonly string[]
+  members: readonly NodeFact[]
 }
 
 export function explains(cause: Cause, { warning, nodes: reporters }: Symptom, given: Circumstances): boolean {
   const { kind, failed, nodes } = cause
-  const { code, subject } = warning
-  const { impact, isRecovering, hasCostQuorum, allFailed } = given
-  if (impact.facts.some((fact) => fact.code === code && fact.subject === subject)) return true
-  const isFromAffected = reporters.length > 0 && reporters.every((name) => nodes.includes(name))
-  if (code === 'pvc-nearly-full') return kind === 'disk-full' && impact.volumeWarnings.has(`${code} ${subject}`)
-  if (kind === 'disk-full') return code === 'snapshot-copies-missing' || (isFromAffected && ofFullDisk.includes(code))
-  if (impact.volumeWarnings.has(`${code} ${subject}`)) return true
-  const blamed = blamedNodes(warning)
-  if (blamed.some((name) => failed.includes(name)) && blamed.every((name) => allFailed.includes(name))) return true
-  if (code === 'site-lost' || code === 'site-cut-off') return cause.code === 'site-cut-off' && subject === cause.subject
-  if (isRecovering) {
-    const isOfReturn = blamed.length > 0 || ['component-starting', ...ofOffline, ...ofNoQuorum].includes(code)
-    return (isFromAffected && isOfReturn) || (blamed.length > 0 && blamed.every((name) => nodes.includes(name)))
+  const { impact, isRecovering, hasCostQuorum, allFailed, members } = given
+  // A fault of a node that has returned does not end by waiting.
+  if (isRecovering && faultOf(warning)) return false
+  const hasReturned = isRecovering && reporters.length > 0 && reporters.every((name) => nodes.includes(name))
+  const sitesOf = (names: readonly string[]) =>
+    members.flatMap(({ name, site }) => (site && names.includes(name) ? site : []))
+  const applies = (declared: WarningCause): boolean => {
+    switch (declared) {
+      case 'named-node': {
+        const named = namedNodes(warning)
+        if (named.length === 0)
+          return cause.code === 'site-cut-off' && cause.subject === (warning.aboutSite ?? warning.subject)
+        if (hasReturned || (isRecovering && named.every((name) => nodes.includes(name)))) return true
+        return named.some((name) => failed.includes(name)) && named.every((name) => allFailed.includes(name))
+      }
+      case 'neighbour':
+        return sitesOf(reporters).some((site) => sitesOf(failed).includes(site))
+      case 'any-node':
+        return !isRecovering
+      case 'no-quorum':
+        return isRecovering ? hasReturned : hasCostQuorum
+      case 'offline':
+        return isRecovering ? hasReturned : kind === 'isolated'
+      case 'return':
+        return hasReturned
+      default:
+        return declared !== 'volume-disk' && isInImpact(declared, warning, impact)
+    }
   }
-  if (['node-isolated', 'discovery-single-point', 'sole-relay'].includes(code)) return true
-  return (hasCostQuorum && ofNoQuorum.includes(code)) || (kind === 'isolated' && ofOffline.includes(code))
+  return causesOf(warning).some(applies)
 }

@@ -2,14 +2,13 @@
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
 import { type Cause, findCauses } from './causes.ts'
-import { describe, describeAlone } from './describe.ts'
-import { explains } from './explains.ts'
+import { describe } from './describe.ts'
+import { causesOf, explains } from './explains.ts'
+import { followersOf, groupFaults, maxLeadMs } from './faults.ts'
 import { beyondCut, isMove } from './impact.ts'
 import type { Group, Observation, Symptom } from './observation.ts'
 import type { IncidentRecord } from './record.ts'
 
-/** A consequence may be noticed this long before its cause. An older problem has another cause. */
-const maxLeadMs = 60_000
 /** A consequence that outlasts its cause by more than this becomes an incident of its own. */
 const maxRecoveryMs = 10 * 60_000
 
@@ -39,6 +38,8 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
     const isRecovering = signs.length === 0
     const sinceMs = recordOf(warningId)?.sinceMs ?? nowMs
     const impact = seen.impact(failed, { areLost: !isRecovering && kind !== 'disk-full', sinceMs })
+    // A side without quorum could not tell whether the others had failed, so their pods say nothing about its recovery.
+    if (isRecovering && !recordOf(warningId)!.hadQuorum) impact.facts = []
     const hasCostQuorum = !hasQuorum && nodes.some(({ name, isVoter }) => isVoter && failed.includes(name))
     const isOfSite = ({ code }: WarningId) => code === 'site-cut-off'
     const acknowledged =
@@ -46,13 +47,18 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
         ? isAcknowledged(warningId) || recordOf(warningId)!.incident.acknowledged
         : signs.every(({ id }) => isOfSite(id) || isAcknowledged(id))
     const belongs = ({ id, warning }: Symptom) => {
-      const leadMs = ['discovery-single-point', 'sole-relay'].includes(id.code) ? 0 : maxLeadMs
+      // Only the order in time connects such a warning with the cause.
+      const leadMs = causesOf(warning).includes('any-node') && warning.scope === 'cluster' ? 0 : maxLeadMs
       if ((recordOf(id)?.sinceMs ?? Infinity) < sinceMs - leadMs) return false
       // Acknowledging a cause does not silence an outage.
       return !acknowledged || warning.severity !== 'critical' || isAcknowledged(id)
     }
-    const given = { impact, isRecovering, hasCostQuorum, allFailed }
-    const explained = [...left].filter((one) => belongs(one) && explains(cause, one, given))
+    const given = { impact, isRecovering, hasCostQuorum, allFailed, members: nodes }
+    const candidates = [...left].filter(belongs)
+    const explained =
+      kind === 'disk-full'
+        ? followersOf({ fault: 'disk-full', nodes: failed, subject: '' }, candidates, seen, sinceMs)
+        : candidates.filter((one) => explains(cause, one, given))
     for (const one of explained) left.delete(one)
     const isBeyondCut = !isRecovering && (kind === 'site-cut-off' || kind === 'isolated')
     // Without quorum, the state of pods is out of date.
@@ -65,10 +71,7 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
     if (isRecovering && consequences.every(({ warning }) => isMove(warning))) return []
     return [{ incident: { ...describe(cause, consequences), acknowledged }, warningId, failed, signs, consequences }]
   })
-  for (const one of left) {
-    const incident = { ...describeAlone(one), acknowledged: isAcknowledged(one.id) }
-    groups.push({ incident, warningId: one.id, failed: [], signs: [one], consequences: [] })
-  }
+  groups.push(...groupFaults([...left], seen, (id) => recordOf(id)?.sinceMs ?? nowMs))
   for (const { incident, warningId } of groups) {
     const record = recordOf(warningId)
     incident.since = record && new Date(record.sinceMs).toISOString()
@@ -88,7 +91,16 @@ function endedCauses(records: IncidentRecord[], active: readonly Cause[], { nowM
   const isBack = (node: string) =>
     nodes.some(({ name }) => name === node) &&
     !active.some(({ kind, failed }) => kind !== 'disk-full' && failed.includes(node))
+  // A node that kept the quorum and missed the observer was not down: the observer was cut off.
+  const isRefuted = ({ incident, hadQuorum, failed, observer }: IncidentRecord) =>
+    !hadQuorum &&
+    incident.kind !== 'isolated' &&
+    records.some(
+      (other) =>
+        other.hadQuorum && other.failed.includes(observer) && !other.failed.some((node) => failed.includes(node)),
+    )
   return records
+    .filter((record) => !isRefuted(record))
     .filter(({ incident, clearedMs = nowMs }) => incident.kind !== 'other' && nowMs - clearedMs < maxRecoveryMs)
     .filter(({ incident }) => !active.some(({ warningId }) => warningName(warningId) === incident.id))
     .sort((a, b) => Number(b.hadQuorum) - Number(a.hadQuorum))

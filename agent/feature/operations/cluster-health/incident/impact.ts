@@ -14,6 +14,17 @@ export interface ClusterObjects {
 /** Pods can be replaced this long before the failure is recorded. */
 const detectionMs = 2 * 60_000
 
+/** A pod whose containers were not ready this long before a failure was recorded has another problem. */
+const earlierFaultMs = 5 * 60_000
+
+/** By the code of a fact: follows the count in the line for several of them. */
+export const factPlurals: Record<string, string> = {
+  'workload-degraded': 'workloads lack some pods',
+  'workload-cut-off': 'workloads have pods that are cut off',
+  'workload-moved': 'workloads moved to other nodes',
+  'volume-moved': 'PVCs moved to other nodes',
+}
+
 export const isMove = ({ code }: Warning): boolean => code === 'workload-moved' || code === 'volume-moved'
 
 function fact(code: string, subject: string, text: string): Warning {
@@ -42,18 +53,13 @@ export function impactOf(
     const { claimRef, csi } = volume.spec ?? {}
     const pvc = `${claimRef?.namespace}/${claimRef?.name}`
     stranded.add(pvc)
-    if (!csi) volumeWarnings.add(`pvc-nearly-full ${pvc}`)
+    if (!csi) volumeWarnings.add(`volume-disk ${pvc}`)
   }
   const reopened = new Set(pods.filter(isNew).flatMap(claimsOf))
   for (const { spec, status } of volumes) {
     const pvc = `${spec.claim.namespace}/${spec.claim.name}`
-    const codes = {
-      'volume-primary-dead': has(status.primary),
-      'volume-without-copy': status.copies.some((node) => has(node)),
-      'volume-mirror-degraded': has(status.mirror?.peer),
-      'volume-mirror-frozen': has(status.mirror?.peer),
-    }
-    for (const [code, applies] of Object.entries(codes)) if (applies) volumeWarnings.add(`${code} ${pvc}`)
+    if (has(status.primary)) volumeWarnings.add(`volume-primary ${pvc}`)
+    if ([...status.copies, status.mirror?.peer].some((node) => has(node))) volumeWarnings.add(`volume-replica ${pvc}`)
     if (has(status.primary)) stranded.add(pvc)
     else if (has(status.promotion?.from) && reopened.has(pvc))
       facts.push(fact('volume-moved', pvc, `the PVC ${pvc} moved to ${status.primary}`))
@@ -70,6 +76,7 @@ export function impactOf(
     const missing = own.filter((pod) => !ready.includes(pod) && (kind === 'StatefulSet' || !hasEnded(pod)))
     const isExplained = own.some(isAffected) && missing.every((pod) => isAffected(pod) || isNew(pod))
     if (missing.length === 0 || !isExplained || missing.some(hasOwnFault)) continue
+    if (areLost && missing.every((pod) => unreadySinceMs(pod) < sinceMs - earlierFaultMs)) continue
     const count = `${ready.length} of ${ready.length + missing.length}`
     if (ready.length === 0) facts.push(fact('workload-unavailable', subject, `the ${workload} has no ready pod`))
     else facts.push(fact('workload-degraded', subject, `the ${workload} has ${count} pods ready`))
@@ -96,6 +103,12 @@ const hasEnded = ({ metadata, status }: Pod): boolean => !!metadata?.deletionTim
 
 const isReady = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
+
+/** NaN if its containers were ready when its node last reported. */
+function unreadySinceMs({ status }: Pod): number {
+  const unready = status?.conditions?.find(({ type, status }) => type === 'ContainersReady' && status === 'False')
+  return Date.parse(unready?.lastTransitionTime ?? '')
+}
 
 /** It would not run on a healthy node either. */
 function hasOwnFault({ status }: Pod): boolean {

@@ -21,7 +21,7 @@ export const edgeWarnings = defineWarning(
     code: 'edge-warnings',
     severity: 'warning',
     scope: 'cluster',
-    causedBy: ['named-node'],
+    causedBy: [],
     summary: 'An edge node has active warnings.',
     remedy: 'Run skein status --node NAME for the details.',
   },

@@ -23,7 +23,7 @@ export const standbyUnknown = defineWarning(
     code: 'standby-unknown',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['disk-full', 'disk-failed', 'neighbour', 'component'],
+    causedBy: ['disk-full', 'disk-failed', 'neighbour', 'runtime'],
     summary: "For five minutes, this server has failed to check whether the site's other servers could take over.",
     remedy: 'Run skein site check on this server, and correct the error that it reports.',
   },

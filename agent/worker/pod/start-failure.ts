@@ -1,0 +1,45 @@
+/** Tells a node that can start no pod from a pod that cannot start. */
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { podsCannotStart } from '../runtime/warnings.ts'
+import type { WorkerContext } from './context/worker-context.ts'
+
+/** A restart of the container runtime takes less time. */
+const runtimeFailsAfterMs = 30_000
+
+interface Attempt {
+  pod: Pod
+  memory: { sandboxFailure?: { message: string; delayMs: number; isOfRuntime?: boolean } }
+}
+
+/** These settings can make the sandbox of one pod fail on a healthy node. */
+function hasSpecialSandbox({ metadata, spec }: Pod): boolean {
+  return Boolean(
+    spec?.runtimeClassName ||
+      spec?.hostUsers === false ||
+      spec?.setHostnameAsFQDN ||
+      spec?.securityContext?.sysctls?.length ||
+      spec?.securityContext?.seccompProfile?.localhostProfile ||
+      Object.keys(metadata?.annotations ?? {}).some((key) => /cni|bandwidth/.test(key)),
+  )
+}
+
+/** The delay between attempts doubles, so it is about as long as the failure has lasted. */
+function lastingSandboxError(attempts: readonly Attempt[]): string | undefined {
+  return attempts.find(
+    ({ pod, memory: { sandboxFailure: failure } }) =>
+      failure?.isOfRuntime &&
+      failure.delayMs >= runtimeFailsAfterMs &&
+      pod.status?.phase !== 'Failed' &&
+      !hasSpecialSandbox(pod),
+  )?.memory.sandboxFailure?.message
+}
+
+export function startWarnings(
+  { runtimeFailure, clock }: Pick<WorkerContext, 'runtimeFailure' | 'clock'>,
+  attempts: readonly Attempt[],
+): Warning[] {
+  const isDown = runtimeFailure && clock.monotonicMs() - runtimeFailure.sinceMs >= runtimeFailsAfterMs
+  const error = isDown ? runtimeFailure.message : lastingSandboxError(attempts)
+  return error === undefined ? [] : [podsCannotStart(error)]
+}
