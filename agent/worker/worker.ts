@@ -240,7 +240,9 @@ async function readiness(parts: WorkerContext): Promise<Readiness> {
   if (parts.isShuttingDown) return { ready: false, message: 'node is shutting down' }
   const sinceMs = parts.runtimeFailure?.sinceMs ?? parts.clock.monotonicMs()
   const state = await runtimeReadiness(parts)
-  parts.runtimeFailure = state.ready ? undefined : { message: state.message, sinceMs }
+  parts.runtimeFailure = state.ready
+    ? undefined
+    : { message: state.message, sinceMs, seenMs: parts.clock.monotonicMs() }
   return state
 }
 

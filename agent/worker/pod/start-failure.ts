@@ -36,10 +36,10 @@ function lastingSandboxError(attempts: readonly Attempt[]): string | undefined {
 }
 
 export function startWarnings(
-  { runtimeFailure, clock }: Pick<WorkerContext, 'runtimeFailure' | 'clock'>,
+  { runtimeFailure }: Pick<WorkerContext, 'runtimeFailure'>,
   attempts: readonly Attempt[],
 ): Warning[] {
-  const isDown = runtimeFailure && clock.monotonicMs() - runtimeFailure.sinceMs >= runtimeFailsAfterMs
+  const isDown = runtimeFailure && runtimeFailure.seenMs - runtimeFailure.sinceMs >= runtimeFailsAfterMs
   const error = isDown ? runtimeFailure.message : lastingSandboxError(attempts)
   return error === undefined ? [] : [podsCannotStart(error)]
 }

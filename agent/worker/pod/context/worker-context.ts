@@ -41,8 +41,8 @@ export interface WorkerContext {
   hardware: HardwareManager
   /** The server is about to power off or reboot. */
   isShuttingDown?: boolean
-  /** Why the container runtime is not ready, and since when on the monotonic clock. */
-  runtimeFailure?: { message?: string; sinceMs: number }
+  /** Why the container runtime is not ready, and the monotonic times of the first and last failed check. */
+  runtimeFailure?: { message?: string; sinceMs: number; seenMs: number }
   images: Images
   pullRecords: PullRecords
   volumes: PodVolumes

@@ -1,4 +1,5 @@
 import { defineWarning, type Warning } from '../../../../framework/warning.ts'
+import type { Diagnosis } from './diagnosis.ts'
 
 /** Alerts contain only names and dates, so that a tenant cannot write messages to the administrators. */
 export interface Named {
@@ -41,7 +42,45 @@ export const workloadUnavailable = defineWarning(
     summary: 'A Deployment, StatefulSet or DaemonSet has had no ready pod for five minutes.',
     remedy: 'Read the events of the workload and its pods.',
   },
-  (workload: Named) => about(workload, 'has no ready pod'),
+  (workload: Named, diagnosis?: Diagnosis) => {
+    const why = `see skein why ${workload.kind.toLowerCase()}/${workload.name} -n ${workload.namespace}`
+    return {
+      ...about(workload, `has no ready pod${diagnosis ? `, because ${diagnosis.because}` : ''}`),
+      remedy: diagnosis ? `${diagnosis.remedy}; ${why}` : why,
+    }
+  },
+)
+
+export const serviceWithoutWorkload = defineWarning(
+  {
+    code: 'service-without-workload',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary: 'The selector of a Service matches no pod and no workload. Only skein health and the dashboard show it.',
+    remedy:
+      'Apply the workload again, or correct the selector. If this is intended, annotate the Service with skein.local/alerts=false.',
+  },
+  (service: Named) => ({
+    ...about(service, 'has no backend, because no pod or workload matches its selector'),
+    remedy:
+      'apply the workload again if it was deleted, or correct the selector; if this is intended, annotate the Service with skein.local/alerts=false',
+  }),
+)
+
+export const ingressWithoutService = defineWarning(
+  {
+    code: 'ingress-without-service',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary: 'An Ingress routes to a Service that does not exist. Only skein health and the dashboard show it.',
+    remedy: 'Create the Service, or correct the Ingress.',
+  },
+  (ingress: Named, service: string) => ({
+    ...about(ingress, `routes to the Service ${service}, which does not exist`),
+    remedy: 'create the Service, or correct the Ingress',
+  }),
 )
 
 export const jobFailed = defineWarning(

@@ -7,7 +7,7 @@ import type { Impact, NodeFact, Symptom } from './observation.ts'
 export const causesOf = ({ code }: Warning): readonly WarningCause[] => warningKindOf(code)?.causedBy ?? []
 
 /** The fault that a warning is the evidence of. */
-export function faultOf({ code, subject }: Warning): Fault | undefined {
+export function faultOf({ code, subject }: Pick<Warning, 'code' | 'subject'>): Fault | undefined {
   const signals = warningKindOf(code)?.signals
   return typeof signals === 'function' ? signals(subject) : signals
 }
