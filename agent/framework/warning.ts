@@ -131,7 +131,7 @@ export function defineWarning<Args extends unknown[]>(
   return Object.assign(raise, { kind })
 }
 
-/** Imports the `warnings.ts` files of a feature. They are loaded only when the catalogue is listed. */
+/** Imports the `warnings.ts` files of a feature. They are loaded to list the catalogue and to group incidents. */
 export type WarningModules = () => Promise<object>[]
 
 /** Every kind that these modules define, sorted by code. */

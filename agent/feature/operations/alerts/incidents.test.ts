@@ -1,6 +1,7 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { diskReserveReleased, diskSpaceLow, storeFailing, votersUnreachable } from '../../../node/status/warnings.ts'
 import { nodePressure } from '../../../worker/eviction/warnings.ts'
+import { fileSystemErrors, fileSystemReadOnly } from '../../data/disk-health/warnings.ts'
 import { volumeCopyStale } from '../../data/volumes/overview/warnings.ts'
 import { notificationOf } from './notification.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
@@ -170,4 +171,13 @@ test('a shop that has lost the only other site suspects its own connection first
   cluster.network.cut('s1')
   cluster.offline.add('s1')
   expect((await cluster.during(8)).join()).toContain('the site shop (s2, s3) is cut off')
+})
+
+test('a failed disk is one alert, but it does not mute a health check', async () => {
+  await using cluster = await AlertingCluster.open(2)
+  const ofDisk = [fileSystemErrors('/data', 3), fileSystemReadOnly('/data')]
+  cluster.warnings.s2 = ofDisk
+  expect(await cluster.during(3)).toEqual([expect.stringMatching(/^[^|]*read-only[^|]*\| - [^|]*3 errors$/)])
+  cluster.warnings.s2 = [...ofDisk, storeFailing()]
+  expect(await cluster.during(2)).toEqual([expect.stringContaining('Problem: on s2: the store')])
 })

@@ -1,4 +1,4 @@
-import { type Acknowledgement, warningKey } from '../../../framework/warning.ts'
+import { type Acknowledgement, type Warning, warningKey } from '../../../framework/warning.ts'
 import {
   type ClusterFacts,
   type Group,
@@ -24,6 +24,9 @@ export interface IncidentOptions extends ReportExchangeOptions {
 
 /** Records are ledger entries of this receiver, which no Secret can name. Earlier releases replicate them unread. */
 const receiver = '#incidents'
+
+const urgencyOf = ({ isHealthCheck, severity }: Warning): number =>
+  isHealthCheck ? 2 : Number(severity === 'critical')
 
 /** Turns the nodes' reports into incidents, and keeps their records in the ledger. */
 export class Incidents {
@@ -113,7 +116,19 @@ export class Incidents {
         isMuted: incident.acknowledged || (state === 'recovering' && !isProtracted(record, nowMs)),
       }
     })
+    // The alert of a fault is that of its own warning, which cannot stand for a more urgent or a much later one.
+    const linesById = new Map<string, string[]>()
+    for (const { incident, warningId, signs, consequences } of groups) {
+      if (incident.kind !== 'other' || consequences.length === 0) continue
+      linesById.set(alertIdOf(warningId), incident.consequences)
+      const earlyCodes = this.open.find((one) => one.incident.id === incident.id)?.codes
+      for (const { id, warning } of consequences)
+        if (urgencyOf(warning) <= urgencyOf(signs[0]!.warning) && (earlyCodes?.includes(id.code) ?? true))
+          covered.add(alertIdOf(id))
+    }
+    const withLines = (alert: ActiveAlert) =>
+      linesById.has(alert.id) ? { ...alert, consequences: linesById.get(alert.id) } : alert
     const isCovered = ({ codedIds }: ActiveAlert) => codedIds.length > 0 && codedIds.every((id) => covered.has(id))
-    return [...ofCauses, ...alerts.map((alert) => (isCovered(alert) ? { ...alert, isMuted: true } : alert))]
+    return [...ofCauses, ...alerts.map((alert) => (isCovered(alert) ? { ...alert, isMuted: true } : withLines(alert)))]
   }
 }

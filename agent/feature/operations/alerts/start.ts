@@ -7,7 +7,7 @@ import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
-import type { RunningNode, Started } from '../../../framework/feature.ts'
+import type { Feature, RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { volumeMetrics } from '../../../worker/volume/volume-metrics.ts'
 import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-health/index.ts'
@@ -33,6 +33,7 @@ import { receiverSecrets } from './settings.ts'
 
 interface Needs extends LocalSigns {
   running: RunningNode
+  features: readonly Feature[]
   directory: DataDirectory
   assignment: NodeAssignment
   cluster: OpenCluster
@@ -67,6 +68,8 @@ export async function start({
   const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership, node)
   let opened: Promise<Notifier> | undefined
   const load = async () => {
+    // Other nodes report warnings of features that this node has not loaded, and grouping needs their causes.
+    await Promise.all(node.features.flatMap(({ warnings }) => warnings?.() ?? []))
     const { Notifier } = await import('./notifier.ts')
     const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
     const status = () => running.status()

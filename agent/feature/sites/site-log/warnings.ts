@@ -16,7 +16,7 @@ export const siteLogNoQuorum = defineWarning(
     text: `site ${site} has no quorum of its own, so its databases cannot fail over`,
     remedy: hasOnlyCopy
       ? "only this server still has the site's log, so run skein site takeover on it"
-      : 'start its other servers; if they are certainly off, run skein site takeover',
+      : "start the site's other servers; if they are certainly off, run skein site takeover",
   }),
 )
 

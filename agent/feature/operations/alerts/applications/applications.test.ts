@@ -3,15 +3,19 @@ import { closeMemoryApi, openMemoryApi } from '../../../../../api/local/test/mem
 import {
   cronjobs,
   deployments,
+  ingresses,
   jobs,
   namespaces,
   pods,
   secrets,
+  services,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { ContainerState, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { createCa } from '../../../../../mesh/identity/certificate.ts'
 import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { until } from '../../../../../test/lab/until.ts'
+import { diagnose } from './diagnosis.ts'
+import { missingBackends } from './missing-backends.ts'
 import { monitorApplications } from './monitor.ts'
 import { PublishedWarnings } from './published.ts'
 import { type Applications, evaluate } from './rules.ts'
@@ -189,4 +193,32 @@ test('a nearly full PVC is reported until it has clearly recovered', async () =>
   }
   await monitor.stop()
   expect(counts).toEqual([0, 1, 1, 1, 0])
+})
+
+test('a deleted Deployment or Service is a missing backend, but a Deployment that is scaled to zero is not', async () => {
+  const [metadata, labels] = [{ name: 'front' }, { app: 'front' }]
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'front' }] } }
+  const codesAfter = (ms: number) => missingBackends(api.api.registry.view(), Date.now() + ms).map(({ code }) => code)
+  await client.resource(namespaces).create({ metadata })
+  await client
+    .resource(deployments, 'front')
+    .create({ metadata, spec: { replicas: 0, selector: { matchLabels: labels }, template } })
+  await client.resource(services, 'front').create({ metadata, spec: { selector: labels, clusterIP: 'None' } })
+  const defaultBackend = { service: { name: 'front', port: { number: 80 } } }
+  await client.resource(ingresses, 'front').create({ metadata, spec: { defaultBackend } })
+  expect(codesAfter(60_000)).toEqual([])
+  await client.resource(deployments, 'front').delete('front')
+  expect(codesAfter(60_000)).toEqual(['service-without-workload'])
+  await client.resource(services, 'front').delete('front')
+  expect(codesAfter(60_000)).toEqual(['ingress-without-service'])
+})
+
+test.each([
+  ['ImagePullBackOff', 'Error', 'its image cannot be pulled'],
+  ['CrashLoopBackOff', 'OOMKilled', 'its container runs out of memory'],
+  ['CrashLoopBackOff', 'Completed', 'its container keeps exiting'],
+  ['ContainerCreating', 'Error', undefined],
+])('the diagnosis of %s after %s', (reason, last, because) => {
+  const containerStatuses = [{ state: { waiting: { reason } }, lastState: { terminated: { reason: last } } }]
+  expect(diagnose([{ status: { containerStatuses } } as Pod])?.because).toBe(because)
 })

@@ -3,6 +3,7 @@
 import type { ServerState } from '../../../../../api/object/health/server-state.ts'
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
+import { faultOf } from './explains.ts'
 import type { Isolation } from './isolation.ts'
 import { namesText, type Observation, type Symptom } from './observation.ts'
 import { isSilence, statesOf } from './states.ts'
@@ -91,9 +92,7 @@ function isolated(observer: string, { site, inside, beyond }: Isolation): Omit<C
 }
 
 function fullDisks({ symptoms, acknowledged }: Observation): Cause[] {
-  const isSign = ({ id: { code, subject } }: Symptom) =>
-    ['disk-space-low', 'disk-reserve-released'].includes(code) ||
-    (code === 'node-pressure' && subject === 'DiskPressure')
+  const isSign = ({ warning }: Symptom) => faultOf(warning) === 'disk-full'
   // The incident shows the code that is still to be acknowledged.
   const rank = ({ id }: Symptom) => (acknowledged.has(warningKey(id)) ? 2 : Number(id.code !== 'disk-space-low'))
   const sorted = symptoms.filter(isSign).sort((a, b) => rank(a) - rank(b))

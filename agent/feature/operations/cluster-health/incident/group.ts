@@ -8,6 +8,7 @@ import { followersOf, groupFaults, maxLeadMs } from './faults.ts'
 import { beyondCut, isMove } from './impact.ts'
 import type { Group, Observation, Symptom } from './observation.ts'
 import type { IncidentRecord } from './record.ts'
+import { failedEarlierIn } from './states.ts'
 
 /** A consequence that outlasts its cause by more than this becomes an incident of its own. */
 const maxRecoveryMs = 10 * 60_000
@@ -22,12 +23,7 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
       .map((one) => [one.incident.id, one]),
   )
   const recordOf = (id: WarningId) => records.get(warningName(id))
-  const active = findCauses(
-    seen,
-    open.flatMap((one) =>
-      one.hadQuorum && ['node-down', 'site-cut-off'].includes(one.incident.kind) ? one.failed : [],
-    ),
-  )
+  const active = findCauses(seen, failedEarlierIn(open))
   const causes = [...active, ...endedCauses([...records.values()], active, seen)]
   const allFailed = causes.flatMap(({ kind, failed }) => (kind === 'disk-full' ? [] : failed))
   const left = new Set(seen.symptoms).difference(new Set(active.flatMap(({ signs }) => signs)))
@@ -61,8 +57,12 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
         : candidates.filter((one) => explains(cause, one, given))
     for (const one of explained) left.delete(one)
     const isBeyondCut = !isRecovering && (kind === 'site-cut-off' || kind === 'isolated')
+    // A first start after the return adds no fact, but a warning from the outage stays explained while its pod is replaced.
+    const clearedMs = recordOf(warningId)?.clearedMs
+    const current =
+      isRecovering && impact.facts.length > 0 ? seen.impact(failed, { areLost: false, sinceMs, clearedMs }) : impact
     // Without quorum, the state of pods is out of date.
-    const facts = (hasQuorum ? impact.facts : [])
+    const facts = (hasQuorum ? current.facts : [])
       .map((fact) => (isBeyondCut ? beyondCut(fact) : fact))
       .map((warning): Symptom => ({ id: { code: warning.code, subject: warning.subject }, warning, nodes: [] }))
       .filter((fact) => belongs(fact) && !listed.has(warningKey(fact.id)))
@@ -104,6 +104,12 @@ function endedCauses(records: IncidentRecord[], active: readonly Cause[], { nowM
     .filter(({ incident, clearedMs = nowMs }) => incident.kind !== 'other' && nowMs - clearedMs < maxRecoveryMs)
     .filter(({ incident }) => !active.some(({ warningId }) => warningName(warningId) === incident.id))
     .sort((a, b) => Number(b.hadQuorum) - Number(a.hadQuorum))
-    .map(({ incident, warningId, failed }) => ({ ...incident, warningId, failed: failed.filter(isBack), signs: [] }))
+    .map(({ incident, warningId, failed }) => ({
+      ...incident,
+      state: undefined,
+      warningId,
+      failed: failed.filter(isBack),
+      signs: [],
+    }))
     .filter(({ failed }) => failed.length > 0)
 }

@@ -3,7 +3,7 @@ import { isPinnedTo } from '../../../../../api/object/pinned-volume.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../../../framework/warning.ts'
-import { type Impact, namesText } from './observation.ts'
+import { type Impact, type ImpactOptions, namesText } from './observation.ts'
 
 export interface ClusterObjects {
   pods: readonly Pod[]
@@ -41,11 +41,11 @@ export function beyondCut(known: Warning): Warning {
 export function impactOf(
   { pods, volumes, persistentVolumes }: ClusterObjects,
   nodes: readonly string[],
-  { areLost, sinceMs }: { areLost: boolean; sinceMs: number },
+  { areLost, sinceMs, clearedMs = Infinity }: ImpactOptions,
 ): Impact {
   const has = (node = '') => nodes.includes(node)
   const isThere = (pod: Pod) => has(pod.spec?.nodeName)
-  const isNew = (pod: Pod) => Date.parse(pod.metadata?.creationTimestamp ?? '') >= sinceMs - detectionMs
+  const isNew = (pod: Pod) => createdMs(pod) >= sinceMs - detectionMs
   const facts: Warning[] = []
   const volumeWarnings = new Set<string>()
   const stranded = new Set<string>()
@@ -65,7 +65,7 @@ export function impactOf(
       facts.push(fact('volume-moved', pvc, `the PVC ${pvc} moved to ${status.primary}`))
   }
   for (const [workload, own] of Map.groupBy(pods, workloadOf)) {
-    if (workload === undefined) continue
+    if (workload === undefined || own.every((pod) => createdMs(pod) > clearedMs)) continue
     const [kind = '', namespace, name] = workload.split(/[ /]/)
     const subject = `${namespace}/${kind.toLowerCase()}/${name}`
     const ready = own.filter((pod) => isReady(pod) && !(areLost && isThere(pod)))
@@ -98,6 +98,8 @@ function claimsOf({ metadata, spec }: Pod): string[] {
     claim ? `${metadata?.namespace}/${claim.claimName}` : [],
   )
 }
+
+const createdMs = ({ metadata }: Pod): number => Date.parse(metadata?.creationTimestamp ?? '')
 
 const hasEnded = ({ metadata, status }: Pod): boolean => !!metadata?.deletionTimestamp || status?.phase === 'Failed'
 

@@ -45,16 +45,24 @@ export interface Symptom {
 export interface Impact {
   /** Workloads that are down, and workloads and volumes that have moved. */
   facts: Warning[]
-  /** `CODE NAMESPACE/PVC` of the volume warnings that it explains. */
+  /** The volume warnings that it explains, as `CAUSE NAMESPACE/PVC`. */
   volumeWarnings: ReadonlySet<string>
+}
+
+export interface ImpactOptions {
+  /** What the API says about pods on these nodes is out of date. */
+  areLost: boolean
+  sinceMs: number
+  /** When the failure ended. It has not affected a workload whose pods are all newer. */
+  clearedMs?: number
 }
 
 export interface ClusterFacts {
   nodes(): NodeFact[]
   /** This node's own. */
   sightings(): Sighting[]
-  /** Reads all pods. `areLost`: what the API says about pods on these nodes is out of date. */
-  impact(nodes: readonly string[], options: { areLost: boolean; sinceMs: number }): Impact
+  /** Reads all pods. */
+  impact(nodes: readonly string[], options: ImpactOptions): Impact
 }
 
 /** What one node knows about the cluster at one moment. */
