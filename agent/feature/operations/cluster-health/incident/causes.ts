@@ -3,7 +3,7 @@
 import type { ServerState } from '../../../../../api/object/health/server-state.ts'
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
-import { faultOf } from './explains.ts'
+import { faultOf } from './declared.ts'
 import type { Isolation } from './isolation.ts'
 import { namesText, type Observation, type Symptom } from './observation.ts'
 import { isSilence, statesOf } from './states.ts'

@@ -2,7 +2,7 @@
 import { warningKindOf, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
 import type { Cause } from './causes.ts'
-import { causesOf, faultOf, namedNodes } from './explains.ts'
+import { causesOf, faultOf, namedNodes } from './declared.ts'
 import { factPlurals } from './impact.ts'
 import { namesText, type Symptom } from './observation.ts'
 

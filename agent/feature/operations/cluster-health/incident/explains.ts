@@ -1,35 +1,9 @@
 /** Whether a warning follows from unreachable nodes, by the causes that its kind declares. Pure. */
-import { type Warning, warningKindOf } from '../../../../framework/warning.ts'
-import type { Fault, WarningCause } from '../../../../framework/warning-causes.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import type { WarningCause } from '../../../../framework/warning-causes.ts'
 import type { Cause } from './causes.ts'
+import { causesOf, faultOf, namedNodes } from './declared.ts'
 import type { Impact, NodeFact, Symptom } from './observation.ts'
-
-export const causesOf = ({ code }: Warning): readonly WarningCause[] => warningKindOf(code)?.causedBy ?? []
-
-/** The fault that a warning is the evidence of. */
-export function faultOf({ code, subject }: Pick<Warning, 'code' | 'subject'>): Fault | undefined {
-  const signals = warningKindOf(code)?.signals
-  return typeof signals === 'function' ? signals(subject) : signals
-}
-
-/** Release 0.4.0 names the nodes of these warnings only in their subjects. New codes do not belong here. */
-const legacyCodes = [
-  'edge-warnings',
-  'link-unstable',
-  'member-refused',
-  'node-without-runtime',
-  'quorum-lost',
-  'server-cannot-yield',
-  'server-yielded',
-  'volume-copy-stale',
-  'voters-unreachable',
-]
-
-export function namedNodes({ code, subject, peer, aboutNodes }: Warning): readonly string[] {
-  if (aboutNodes) return aboutNodes
-  if (peer !== undefined) return [peer]
-  return legacyCodes.includes(code) ? subject.split('@').at(-1)!.split(',') : []
-}
 
 /** The other nodes that may be unreachable, according to a warning. */
 export function blamedNodes(warning: Warning): readonly string[] {

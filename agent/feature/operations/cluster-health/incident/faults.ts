@@ -1,8 +1,9 @@
 /** Groups the warnings that follow from a fault of a reachable node, such as a failed disk. Pure. */
 import { type WarningId, warningKey } from '../../../../framework/warning.ts'
 import { type Fault, faults, type WarningCause } from '../../../../framework/warning-causes.ts'
+import { causesOf, faultOf, namedNodes } from './declared.ts'
 import { describeAlone } from './describe.ts'
-import { causesOf, faultOf, isInImpact, namedNodes } from './explains.ts'
+import { isInImpact } from './explains.ts'
 import type { Group, Observation, Symptom } from './observation.ts'
 
 /** A consequence may be noticed this long before its cause. An older problem has another cause. */
