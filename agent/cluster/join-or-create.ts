@@ -1,4 +1,5 @@
 import { rm, writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { isPlausibleTime } from '../../mesh/clock/plausible-time.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
@@ -6,7 +7,7 @@ import { joinCluster } from '../../mesh/identity/join.ts'
 import type { Joined } from '../../mesh/identity/join-protocol.ts'
 import { createKeyring, type Keyring, parseKeyring, writeKeyring } from '../../mesh/identity/keyring.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
-import { readPrivateFile } from '../../mesh/identity/private-file.ts'
+import { readPrivateFile, writePrivateFile } from '../../mesh/identity/private-file.ts'
 import { createRecoveryKey } from '../../mesh/identity/recovery-key.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
 import type { PeerAddresses, PeerKey, Role } from '../../mesh/link/links.ts'
@@ -140,6 +141,7 @@ async function found(
   const newKeyring = await createKeyring(assignment.clusterName, nowMs)
   const keyring = recoveryKey === undefined ? newKeyring : { ...newKeyring, recoveryPublicKey: recoveryKey.publicKey }
   await writeKeyring(directory.keyring, keyring)
+  if (recoveryKeyFile !== undefined) await writePrivateFile(directory.recoveryKeyPaths, `${resolve(recoveryKeyFile)}\n`)
   await writeAssignment(directory.assignment, assignment)
   return { assignment, keyring, created: recoveryKeyFile === undefined ? { recoveryKey: recoveryKey?.text } : {} }
 }

@@ -6,6 +6,8 @@ export interface DataDirectory {
   root: string
   nodeKey: string
   keyring: string
+  /** Where recovery keys were written on this server, one path in each line. */
+  recoveryKeyPaths: string
   /** An edge node's list of members. It has this file instead of a keyring. */
   roster: string
   /** The API objects that an edge node has read, for a start without a connection. */
@@ -102,6 +104,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     root,
     nodeKey: below('identity', 'node.json'),
     keyring: below('identity', 'keyring.json'),
+    recoveryKeyPaths: below('identity', 'recovery-key-paths'),
     roster: below('identity', 'roster.json'),
     apiCache: below('view', 'api-cache'),
     assignment: below('identity', 'place.json'),

@@ -15,6 +15,7 @@ import type { AdminHandler, AdminRegistry, JsonCall } from './admin-rpc.ts'
 import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
+import type { RiskCheck, RiskFindings } from './lifecycle/risk-checks.ts'
 import type { Runnable } from './runnable.ts'
 import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
@@ -35,7 +36,7 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   hooks?: { [Name in keyof Hooks]?: () => Promise<Pick<Hooks, Name>> }
   /** Its flags of `skein start`, which are also keys of the configuration file. `start` finds their values in `options`. */
   flags?: Flags<Options>
-  /** The `warnings.ts` files that define its health warnings. */
+  /** The `warnings.ts` and `risks.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads its admission plugins. They are in force whether or not the feature runs. */
   admission?(): Promise<{ admissionPlugins(registry: Registry, levels: LevelCheck): AdmissionPlugin[] }>
@@ -108,6 +109,8 @@ export type Started<Gives = unknown> = WarningSource & {
   status?(): StatusFields | Promise<StatusFields>
   /** Its handlers for calls from `skein` commands and the dashboard. */
   admin?: readonly AdminHandler[]
+  /** Its risks in the whole cluster, for `skein health`. It may ask other nodes. */
+  risks?: RiskCheck
   /** Its samples for /metrics. */
   metrics?(): readonly MetricSample[]
 }
@@ -118,6 +121,7 @@ type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
 export interface RunningNode {
   status(): Promise<NodeStatus>
   readonly warnings: WarningCollector
+  risks(): Promise<Required<RiskFindings>>
   metrics(): readonly MetricSample[]
   readonly admin: Pick<AdminRegistry, 'call'>
   /** The optional features that do not run, in start order. */

@@ -166,4 +166,6 @@ export interface Acknowledgement extends WarningId {
   time: string
   /** The nodes that reported the warning then. Only they can tell that it has cleared. */
   reporters: string[]
+  /** Only in the response for an accepted risk, which does not expire. */
+  isPermanent?: boolean
 }

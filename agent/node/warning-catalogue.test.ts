@@ -15,12 +15,12 @@ test('codes are unique and in kebab case, and each has a summary and a remedy', 
   }
 })
 
-test('every warning is defined in a warnings.ts that a manifest lists', async () => {
+test('every warning is defined in a warnings.ts or risks.ts that a manifest lists', async () => {
   const defining: string[] = []
   for (const path of new Bun.Glob('**/*.ts').scanSync(agent)) {
     const isSource = !/\.(test|long)\.ts$|(^|\/)test\//.test(path)
-    if (isSource && (await Bun.file(join(agent, path)).text()).includes('= defineWarning(')) defining.push(path)
+    if (isSource && /= define(Warning|Risk)\(/.test(await Bun.file(join(agent, path)).text())) defining.push(path)
   }
-  expect(defining.filter((path) => !path.endsWith('/warnings.ts'))).toEqual([])
+  expect(defining.filter((path) => !path.endsWith('/warnings.ts') && !path.endsWith('/risks.ts'))).toEqual([])
   expect(catalogue).toEqual(await catalogueOf(defining.map((path) => import(join(agent, path)))))
 })

@@ -19,7 +19,11 @@ export async function acknowledge(
       usageStatus,
     )
   const acknowledged = await askNode(flags, acknowledgeCall, selector)
-  const lines = acknowledged.map((one) => `acknowledged ${warningName(one)} until it clears`)
+  const lines = acknowledged.map((one) =>
+    one.isPermanent
+      ? `accepted the risk ${warningName(one)} until you withdraw that with --unacknowledge`
+      : `acknowledged ${warningName(one)} until it clears`,
+  )
   context.print(context.output === 'json' ? JSON.stringify({ acknowledged }) : lines.join('\n'))
 }
 

@@ -13,6 +13,7 @@ import { type FeatureList, type ListEntry, loaderOf, useOf } from './feature-lis
 import { awaitFirstUse, type UseSources } from './first-use.ts'
 import { IsolatedReports } from './isolated-reports.ts'
 import { inactivityWarnings, type OptionalFeature, OptionalFeatures } from './optional-features.ts'
+import { RiskChecks, type RiskFindings } from './risk-checks.ts'
 
 interface Context {
   role: Role
@@ -39,6 +40,7 @@ export class RunningFeatures implements RunningNode {
   readonly #board: StatusBoard
   readonly #optional: OptionalFeatures
   readonly #reports = new IsolatedReports()
+  readonly #risks = new RiskChecks()
   readonly #startedAt = new Date().toISOString()
   readonly #running = new Map<ListEntry, Started>()
   readonly #listeners = new Set<() => void>()
@@ -108,6 +110,10 @@ export class RunningFeatures implements RunningNode {
     return node
   }
 
+  risks(): Promise<Required<RiskFindings>> {
+    return this.#risks.run(this.inactive)
+  }
+
   /** Returns false if the feature must start now. Otherwise `add` is called at its first use. */
   async #defer(feature: Feature, node: object, add: () => Promise<void>): Promise<boolean> {
     const { name } = feature
@@ -154,6 +160,7 @@ export class RunningFeatures implements RunningNode {
     this.#running.set(entry, started)
     this.admin.add(started.admin ?? [])
     this.warnings.add(readiness, started)
+    this.#risks.add(name, started.risks)
     Object.assign(node, started.gives)
     const isLast = this.#entries.every((other) => other.feature.readiness !== readiness || this.#running.has(other))
     if (readiness && isLast) this.#board.set(readiness, 'ready')

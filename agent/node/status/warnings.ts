@@ -106,6 +106,7 @@ export const memberRefused = defineWarning(
 export const singlePointOfFailure = defineWarning(
   {
     code: 'discovery-single-point',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['any-node'],
@@ -122,6 +123,7 @@ export const singlePointOfFailure = defineWarning(
 export const soleRelay = defineWarning(
   {
     code: 'sole-relay',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['any-node'],

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { appendFile, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
@@ -15,7 +15,7 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../../framework/command.ts'
-import { defaultDataDirectory } from '../../../framework/data-directory.ts'
+import { dataDirectoryAt, defaultDataDirectory } from '../../../framework/data-directory.ts'
 import { flagDurationMs } from '../../../framework/duration.ts'
 import { chooseEntryNode } from './entry-node.ts'
 import { follow } from './follow.ts'
@@ -86,6 +86,10 @@ const rotate: Subcommand<RotateFlags> = {
     if (flags.recoveryKeyFile !== undefined) {
       await askNode(flags, rotateKeysCall, { ...request, isDryRun: true })
       request.recoveryPublicKey = await saveRecoveryKey(resolve(flags.recoveryKeyFile))
+      if (!flags.remote)
+        await appendFile(dataDirectoryAt(flags.dataDir).recoveryKeyPaths, `${resolve(flags.recoveryKeyFile)}\n`, {
+          mode: 0o600,
+        }).catch(({ message }: Error) => context.log.warn(`skein health cannot remind you to move the key: ${message}`))
     }
     const { warnings } = await askNode(flags, rotateKeysCall, request).catch((error: Error) => {
       if (request.recoveryPublicKey === undefined) throw error

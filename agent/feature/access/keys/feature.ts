@@ -8,7 +8,7 @@ export const keys = defineFeature({
     { name: 'keys', summary: "rotate the cluster's keys, also after a theft", load: () => import('./command.ts') },
   ],
   subcommands: { user: () => import('./user-renew.ts') },
-  warnings: () => [import('./warnings.ts')],
+  warnings: () => [import('./warnings.ts'), import('./risks.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

@@ -1,5 +1,6 @@
 import { acceptedKeySets, activeKeyNumber } from '../../../../mesh/identity/keys/key-sets.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -8,15 +9,18 @@ import type { Needs } from './needs.ts'
 import { oldTokenUsers, oldTokenUsersCall } from './old-key-users.ts'
 import { rotationOf } from './records.ts'
 import { keyReports } from './report-api.ts'
+import { keyFilesCall, keyRisks, remainingKeyFiles } from './risks.ts'
 import { admitCall, keyStatusCall, retireKeysCall, rotateKeysCall, watchRotationCall } from './rpc.ts'
 import { nodeQuarantined, rotationUnfinished } from './warnings.ts'
 
 const overdueMs = 60_000
 
-export async function start(given: Needs): Promise<Started> {
+export async function start(given: Needs & { directory: DataDirectory }): Promise<Started> {
   const node = { ...given, log: given.log.child('keys') }
   const { mesh, liveKeyring, log } = node
   oldTokenUsersCall.serve(mesh.tunnels, async ({ sinceMs }) => oldTokenUsers(node.tokenKeys, sinceMs))
+  keyFilesCall.serve(mesh.tunnels, () => remainingKeyFiles(node.directory))
+  const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => node.cluster.membership.members }
   const client = node.localApi.client('system:skein:keys')
   const requests = () => import('./requests.ts')
   const readStatus = async () => (await import('./status.ts')).keyStatus(node)
@@ -26,6 +30,7 @@ export async function start(given: Needs): Promise<Started> {
     stop: async () => unwatch(),
     runnables: [{ runsOn: 'leader', client, log, start: () => new RotationDriver(node) }],
     warnings: () => warningsOf(node),
+    risks: () => keyRisks(liveKeyring.current.recoveryPublicKey !== undefined, peers, node.directory),
     metrics() {
       const keyring = liveKeyring.current
       const createdMs = keyring.serviceAccountKeys[0]!.createdMs

@@ -14,7 +14,7 @@ export const backup = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts')],
+  warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts'), import('./settings/risks.ts')],
   hooks: { statusRows: () => import('./scheduled/report.ts') },
   load: () => import('./start.ts'),
   admission: () => import('./settings/guard.ts'),
@@ -33,7 +33,7 @@ export const snapshotSave = defineFeature({
 export const volumeBackup = defineFeature({
   name: 'backup-volumes',
   state: () => import('./volume/model/settings.ts'),
-  warnings: () => [import('./volume/model/warnings.ts')],
+  warnings: () => [import('./volume/model/warnings.ts'), import('./volume/model/risks.ts')],
   subcommands: { volumes: () => import('./volume/command/subcommands.ts') },
   load: () => import('./volume/start.ts'),
   edge: { note: 'Full peers back up and restore its volumes.', load: () => import('./volume/edge/start.ts') },

@@ -22,6 +22,7 @@ import type { SnapshotScheduler } from './scheduled/scheduler.ts'
 import { changedSchedule, scheduleObject } from './scheduled/settings.ts'
 import { BackupSettings } from './settings/cluster-settings.ts'
 import type { Sources } from './settings/requests.ts'
+import { destinationRisks } from './settings/risks.ts'
 import { addDestinationCall, removeDestinationCall, showSettingsCall } from './settings/rpc.ts'
 import { earlierObjects } from './settings/schema.ts'
 import { confirmedSchedule, storeSettings } from './settings/stored.ts'
@@ -144,6 +145,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     },
     status: () => keeper?.status ?? {},
     warnings: () => [...settings.warnings, ...(keeper?.warnings ?? [])],
+    risks: () => destinationRisks(settings.all.size),
     metrics: () => metricsOf(keeper?.status.snapshots),
     admin: adminHandlers({ client, settings, nodeName, members }, open),
   }

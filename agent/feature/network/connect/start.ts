@@ -3,6 +3,7 @@ import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { sessionsCall } from './protocol/peer-rpc.ts'
 import { addCall, addUserCall, countCall, listCall, removeCall } from './protocol/rpc.ts'
+import { accessRisks } from './risks.ts'
 import type { Needs } from './server/needs.ts'
 import { Profiles } from './server/profiles.ts'
 import type { ConnectService } from './server/service.ts'
@@ -32,6 +33,10 @@ export async function start(node: Needs): Promise<Started> {
       await profiles.stop()
     },
     warnings: () => service?.usage.warnings() ?? [],
+    risks() {
+      const members = cluster.membership.members.map(({ key, name }) => ({ ...cluster.membership.finding(key), name }))
+      return accessRisks(members, profiles.byKey.size)
+    },
     metrics: () => service?.usage.metrics() ?? [],
     admin: [
       handle(listCall, report),

@@ -2,13 +2,22 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { QuorumStatus } from '../../../framework/status.ts'
-import { type Acknowledgement, warningKey, warningName } from '../../../framework/warning.ts'
+import {
+  type Acknowledgement,
+  type Warning,
+  type WarningId,
+  warningKey,
+  warningKindOf,
+  warningName,
+} from '../../../framework/warning.ts'
 import { maxAcknowledgements, selects, type WarningSelector } from './acknowledgement.ts'
 import type { AcknowledgementStore } from './acknowledgement-store.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 
 export interface AcknowledgeSources {
   store: Pick<AcknowledgementStore, 'list' | 'add' | 'remove'>
+  acceptedRisks: AcknowledgeSources['store']
+  risks(): Promise<Warning[]>
   /** The coordinator's report is first. */
   gather(): Promise<Report[]>
   members(): string[]
@@ -23,6 +32,12 @@ const maxReporters = 10
 /** Acknowledges the selected warnings that are active anywhere in the cluster now. Throws AdminRefusal if there is none. */
 export async function acknowledge(sources: AcknowledgeSources, selector: WarningSelector): Promise<Acknowledgement[]> {
   await assertQuorum(sources)
+  const risks = warningKindOf(selector.code)?.part === 'risk' ? await sources.risks() : []
+  if (risks.some(({ code }) => code === selector.code)) {
+    const active = risks.map(({ code, subject, aboutNodes = [] }) => ({ id: { code, subject }, nodes: aboutNodes }))
+    const accepted = await storeSelected({ ...sources, store: sources.acceptedRisks }, selector, active, [])
+    return accepted.map((one) => ({ ...one, isPermanent: true }))
+  }
   const reports = await sources.gather()
   const [coordinator] = reports
   if (coordinator !== undefined && coordinator.warnings === undefined) {
@@ -30,15 +45,24 @@ export async function acknowledge(sources: AcknowledgeSources, selector: Warning
       `${coordinator.node} sends the cluster's alerts, and its release ignores acknowledgements: upgrade that node first`,
     )
   }
-  const active = clusterWarnings(reports, sources.members())
+  const older = reports.filter(({ warnings }) => warnings === undefined).map(({ node }) => node)
+  const unknown = [...uncertainNodes(reports, sources.members()), ...older]
+  return storeSelected(sources, selector, clusterWarnings(reports, sources.members()), unknown)
+}
+
+/** @param unknown the nodes whose warnings may be missing from `active` */
+async function storeSelected(
+  sources: AcknowledgeSources,
+  selector: WarningSelector,
+  active: readonly { id: WarningId; nodes: readonly string[] }[],
+  unknown: readonly string[],
+): Promise<Acknowledgement[]> {
   const stored = new Map(sources.store.list().map((one) => [warningKey(one), one]))
   const time = new Date(sources.nowMs()).toISOString()
   const selected = active
     .filter(({ id, nodes }) => selects(selector, id, nodes))
     .map(({ id, nodes }) => stored.get(warningKey(id)) ?? { ...id, time, reporters: nodes.slice(0, maxReporters) })
   if (selected.length === 0) {
-    const older = reports.filter(({ warnings }) => warnings === undefined).map(({ node }) => node)
-    const unknown = [...uncertainNodes(reports, sources.members()), ...older]
     const caveat = unknown.length > 0 ? `; the warning codes of ${unknown.join(', ')} are not known here` : ''
     const others = listOf(
       'active',
@@ -63,13 +87,15 @@ export async function unacknowledge(
   selector: WarningSelector,
 ): Promise<Acknowledgement[]> {
   await assertQuorum(sources)
-  const stored = sources.store.list()
+  const isRisk = sources.acceptedRisks.list().some(({ code }) => code === selector.code)
+  const store = isRisk ? sources.acceptedRisks : sources.store
+  const stored = store.list()
   const selected = stored.filter((one) => selects(selector, one, one.reporters))
   if (selected.length === 0)
     throw new AdminRefusal(
       `the warning ${warningName(selector)} is not acknowledged (${listOf('acknowledged', stored)})`,
     )
-  await sources.store.remove(selected).catch(explainUnavailable)
+  await store.remove(selected).catch(explainUnavailable)
   return selected
 }
 

@@ -6,7 +6,7 @@ import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.t
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { settingsNamespace as namespace } from '../../../framework/settings.ts'
 import { type Acknowledgement, warningKey } from '../../../framework/warning.ts'
-import { acknowledgementsIn, acknowledgementsName as name } from './acknowledgement.ts'
+import { acknowledgementsIn } from './acknowledgement.ts'
 import { digestOf } from './model/digest.ts'
 
 /** For this node's watch to deliver its own write. */
@@ -15,17 +15,19 @@ const watchPatienceMs = 2000
 /** The cluster's acknowledgements: one key of a ConfigMap each, so that concurrent changes do not conflict. */
 export class AcknowledgementStore {
   readonly #client: Client
+  readonly #name: string
   readonly #informer
   readonly #waiting = new Set<() => void>()
   #byDataKey = new Map<string, Acknowledgement>()
 
-  constructor(client: Client, log: Logger, changed: () => void) {
+  constructor(client: Client, name: string, log: Logger, changed?: () => void) {
+    this.#name = name
     this.#client = client
     this.#informer = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
     const read = (object?: ConfigMap) => {
       this.#byDataKey = acknowledgementsIn(object?.data)
       for (const check of this.#waiting) check()
-      changed()
+      changed?.()
     }
     const current = () => read(this.#informer.list()[0])
     this.#informer.addHandler({ added: current, updated: current, deleted: () => read() })
@@ -51,10 +53,10 @@ export class AcknowledgementStore {
     )
     const resource = this.#client.resource(configmaps, namespace)
     try {
-      await resource.create({ metadata: { name }, data })
+      await resource.create({ metadata: { name: this.#name }, data })
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
-      await resource.patch(name, { data }, { type: 'merge' })
+      await resource.patch(this.#name, { data }, { type: 'merge' })
     }
     await this.#seen(() => Object.keys(data).every((key) => this.#byDataKey.has(key)))
   }
@@ -65,7 +67,7 @@ export class AcknowledgementStore {
     const keys = [...this.#byDataKey].flatMap(([key, one]) => (ids.has(warningKey(one)) ? [key] : []))
     if (keys.length === 0) return
     const data = Object.fromEntries(keys.map((key) => [key, null]))
-    await this.#client.resource(configmaps, namespace).patch(name, { data }, { type: 'merge' })
+    await this.#client.resource(configmaps, namespace).patch(this.#name, { data }, { type: 'merge' })
     await this.#seen(() => !keys.some((key) => this.#byDataKey.has(key)))
   }
 

@@ -12,6 +12,8 @@ export interface WarningSelector {
 
 /** The ConfigMap in kube-system that holds them. Each value is an `Acknowledgement` in JSON. */
 export const acknowledgementsName = 'skein-acknowledged-warnings'
+/** The same for computed risks. They are kept apart, because a coordinator ends every acknowledgement that no node's report lists. */
+export const acceptedRisksName = 'skein-accepted-risks'
 export const maxAcknowledgements = 200
 const maxValueLength = 4096
 

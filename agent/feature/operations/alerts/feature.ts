@@ -12,7 +12,7 @@ export const alerts = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./model/warnings.ts'), import('./applications/warnings.ts')],
+  warnings: () => [import('./risks.ts'), import('./model/warnings.ts'), import('./applications/warnings.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

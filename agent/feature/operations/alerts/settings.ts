@@ -6,7 +6,12 @@ import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } fro
 import { invalidValue, systemConfigMapCheck } from '../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../framework/state/declaration.ts'
 import { configMap, secretSettings } from '../../../framework/state/objects.ts'
-import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
+import {
+  acceptedRisksName,
+  acknowledgementsName,
+  maxAcknowledgements,
+  parseAcknowledgement,
+} from './acknowledgement.ts'
 import { templateProblem } from './model/alert-event.ts'
 import { detectFormat, webhookFormats } from './webhook-formats.ts'
 
@@ -169,5 +174,10 @@ export const state = (): Declaration[] => [
     isManaged: true,
     about: 'The warnings that `skein status --acknowledge` has acknowledged.',
     check: systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
+  }),
+  configMap(acceptedRisksName, {
+    isManaged: true,
+    about: 'The risks that `skein status --acknowledge` has accepted.',
+    check: systemConfigMapCheck(acceptedRisksName, acknowledgementFindings),
   }),
 ]

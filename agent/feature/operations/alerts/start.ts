@@ -12,6 +12,7 @@ import { Reconciler } from '../../../framework/reconciler.ts'
 import { volumeMetrics } from '../../../worker/volume/volume-metrics.ts'
 import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
+import { acceptedRisksName, acknowledgementsName } from './acknowledgement.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { monitorApplications } from './applications/monitor.ts'
 import { currentOutages } from './applications/outages.ts'
@@ -21,6 +22,7 @@ import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
+import { alertRisks } from './risks.ts'
 import {
   acknowledgeCall,
   addReceiverCall,
@@ -57,7 +59,8 @@ export async function start({
   const { namespace, type, prefix } = receiverSecrets
   const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
   const receivers = () => receiversOf(stored.list()).receivers
-  const acknowledgements = new AcknowledgementStore(client, log, () => reconciler.wake())
+  const acknowledgements = new AcknowledgementStore(client, acknowledgementsName, log, () => reconciler.wake())
+  const acceptedRisks = new AcknowledgementStore(client, acceptedRisksName, log)
   running.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
   const applications = new PublishedWarnings(client, log)
   const published = () => {
@@ -114,6 +117,8 @@ export async function start({
   const warnings = async () => [...receiversOf(stored.list()).warnings, ...((await opened)?.warnings ?? [])]
   const sources: AcknowledgeSources = {
     store: acknowledgements,
+    acceptedRisks,
+    risks: async () => (await running.risks()).risks,
     gather: async () => (await open()).gather(),
     members: () => cluster.membership.members.map(({ name }) => name),
     quorum: async () => (await running.status()).quorum,
@@ -124,6 +129,7 @@ export async function start({
     observe: async () => (await open()).observe(),
     outages: () => currentOutages(localApi.registry.view(), sources.nowMs()),
     open: async () => (await open()).incidents.open,
+    acceptedRisks: () => acceptedRisks.list(),
     past: async () => (await open()).incidents.past,
   }
   return {
@@ -135,12 +141,14 @@ export async function start({
     async stop() {
       stored.stop()
       acknowledgements.stop()
+      acceptedRisks.stop()
       applications.informer.stop()
       await volumes.stop()
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
     warnings: async () => [...(await warnings()), ...published(), ...volumes.warnings],
+    risks: () => Promise.all([stored.synced(), acceptedRisks.synced()]).then(() => alertRisks(receivers())),
     admin: [
       handle(acknowledgeCall, async (selector) => (await import('./acknowledge.ts')).acknowledge(sources, selector)),
       handle(unacknowledgeCall, async (selector) =>

@@ -2,8 +2,10 @@ import type { NodeAssignment } from '../../../cluster/assignment/node-assignment
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
-import type { Started } from '../../../framework/feature.ts'
 import { currentStates, sightingsCall } from './current-states.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
+import type { WarningId } from '../../../framework/warning.ts'
+import { withRisks } from './at-risk.ts'
 import type { ClusterFacts, Observation } from './incident/observation.ts'
 import type { Outage } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
@@ -17,16 +19,18 @@ export interface HealthSource {
   observe(): Promise<{ seen: Observation; open: IncidentRecord[] }>
   outages(): Outage[]
   open(): Promise<IncidentRecord[]>
+  acceptedRisks(): WarningId[]
   past(): Promise<Incident[]>
 }
 
 interface Needs {
+  running: RunningNode
   assignment: NodeAssignment
   mesh: Mesh
   healthSource: HealthSource
 }
 
-export async function start({ assignment, mesh, healthSource }: Needs): Promise<Started> {
+export async function start({ running, assignment, mesh, healthSource }: Needs): Promise<Started> {
   const { facts } = healthSource
   sightingsCall.serve(mesh.tunnels, async () => facts.sightings())
   /** Concurrent callers share one query of the nodes. */
@@ -37,8 +41,9 @@ export async function start({ assignment, mesh, healthSource }: Needs): Promise<
         observing ??= healthSource.observe().finally(() => {
           observing = undefined
         })
-        const { seen, open } = await observing
-        return clusterHealth(assignment.clusterName, seen, open, healthSource.outages())
+        const [{ seen, open }, found] = await Promise.all([observing, running.risks()])
+        const health = clusterHealth(assignment.clusterName, seen, open, healthSource.outages())
+        return withRisks(health, found, healthSource.acceptedRisks())
       }),
       handle(pastIncidentsCall, () => healthSource.past()),
       handle(nodeDetailsCall, async () => {

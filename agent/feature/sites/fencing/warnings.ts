@@ -39,6 +39,7 @@ export const watchdogRemedy =
 export const noWatchdog = defineWarning(
   {
     code: 'fencing-no-watchdog',
+    part: 'risk',
     severity: 'warning',
     scope: 'node',
     causedBy: [],

@@ -15,7 +15,12 @@ export const sites = defineFeature({
       load: () => import('./protect/command.ts'),
     },
   ],
-  warnings: () => [import('./warnings.ts'), import('./protect/warnings.ts'), import('./standby/warnings.ts')],
+  warnings: () => [
+    import('./warnings.ts'),
+    import('./protect/warnings.ts'),
+    import('./standby/warnings.ts'),
+    import('./check/risks.ts'),
+  ],
   admission: () => import('./admission.ts'),
   state: () => import('./state.ts'),
   load: () => import('./start.ts'),

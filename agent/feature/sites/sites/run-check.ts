@@ -1,9 +1,14 @@
+import { isEdgeNode } from '../../../../api/object/edge-node.ts'
+import { boundSiteOf } from '../../../../api/object/site.ts'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { nameOf } from '../../../control/object/meta.ts'
+import type { RiskFindings } from '../../../framework/lifecycle/risk-checks.ts'
 import { siteNamed } from './admin.ts'
+import type { ClusterFacts } from './check/facts.ts'
 import type { SiteReport, StandbyGap } from './check/finding.ts'
 import { isReady } from './check/readiness.ts'
 import { checkSite } from './check/report.ts'
+import { singleVoter, siteRisks } from './check/risks.ts'
 import { serversOf } from './check/scenario.ts'
 import { standbyGaps, yieldGap } from './check/standby.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
@@ -15,6 +20,31 @@ export async function runCheck(
   { name, namespace }: { name?: string; namespace?: string },
 ): Promise<SiteReport[]> {
   const { facts, summaries } = await readFacts(sources, { namespace })
+  return checkSites(sources, facts, name === undefined ? summaries : [siteNamed(summaries, name)])
+}
+
+/** The same check for `skein health`, limited to bound namespaces, because only those have asked for protection. */
+export async function findRisks(sources: Sources, hasQuorum: boolean): Promise<RiskFindings> {
+  if (!hasQuorum) return { risks: [], unknown: ['the protection of sites cannot be checked without quorum'] }
+  const { facts, summaries } = await readFacts(sources, {})
+  const bound = new Set(facts.namespaces.values().map((namespace) => boundSiteOf(namespace)))
+  const sites = summaries.filter(({ name, nodes }) => bound.has(name) && nodes.length > 0)
+  const reachable = sites.filter(({ nodes }) => nodes.some(({ ready }) => ready))
+  const reports = await checkSites(sources, { ...facts, onlyBound: true }, reachable)
+  const risks = reports.flatMap((report) => siteRisks(report, serversOf(report.site, facts).every(isReady)))
+  const peers = facts.nodes.filter((node) => !isEdgeNode(node) && isReady(node))
+  if (facts.voters.length === 1 && peers.length > 1) risks.push(singleVoter(facts.voters[0]!))
+  const unchecked = sites
+    .filter((site) => !reachable.includes(site))
+    .map(({ name }) => name)
+    .join(', ')
+  return {
+    risks,
+    unknown: unchecked ? [`the protection of ${unchecked} cannot be checked, because no node there is ready`] : [],
+  }
+}
+
+function checkSites(sources: Sources, facts: ClusterFacts, sites: SiteSummary[]): Promise<SiteReport[]> {
   const [requests, cpu] = [new Semaphore(32), new Semaphore(1)]
   async function check(site: SiteSummary): Promise<SiteReport> {
     const complete = await withResponses(sources, facts, site.name)
@@ -24,7 +54,6 @@ export async function runCheck(
       return checkSite(site, complete)
     })
   }
-  const sites = name === undefined ? summaries : [siteNamed(summaries, name)]
   return Promise.all(sites.map((site) => requests.run(() => check(site))))
 }
 

@@ -102,6 +102,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       ...standby.warnings(),
       ...settings.warnings(),
     ],
+    risks: async () => (await import('./run-check.ts')).findRisks(sources, await isCurrent()),
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
     admin: [
       handle(listSitesCall, async () => {

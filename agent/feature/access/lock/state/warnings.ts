@@ -18,6 +18,7 @@ export const unlockMethodFails = defineWarning(
 export const unlockOnlyByTpm = defineWarning(
   {
     code: 'unlock-only-by-tpm',
+    part: 'risk',
     severity: 'warning',
     scope: 'node',
     causedBy: [],

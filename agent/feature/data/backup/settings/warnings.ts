@@ -3,6 +3,7 @@ import { defineWarning } from '../../../../framework/warning.ts'
 export const backupDestinationLost = defineWarning(
   {
     code: 'backup-destination-lost',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],

@@ -22,6 +22,7 @@ import { Sessions } from './edge/sessions.ts'
 import { EdgeRound } from './edge-round.ts'
 import { lazy } from './job/lazy.ts'
 import { progressCall } from './job/peer-rpc.ts'
+import { volumeRisks } from './model/risks.ts'
 import {
   backUpCall,
   forgetCall,
@@ -128,6 +129,7 @@ export async function start(node: Needs): Promise<Started> {
       ...warningsOf(context, engine.loaded, Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0),
       ...[...checks.failures].map(([claim, reason]) => volumeBackupFailed(claim, reason)),
     ],
+    risks: () => volumeRisks(context.volumes(), context.settings().enabled),
     metrics: () => metricsOf(context, engine.loaded),
     admin: adminHandlers(context, engine, () => stored.list()[0]?.data),
   }

@@ -6,6 +6,7 @@ import { periodText } from '../shared/text.ts'
 export const volumeWithoutCopy = defineWarning(
   {
     code: 'volume-without-copy',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['volume-replica'],
@@ -60,6 +61,7 @@ export const volumeMirrorDegraded = defineWarning(
 export const volumeNotMirrored = defineWarning(
   {
     code: 'volume-not-mirrored',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],

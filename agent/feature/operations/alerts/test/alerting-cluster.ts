@@ -155,6 +155,8 @@ export class AlertingCluster {
   sourcesAt(name: string): AcknowledgeSources {
     return {
       store: this.#store,
+      acceptedRisks: { ...this.#store, list: () => [] },
+      risks: async () => [],
       gather: () => this.notifier(name).gather(),
       members: () => [...this.nodes.keys()],
       quorum: async () => ({ hasQuorum: this.hasQuorum }),

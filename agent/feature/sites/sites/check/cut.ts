@@ -23,7 +23,9 @@ export function checkCut(site: CheckedSite, facts: ClusterFacts): Finding[] {
   if (holdsQuorum && inSite.size < facts.nodes.length) {
     const text = `it has ${votes} of ${facts.voters.length} voters, so the other sites lose quorum`
     const found = finding('quorum', `site ${site.name}`, text, site.home ? 'note' : 'problem')
-    findings.push({ ...found, remedy: missingServersAdvice(site.name, facts.nodes, facts.voters) ?? found.remedy })
+    const advice = missingServersAdvice(site.name, facts.nodes, facts.voters)
+    const alternative = site.home ? '' : ` To keep the quorum here, run skein site home ${site.name}.`
+    findings.push({ ...found, remedy: advice ? advice + alternative : found.remedy })
   }
   for (const [name, ownPods] of Map.groupBy(pods, namespaceOf)) {
     const namespace = facts.namespaces.get(name)

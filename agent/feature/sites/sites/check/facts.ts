@@ -1,3 +1,4 @@
+import { boundSiteOf } from '../../../../../api/object/site.ts'
 import type { SiteSpec } from '../../../../../api/object/site-kind.ts'
 import type { ValidatingWebhook } from '../../../../../api/schema/generated/types/admissionregistration-v1.ts'
 import type { ReplicaSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
@@ -54,9 +55,15 @@ export interface ClusterFacts {
   nowMs: number
   /** Reports only on this namespace. Pods of the others still take up room. */
   onlyNamespace?: string
+  /** Reports only on bound namespaces. */
+  onlyBound?: boolean
 }
 
-export function isReported({ onlyNamespace }: ClusterFacts, object: Pick<Pod, 'metadata'>): boolean {
+export function isReported(
+  { onlyNamespace, onlyBound, namespaces }: ClusterFacts,
+  object: Pick<Pod, 'metadata'>,
+): boolean {
+  if (onlyBound) return boundSiteOf(namespaces.get(object.metadata?.namespace ?? '')) !== undefined
   return onlyNamespace === undefined || object.metadata?.namespace === onlyNamespace
 }
 

@@ -3,6 +3,7 @@ import { defineWarning } from '../../../../framework/warning.ts'
 export const pvcUnprotected = defineWarning(
   {
     code: 'pvc-unprotected',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],

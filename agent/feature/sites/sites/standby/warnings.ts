@@ -4,6 +4,7 @@ import type { StandbyGap } from '../check/finding.ts'
 export const standbyNotReady = defineWarning(
   {
     code: 'standby-not-ready',
+    part: 'risk',
     severity: 'warning',
     scope: 'node',
     causedBy: ['neighbour'],

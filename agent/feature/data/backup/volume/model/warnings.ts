@@ -4,6 +4,7 @@ import { restoredAnnotation } from '../../shared/volume.ts'
 export const volumesWithoutBackup = defineWarning(
   {
     code: 'volumes-without-backup',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -20,6 +21,7 @@ export const volumesWithoutBackup = defineWarning(
 export const bindMountsWithoutBackup = defineWarning(
   {
     code: 'bind-mounts-without-backup',
+    part: 'risk',
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],

@@ -1,0 +1,75 @@
+/** Turns the problems that `skein site check` finds into risks. Pure. */
+import { defineRisk, type RiskFindings } from '../../../../framework/lifecycle/risk-checks.ts'
+import type { Finding, SiteReport, StandbyGap } from './finding.ts'
+
+const findingsText = ([first, ...others]: Finding[]): string =>
+  `${first!.subject}: ${first!.text}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
+
+export const standbyGap = defineRisk(
+  {
+    code: 'standby-gap',
+    summary:
+      "The site's other servers could not take over a server's bound namespaces now, so it is not safe to reboot that server.",
+    remedy: 'Keep the server running until the others are ready. See skein site check.',
+  },
+  (subject: string, gaps: StandbyGap[]) => {
+    const { node, code, remedy } = gaps[0]!
+    return {
+      subject,
+      aboutNodes: [node],
+      text: `it is not safe to stop or reboot ${node}: ${findingsText(gaps)}`,
+      remedy: code === 'not-ready' ? undefined : remedy,
+    }
+  },
+)
+
+export const protectionUnmet = defineRisk(
+  {
+    code: 'protection-unmet',
+    summary: 'A site with a bound namespace would not fully survive a lost connection or a dead server.',
+    remedy: 'Run skein site check, and correct the problems that it lists.',
+  },
+  (subject: string, failure: string, findings: Finding[]) => ({
+    subject,
+    object: findings[0]!.subject,
+    text: `if ${failure}: ${findingsText(findings)}`,
+    remedy: findings[0]!.remedy,
+  }),
+)
+
+export const singleVoter = defineRisk(
+  {
+    code: 'single-voter',
+    summary: 'The cluster has several full peers, but only one of them votes.',
+    remedy: 'Run three voters, or give two servers a witness with skein witness set.',
+  },
+  (node: string) => ({ text: `if ${node} fails, the cluster has no quorum, because that node is the only voter` }),
+)
+
+/** @param isComplete whether all servers are ready. Otherwise the findings would advise changes that the server's return makes needless. */
+export function siteRisks(report: SiteReport, isComplete: boolean): RiskFindings['risks'] {
+  const { site, cut, nodeFailure, nodeFailureDuringCut = [], standby = [] } = report
+  const gaps = [...Map.groupBy(standby, ({ node, code }) => `${node}/${code}`)].map(([subject, own]) => ({
+    ...standbyGap(subject, own),
+    repeats: { code: 'standby-not-ready', subject: '', node: own[0]!.node },
+  }))
+  if (!isComplete) return gaps
+  const lacksVote = standby.some(({ code }) => code === 'vote-unavailable' || code === 'no-third-vote')
+  const isListed = ({ code, subject }: Finding): boolean =>
+    (lacksVote && code === 'no-third-vote') || standby.some((gap) => gap.code === code && gap.subject === subject)
+  const problems = [
+    ...nodeFailure.map((one) => ({ ...one, failure: `a server of ${site} dies` })),
+    ...cut.map((one) => ({ ...one, failure: `${site} is cut off` })),
+    ...nodeFailureDuringCut.map((one) => ({ ...one, failure: `a server dies while ${site} is cut off` })),
+  ].filter((one) => one.severity === 'problem' && one.code !== 'not-ready' && !isListed(one))
+  // Accepting one workload's unreplicated data must not hide another's.
+  const subjectOf = ({ code, subject }: Finding): string =>
+    [site, code, ...(code === 'pvc' ? subject.split(' ') : [])].join('/')
+  const unmet = [...Map.groupBy(problems, subjectOf)].map(([subject, own]) => {
+    const risk = protectionUnmet(subject, own[0]!.failure, own)
+    return own[0]!.code === 'pvc'
+      ? { ...risk, repeats: { code: 'pvc-unprotected', subject: risk.namespace ?? '' } }
+      : risk
+  })
+  return [...gaps, ...unmet]
+}

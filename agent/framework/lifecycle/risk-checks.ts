@@ -1,0 +1,50 @@
+/** Risks that features compute only on request. They are not in a node's status, so they cause no alert and no idle traffic. */
+import { within } from '../../../mesh/clock/deadline.ts'
+import { defineWarning, type Warning, type WarningDefinition, type WarningId, type WarningKind } from '../warning.ts'
+
+export interface RiskFindings {
+  /** `repeats` names an alerted warning that says the same. While that warning is listed, the risk is not. */
+  risks: (Warning & { repeats?: WarningId })[]
+  /** Sentences that say what could not be checked. */
+  unknown?: string[]
+}
+
+export type RiskCheck = () => RiskFindings | Promise<RiskFindings>
+
+export function defineRisk<Args extends unknown[]>(
+  kind: Pick<WarningKind, 'code' | 'summary' | 'remedy'>,
+  describe: Parameters<typeof defineWarning<Args>>[1],
+): WarningDefinition<Args> {
+  return defineWarning({ ...kind, severity: 'warning', scope: 'cluster', causedBy: [], part: 'risk' }, describe)
+}
+
+/** A check waits 5 s for other nodes. */
+const patienceMs = 10_000
+
+export class RiskChecks {
+  readonly #checks = new Map<string, RiskCheck>()
+  /** Callers share a running check, so that calls to a check that hangs do not pile up. */
+  readonly #running = new Map<string, Promise<RiskFindings>>()
+
+  add(feature: string, check: RiskCheck | undefined): void {
+    if (check) this.#checks.set(feature, check)
+  }
+
+  /** Never rejects. */
+  async run(inactive: readonly { name: string }[]): Promise<Required<RiskFindings>> {
+    const results = await Promise.all([...this.#checks].map(([feature, check]) => this.#runOne(feature, check)))
+    const unknown = results.flatMap((result) => result.unknown ?? [])
+    const names = inactive.map(({ name }) => name).join(', ')
+    if (names) unknown.push(`features that are not running on this node were not checked for risks: ${names}`)
+    return { risks: results.flatMap(({ risks }) => risks), unknown }
+  }
+
+  #runOne(feature: string, check: RiskCheck): Promise<RiskFindings> {
+    const run = async (): Promise<RiskFindings> => check()
+    const result = this.#running.getOrInsertComputed(feature, () => run().finally(() => this.#running.delete(feature)))
+    return within(patienceMs, result, () => new Error('it does not respond')).catch(({ message }: Error) => ({
+      risks: [],
+      unknown: [`the feature ${feature} was not checked for risks: ${message}`],
+    }))
+  }
+}
