@@ -4,7 +4,9 @@ import type { Node, Pod, PodSpec } from '../../../../../api/schema/generated/typ
 import { addressedCondition } from '../../../../network/ownership/announcement-plan.ts'
 import { summarize } from '../summary.ts'
 import type { ClusterFacts } from './facts.ts'
+import type { SiteReport } from './finding.ts'
 import { checkSite } from './report.ts'
+import { siteRisks } from './risks.ts'
 
 const node = (name: string, site: string, labels = {}, annotations = {}): Node => ({
   metadata: { name, labels: { [siteLabel]: site, host: name, ...labels }, annotations },
@@ -68,6 +70,29 @@ const reserved: Node = { ...node('d', 'shop'), spec: { taints: [{ key: 'reserved
 reserved.status!.images = []
 const ordinary = new Map([['app', {}]])
 
+function check(changes: Partial<ClusterFacts>): SiteReport {
+  const facts: ClusterFacts = {
+    nodes: [node('a', 'shop'), node('b', 'shop'), node('c', 'office')],
+    namespaces: new Map([['app', { metadata: { labels: { [autonomyLabel]: 'site' } } }]]),
+    pods: [pod()],
+    replicaSets: replicaSets({ nodeName: undefined }),
+    slices: [],
+    webhooks: [],
+    voters: ['c'],
+    failover: { isEnabled: true, loneNodeTolerationMs: 0 },
+    storage: new Map(),
+    cronJobs: [],
+    leases: [],
+    services: [],
+    siteSpecs: new Map(),
+    siteLogs: new Map(),
+    nowMs: 1e12,
+    ...changes,
+  }
+  const shop = summarize(facts.nodes, [], facts.voters)[1]!
+  return checkSite(shop, facts)
+}
+
 test.each<[string, Partial<ClusterFacts>]>([
   ['', {}],
   ['', { pods: [pod(), pod({ nodeName: 'b' })] }],
@@ -113,25 +138,29 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['', { webhooks: [{ ...webhook, failurePolicy: 'Ignore' }] }],
   ['', { webhooks: [{ ...webhook, namespaceSelector: { matchLabels: { a: 'b' } } }] }],
 ])('case %#: finds [%s]', (expected, changes) => {
-  const facts: ClusterFacts = {
-    nodes: [node('a', 'shop'), node('b', 'shop'), node('c', 'office')],
-    namespaces: new Map([['app', { metadata: { labels: { [autonomyLabel]: 'site' } } }]]),
-    pods: [pod()],
-    replicaSets: replicaSets({ nodeName: undefined }),
-    slices: [],
-    webhooks: [],
-    voters: ['c'],
-    failover: { isEnabled: true, loneNodeTolerationMs: 0 },
-    storage: new Map(),
-    cronJobs: [],
-    leases: [],
-    services: [],
-    siteSpecs: new Map(),
-    siteLogs: new Map(),
-    nowMs: 1e12,
-    ...changes,
-  }
-  const shop = summarize(facts.nodes, [], facts.voters)[1]!
-  const { cut, nodeFailure } = checkSite(shop, facts)
+  const { cut, nodeFailure } = check(changes)
   expect([...cut, ...nodeFailure].map(({ code }) => code).join(' ')).toBe(expected)
+})
+
+const withStandby = (changes: Node): Partial<ClusterFacts> => ({
+  ...bound,
+  nodes: [node('a', 'shop'), { ...node('b', 'shop'), ...changes }, node('c', 'office')],
+})
+
+test.each<[string, Partial<ClusterFacts>]>([
+  ['', bound],
+  ['', { pods: [pod({}, 'StatefulSet')] }],
+  ['standby-gap a/no-matching-node', withStandby({ spec: { unschedulable: true } })],
+  ['standby-gap a/not-ready', withStandby({ status: {} })],
+  [
+    'protection-unmet shop/pvc/deployment/app/till',
+    { ...bound, pods: [pod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })] },
+  ],
+])('case %#: health lists the risks [%s]', (expected, changes) => {
+  const risks = siteRisks(check({ ...changes, onlyBound: true }), true)
+  expect(risks.map(({ code, subject }) => `${code} ${subject}`).join()).toBe(expected)
+})
+
+test('a site whose second server is down is not advised to add one', () => {
+  expect(check(withStandby({ status: {} })).nodeFailure.map(({ code }) => code)).toEqual(['not-ready'])
 })
