@@ -4,9 +4,9 @@ import { code, plain, table } from './markdown.ts'
 
 export async function warningsPage(): Promise<string[]> {
   const kinds = await warningCatalogue()
-  const rows = (isHealthCheck: boolean) =>
+  const rows = (section: 'check' | 'risk' | 'other') =>
     kinds
-      .filter((kind) => (kind.isHealthCheck ?? false) === isHealthCheck)
+      .filter((kind) => (kind.isHealthCheck ? 'check' : kind.part === 'risk' ? 'risk' : 'other') === section)
       .map((kind) => [
         code(kind.code),
         kind.severity,
@@ -27,9 +27,12 @@ export async function warningsPage(): Promise<string[]> {
     '## Failed health checks',
     'These warnings mark the node as unhealthy. They make `skein status --strict` fail, set the Node condition `HealthCheckFailing`, and are\n' +
       'alerted without delay. See [health checks](../tasks/cluster-status.md#health-checks).',
-    table(head, rows(true)),
+    table(head, rows('check')),
+    '## Risks',
+    '`skein health` lists these codes under "At risk". [Some of them](../tasks/risks-and-losses.md#risks) appear only there, and send no alert.',
+    table(head, rows('risk')),
     '## Other warnings',
-    table(head, rows(false)),
+    table(head, rows('other')),
     '## Causes',
     'While one of its causes is present, `skein health` and alerts list a warning under the incident of that cause. A warning that is\n' +
       'more than a minute older than the cause stays a separate incident.',
