@@ -1,4 +1,4 @@
-import { warningCauses } from '../../agent/framework/warning-causes.ts'
+import { warningCauses } from '../../agent/framework/warning.ts'
 import { warningCatalogue } from '../../agent/node/warning-catalogue.ts'
 import { code, plain, table } from './markdown.ts'
 

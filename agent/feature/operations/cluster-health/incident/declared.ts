@@ -1,6 +1,7 @@
 /** What a warning declares about its causes and its nodes. */
+
+import type { Fault, WarningCause } from '../../../../framework/warning.ts'
 import { type Warning, warningKindOf } from '../../../../framework/warning.ts'
-import type { Fault, WarningCause } from '../../../../framework/warning-causes.ts'
 
 export const causesOf = ({ code }: Warning): readonly WarningCause[] => warningKindOf(code)?.causedBy ?? []
 

@@ -1,6 +1,5 @@
 /** Whether a warning follows from unreachable nodes, by the causes that its kind declares. Pure. */
-import type { Warning } from '../../../../framework/warning.ts'
-import type { WarningCause } from '../../../../framework/warning-causes.ts'
+import type { Warning, WarningCause } from '../../../../framework/warning.ts'
 import type { Cause } from './causes.ts'
 import { causesOf, faultOf, namedNodes } from './declared.ts'
 import type { Impact, NodeFact, Symptom } from './observation.ts'

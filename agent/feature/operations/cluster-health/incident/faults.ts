@@ -1,6 +1,5 @@
 /** Groups the warnings that follow from a fault of a reachable node, such as a failed disk. Pure. */
-import { type WarningId, warningKey } from '../../../../framework/warning.ts'
-import { type Fault, faults, type WarningCause } from '../../../../framework/warning-causes.ts'
+import { type Fault, faults, type WarningCause, type WarningId, warningKey } from '../../../../framework/warning.ts'
 import { causesOf, faultOf, namedNodes } from './declared.ts'
 import { describeAlone } from './describe.ts'
 import { isInImpact } from './explains.ts'
