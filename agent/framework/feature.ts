@@ -15,10 +15,9 @@ import type { AdminHandler, AdminRegistry, JsonCall } from './admin-rpc.ts'
 import type { CommandEntry, CommandGroup } from './command.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { Flags } from './flags.ts'
-import type { RiskCheck, RiskFindings } from './lifecycle/risk-checks.ts'
 import type { Runnable } from './runnable.ts'
 import type { ComponentName, InactiveFeature, NodeStatus } from './status.ts'
-import type { WarningModules } from './warning.ts'
+import type { RiskCheck, RiskFindings, WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
 
 export interface Feature<Needs = never, Gives = unknown, Options extends object = object> {

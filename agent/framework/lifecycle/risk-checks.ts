@@ -1,22 +1,5 @@
-/** Risks that features compute only on request. They are not in a node's status, so they cause no alert and no idle traffic. */
 import { within } from '../../../mesh/clock/deadline.ts'
-import { defineWarning, type Warning, type WarningDefinition, type WarningId, type WarningKind } from '../warning.ts'
-
-export interface RiskFindings {
-  /** `repeats` names an alerted warning that says the same. While that warning is listed, the risk is not. */
-  risks: (Warning & { repeats?: WarningId })[]
-  /** Sentences that say what could not be checked. */
-  unknown?: string[]
-}
-
-export type RiskCheck = () => RiskFindings | Promise<RiskFindings>
-
-export function defineRisk<Args extends unknown[]>(
-  kind: Pick<WarningKind, 'code' | 'summary' | 'remedy'>,
-  describe: Parameters<typeof defineWarning<Args>>[1],
-): WarningDefinition<Args> {
-  return defineWarning({ ...kind, severity: 'warning', scope: 'cluster', causedBy: [], part: 'risk' }, describe)
-}
+import type { RiskCheck, RiskFindings } from '../warning.ts'
 
 /** A check waits 5 s for other nodes. */
 const patienceMs = 10_000

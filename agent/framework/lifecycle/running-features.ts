@@ -8,12 +8,13 @@ import type { Feature, FeatureModule, RunningNode, Started } from '../feature.ts
 import { release } from '../release.ts'
 import { type LeadershipSource, startRunnables } from '../runnable.ts'
 import { type ComponentName, type InactiveFeature, type NodeStatus, StatusBoard } from '../status.ts'
+import type { RiskFindings } from '../warning.ts'
 import { WarningCollector } from '../warning-collector.ts'
 import { type FeatureList, type ListEntry, loaderOf, useOf } from './feature-list.ts'
 import { awaitFirstUse, type UseSources } from './first-use.ts'
 import { IsolatedReports } from './isolated-reports.ts'
 import { inactivityWarnings, type OptionalFeature, OptionalFeatures } from './optional-features.ts'
-import { RiskChecks, type RiskFindings } from './risk-checks.ts'
+import { RiskChecks } from './risk-checks.ts'
 
 interface Context {
   role: Role

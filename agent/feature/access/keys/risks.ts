@@ -1,8 +1,8 @@
 import { readFile, stat } from 'node:fs/promises'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
-import { defineRisk, type RiskFindings } from '../../../framework/lifecycle/risk-checks.ts'
 import { PeerCall, type Peers } from '../../../framework/peer-rpc.ts'
+import { defineRisk, type RiskFindings } from '../../../framework/warning.ts'
 
 export const noRecoveryKey = defineRisk(
   {

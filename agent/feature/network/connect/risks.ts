@@ -1,5 +1,5 @@
 import type { DiscoveryInfo } from '../../../../mesh/link/single-points-of-failure.ts'
-import { defineRisk, type RiskFindings } from '../../../framework/lifecycle/risk-checks.ts'
+import { defineRisk, type RiskFindings } from '../../../framework/warning.ts'
 
 export const singleWayIn = defineRisk(
   {

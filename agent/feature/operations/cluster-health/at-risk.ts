@@ -1,6 +1,5 @@
 /** The part "At risk" of `skein health`. It changes no state, and therefore no exit status. Pure. */
-import type { RiskFindings } from '../../../framework/lifecycle/risk-checks.ts'
-import { type WarningId, warningKindOf, warningName } from '../../../framework/warning.ts'
+import { type RiskFindings, type WarningId, warningKindOf, warningName } from '../../../framework/warning.ts'
 import type { ClusterHealth, Risk } from './shared/health.ts'
 
 const maxPerCode = 200

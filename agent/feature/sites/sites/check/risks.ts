@@ -1,5 +1,5 @@
 /** Turns the problems that `skein site check` finds into risks. Pure. */
-import { defineRisk, type RiskFindings } from '../../../../framework/lifecycle/risk-checks.ts'
+import { defineRisk, type RiskFindings } from '../../../../framework/warning.ts'
 import type { Finding, SiteReport, StandbyGap } from './finding.ts'
 
 const findingsText = ([first, ...others]: Finding[]): string =>

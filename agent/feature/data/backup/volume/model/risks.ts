@@ -1,4 +1,4 @@
-import { defineRisk, type RiskFindings } from '../../../../../framework/lifecycle/risk-checks.ts'
+import { defineRisk, type RiskFindings } from '../../../../../framework/warning.ts'
 import { isScheduled, type LocalVolume } from '../../shared/volume.ts'
 
 export const volumeNotBackedUp = defineRisk(
