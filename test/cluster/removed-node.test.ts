@@ -32,13 +32,26 @@ describe('the only voter of two', () => {
     await lab.close()
   }, 300_000)
 
+  test('health lists the risks that are not accepted', async () => {
+    await until('a risk is accepted', () =>
+      second.ask('status', '--acknowledge', 'no-heartbeat').then(
+        () => true,
+        () => false,
+      ),
+    )
+    await until('health counts that risk, and lists another', async () => {
+      const { stdout } = await second.skein(['health', '--data-dir', second.dataDirectory])
+      return stdout.includes('1 accepted risk') && stdout.includes('[no-alert-destination]')
+    })
+  }, 300_000)
+
   test('a removal that cannot be written is refused, and nothing is changed', async () => {
     await first.end('SIGKILL')
     await until('the link is lost', async () => (await second.ask('node', 'list')).includes('away'))
     const health = await second.skein(['health', '--data-dir', second.dataDirectory])
     expect(health.stdout).toMatch(/CRITICAL: .*\[node-.*\n( +- .*\n)* +- .*until quorum is restored/)
     expect(health.stdout).toContain('Unknown: s2 has no quorum')
-    expect([health.exitCode, health.stdout.match(/\[(node|quorum|no)-/g)]).toEqual([1, ['[node-']])
+    expect([health.exitCode, health.stdout.match(/\[(node-|quorum-|no-leader)/g)]).toEqual([1, ['[node-']])
     const refused = second.ask('node', 'remove', 's1')
     await expect(refused).rejects.toThrow('nothing was changed: only 0 of 1 voters are reachable')
     expect(await second.nodeNames()).toEqual(['s1', 's2'])
