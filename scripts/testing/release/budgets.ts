@@ -66,6 +66,7 @@ export const budgets: Record<string, number | Budget[]> = {
     })),
     { minutes: 45, variant: 'real-situations', environment: { SKEIN_SEED: '1', SKEIN_SITUATIONS: 'real-shop' } },
   ],
+  'test/drill/single-faults': 45,
   'test/executable/arm64': 20,
   'test/fault/failing-features': 45,
   'test/fault/consensus': 30,

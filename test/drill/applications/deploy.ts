@@ -3,6 +3,7 @@ import { manifest } from '../../lab/script-pod.ts'
 import { Random } from '../../random/random.ts'
 import { storageClass } from '../../storage/copied-volumes.ts'
 import { backUp } from '../repair/backups.ts'
+import { addReceiver } from '../status/alerts.ts'
 import { ports, serveRecorder } from '../world/services.ts'
 import { marker } from '../world/site.ts'
 import type { World } from '../world/world.ts'
@@ -15,6 +16,7 @@ import { tickingCronJob } from './ticks.ts'
 export async function deploy(world: World): Promise<void> {
   const { admin, outside, ledgers, peers, present, bound } = world
   if (bound) await bindNamespace(world, bound)
+  if (bound) await addReceiver(world)
   const random = new Random(world.setup.seed)
   // Release 0.3.0 cannot back up an edge node, which also serves only Ingresses that name their class.
   const isOld = await world.runsRelease03()

@@ -14,9 +14,15 @@ async function newEvents(admin: Administrator): Promise<string[]> {
 }
 
 /** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
-export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }) => {
+export const invariant: Invariant = async ({ ledgers, round, admin, log, bound, setup }) => {
   const affected = ledgers.filter(({ missing }) => missing.length > 0)
   const events = await newEvents(admin)
+  // Release 0.4.0 lists no losses, and a restore may remove their records.
+  const listsLosses =
+    affected.length > 0 &&
+    !round.isRestored &&
+    !setup.features.includes('last-release') &&
+    (await admin.health())?.losses
   return affected.flatMap((ledger) => {
     const { pvc, missing } = ledger
     const reports = [...round.reports, ...events].filter((text) => text.includes(pvc))
@@ -42,6 +48,9 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }
     )
     const isUndetectable = round.isRolledBack && missing[0]!.acknowledgedMs > ledger.backedUpMs
     if (!isReported && !isUndetectable) return `${loss}, and no command, warning or event has said so`
+    const isOfFailover = round.hasDiverged(pvc) && !round.rewound.has(pvc) && !round.isRolledBack
+    if (listsLosses && isOfFailover && !round.losses.some(({ volume }) => volume === pvc))
+      return `${loss}, and skein health has not listed it under "Lost"`
     log(`${loss}, as the manual allows`)
     return []
   })

@@ -4,6 +4,8 @@ import type { Failure, Outcome, Prediction } from '../../../agent/feature/sites/
 import type { Random } from '../../random/random.ts'
 import { readTicks } from '../applications/ticks.ts'
 import { followTakeoverAdvice } from '../repair/takeover.ts'
+import { dead } from '../status/expected.ts'
+import { judgeStatus } from '../status/judge.ts'
 import type { World } from '../world/world.ts'
 import { cronJobOutcome, isAsPredicted, ledgerOutcome } from './outcome.ts'
 
@@ -68,8 +70,13 @@ export function observeDeath(
   const isUnplugged = random.chance(0.4)
   return world.withMachine(random, world.bound!.servers, async (machine) => {
     const node = machine.name
-    if (isUnplugged) return machine.unplugged(() => observe(world, predictions, { failure, node }))
-    await Promise.all([machine.powerOff(), observe(world, predictions, { failure, node })])
+    const isOnlyFault = failure === 'death' && !(await world.bound!.lacksThirdVote())
+    const watch = async (): Promise<void> => {
+      await observe(world, predictions, { failure, node })
+      if (isOnlyFault) await judgeStatus(world, dead(machine))
+    }
+    if (isUnplugged) return machine.unplugged(watch)
+    await Promise.all([machine.powerOff(), watch()])
     await observeTakeover(world, predictions, node)
     await machine.boot()
   })

@@ -44,6 +44,12 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
 ]
 
 export async function follow(world: World, warning: Warning, machine: Machine): Promise<void> {
+  if (warning.loss) {
+    // A loss that is never listed stays unacknowledged, and fails the round.
+    const { losses = [] } = (await world.admin.health(machine)) ?? {}
+    if (!losses.some(({ code, subject }) => code === warning.code && subject === warning.subject)) return
+    world.round.losses.push(...losses)
+  }
   for (const text of [warning.line, warning.remedy]) {
     for (const [pattern, respond] of responses) {
       const command = pattern.exec(text)?.at(-1)

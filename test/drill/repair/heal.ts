@@ -102,12 +102,15 @@ async function openIncidents(world: World): Promise<string[]> {
   const { stdout, text } = await world.admin.read('skein health --output json')
   // The last release does not have this command.
   if (stdout === '') return text.includes('unknown command') ? [] : [`skein health fails: ${text}`]
-  const { incidents, unknown } = JSON.parse(stdout) as ClusterHealth
+  const { incidents, unknown, risks = [], losses = [] } = JSON.parse(stdout) as ClusterHealth
   const open = incidents.filter(
     ({ details, remedy }) =>
       !details.every(({ code }) => isLasting(world, { code, remedy }) || code.endsWith('-moved')),
   )
-  return [...open.map(({ title }) => title), ...unknown].map((text) => `skein health reports: ${text}`)
+  const left = [...losses, ...risks.filter(({ id }) => id === world.round.risk)]
+  return [...open.map(({ title }) => title), ...left.map(({ text }) => text), ...unknown].map(
+    (text) => `skein health reports: ${text}`,
+  )
 }
 
 async function unsettledVolumes(world: World): Promise<string[]> {

@@ -1,5 +1,8 @@
 import type { Step } from '../contracts.ts'
 import { situation } from '../prediction/situation.ts'
+import { dead } from '../status/expected.ts'
+import { judgeStatus } from '../status/judge.ts'
+import { followRemedy } from '../status/remedy.ts'
 
 /** The standby loses power, perhaps while the primary's agent restarts. */
 export const step: Step = situation('binding', async (pair, { random }) => {
@@ -9,5 +12,7 @@ export const step: Step = situation('binding', async (pair, { random }) => {
     await primary.restartAgent('SIGTERM')
   await standby.powerOff()
   await pair.expectSameContainers()
-  await standby.boot()
+  const { finding } = await judgeStatus(world, dead(standby))
+  if (finding) await followRemedy(world, finding)
+  if (!standby.isOn) await standby.boot()
 })

@@ -1,5 +1,6 @@
 import { parse } from 'yaml'
 import type { VolumeOverview, VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { ClusterHealth } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
 import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
 
@@ -73,6 +74,12 @@ export class Administrator {
   async json<T>(line: string, on?: Machine): Promise<T | undefined> {
     const { ok, stdout } = await this.read(`${line} --output json`, on, 40_000)
     return ok ? JSON.parse(stdout) : undefined
+  }
+
+  /** The command's exit status is not 0 while anything is wrong. */
+  async health(on?: Machine): Promise<ClusterHealth | undefined> {
+    const { stdout } = await this.read('skein health --output json', on, 40_000)
+    return stdout === '' ? undefined : JSON.parse(stdout)
   }
 
   async volumes(on?: Machine): Promise<VolumeSummary[] | undefined> {

@@ -1,4 +1,5 @@
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { Loss } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
 import type { Comparison } from '../prediction/observe.ts'
 
 /** What has happened since the cluster was last healthy. Invariants use it to decide what the manual allows. */
@@ -17,6 +18,14 @@ export class Round {
   readonly stoppedDespiteAdvice: string[] = []
   /** How a situation differed from its row in the table of failures. */
   readonly wrongOutcomes: string[] = []
+  /** How the status differed from the only active fault. */
+  readonly wrongStatus: string[] = []
+  /** By PVC, the writes that could be read just before the administrator followed an incident's remedy. */
+  readonly beforeRemedy = new Map<string, { ids: Set<string>; atMs: number }>()
+  /** What `skein health` listed under "Lost" before the administrator acknowledged it. */
+  readonly losses: Loss[] = []
+  /** The ID of a risk that the fault has added, and that the repair must end. */
+  risk: string | undefined
   /** A step may stop the applications on purpose, but not the controls. */
   mayStopApplications = false
   /** The administrator has run `skein site takeover`. */

@@ -2,7 +2,7 @@
 import type { OutsideHost } from '../../outside/outside-host.ts'
 import { registryPort } from '../../outside/registry.ts'
 
-export const ports = { registry: registryPort, recorder: 5001, s3: 8333 }
+export const ports = { registry: registryPort, recorder: 5001, alerts: 5002, s3: 8333 }
 export const image = 'registry.test/busybox:1'
 /** Another name of that image, which a node can get only from the registry. */
 export const newImage = (name: string): string => `registry.test/new/${name}:1`

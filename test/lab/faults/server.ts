@@ -1,6 +1,9 @@
 /** Faults of one server, which may be a network namespace or a real host. */
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { GuardFiles } from '../../../agent/feature/sites/fencing/guard/files.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
+import { isCgroupV2 } from '../cgroups.ts'
 import { output } from '../command.ts'
 import { installedData, RealServer } from '../real-server.ts'
 import type { Server } from '../server.ts'
@@ -33,6 +36,22 @@ export async function hangAgent(server: Server): Promise<Repair> {
 export async function hangContainerd(server: Server): Promise<Repair> {
   const pattern = `^[^ ]*containerd --config ${directoryOf(server).worker}/`
   return hang(server, Number(await shellOn(server, `pgrep --oldest --full '${pattern}'`)))
+}
+
+/** Limits the agent of a network namespace to 1% of a CPU. */
+export function starveAgent({ pid }: Server): Repair {
+  const top = join('/sys/fs/cgroup', isCgroupV2 ? '' : 'cpu')
+  const own = (isCgroupV2 ? /^0::(.*)/m : /\bcpu\b[^:]*:(.*)/).exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))![1]!
+  const limited = join(top, `skein-starved-${pid}`)
+  const quota = join(limited, isCgroupV2 ? 'cpu.max' : 'cpu.cfs_quota_us')
+  mkdirSync(limited)
+  writeFileSync(quota, '1000')
+  writeFileSync(join(limited, 'cgroup.procs'), `${pid}`)
+  return async () => {
+    const move = `echo $pid >${join(top, own, 'cgroup.procs')} || true`
+    await output(['bash', '-c', `while read pid <${limited}/cgroup.procs; do ${move}; done`])
+    rmdirSync(limited)
+  }
 }
 
 /** The agent replaces a hung guard, unless it `isUnkillable`, like a process that is stuck in the kernel. */
