@@ -220,5 +220,15 @@ test.each([
   ['ContainerCreating', 'Error', undefined],
 ])('the diagnosis of %s after %s', (reason, last, because) => {
   const containerStatuses = [{ state: { waiting: { reason } }, lastState: { terminated: { reason: last } } }]
-  expect(diagnose([{ status: { containerStatuses } } as Pod])?.because).toBe(because)
+  expect(diagnose([{ status: { containerStatuses } } as Pod], api.api.registry.view())?.because).toBe(because)
+})
+
+test('the diagnosis names a missing Secret and a failing probe', async () => {
+  const metadata = { namespace: 'default', name: 'login' }
+  const spec = { containers: [{ name: 'main', envFrom: [{ secretRef: metadata }], readinessProbe: {} }] }
+  const because = (status: object) => diagnose([{ metadata, spec, status }], api.api.registry.view())?.because
+  expect(because({ phase: 'Pending' })).toBe('a Secret that it needs does not exist')
+  await client.resource(secrets, 'default').create({ metadata })
+  expect(because({ phase: 'Pending' })).toBeUndefined()
+  expect(because({ containerStatuses: [{ name: 'main', state: { running: {} } }] })).toContain('readiness probe')
 })

@@ -1,6 +1,9 @@
 /** Why an application is down. The texts hold only names, because tenants write the messages in a pod's status. Pure. */
+
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import type { Pod, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../../../api/schema/generated/types/networking-v1.ts'
+import { requiredObjects } from '../../../../control/object/required-objects.ts'
 
 export interface Diagnosis {
   because: string
@@ -48,7 +51,27 @@ const byReason = new Map<string | undefined, Diagnosis>([
   ],
 ])
 
-export function diagnose(pods: readonly Pod[]): Diagnosis | undefined {
+function missingObject({ metadata, spec, status }: Pod, view: ClusterView): Diagnosis | undefined {
+  if (status?.phase !== 'Pending') return undefined
+  const missing = requiredObjects(spec!).find(([ref, name]) => !view.get(ref, metadata!.namespace!, name))
+  if (!missing) return undefined
+  // The API does not validate the name in a volume, so only `skein why` shows it.
+  const { kind } = missing[0]
+  return {
+    because: `a ${kind} that it needs does not exist`,
+    remedy: `create the ${kind}, or correct its name`,
+    isOwnFault: true,
+  }
+}
+
+function failingProbe({ spec, status }: Pod): Diagnosis | undefined {
+  const unready = status?.containerStatuses?.find(({ ready, state }) => !ready && state?.running)
+  const probe = unready?.started === false ? 'startup' : 'readiness'
+  if (!spec?.containers.find(({ name }) => name === unready?.name)?.[`${probe}Probe`]) return undefined
+  return { because: `its ${probe} probe has not passed`, remedy: "check the probe's settings and the container's log" }
+}
+
+export function diagnose(pods: readonly Pod[], view: ClusterView): Diagnosis | undefined {
   const current = pods.filter(({ metadata, status }) => !metadata?.deletionTimestamp && status?.phase !== 'Failed')
   const reasons = current.flatMap(({ status }) => [
     ...[...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
@@ -59,7 +82,11 @@ export function diagnose(pods: readonly Pod[]): Diagnosis | undefined {
     ),
     status?.conditions?.find(({ type }) => type === 'PodScheduled')?.reason,
   ])
-  return byReason.get(reasons.find((reason) => byReason.has(reason)))
+  return (
+    current.map((pod) => missingObject(pod, view)).find(Boolean) ??
+    byReason.get(reasons.find((reason) => byReason.has(reason))) ??
+    current.map(failingProbe).find(Boolean)
+  )
 }
 
 export function backendsOf({ spec }: Ingress): string[] {

@@ -34,12 +34,12 @@ function workloadOutages(view: ClusterView, nowMs: number): Outage[] {
   return down.map(({ object, ...workload }) => {
     const own = podsByWorkload.get(`${workload.kind} ${workload.namespace}/${workload.name}`) ?? []
     const nodes = [...new Set(own.flatMap(({ spec }) => spec?.nodeName ?? []))]
-    const diagnosis = diagnose(own)
+    const diagnosis = diagnose(own, view)
     return {
       warning: workloadUnavailable(workload, diagnosis),
       nodes,
       isOwnFault: diagnosis?.isOwnFault,
-      isStarting: isStarting(object, own, nodeOf, nowMs),
+      isStarting: isStarting(object, own, nodeOf, nowMs, diagnosis?.isOwnFault),
     }
   })
 }

@@ -8,12 +8,16 @@ const maxSchedulingMs = 45_000
 const maxStartMs = 2 * 60_000
 const normalWaits = ['ContainerCreating', 'PodInitializing', 'WaitingForSiteLog']
 
-/** @param pods the workload's pods, none of which counts as ready yet */
+/**
+ * @param pods the workload's pods, none of which counts as ready yet
+ * @param isBlocked they lack something, such as a Secret that an operator may still create
+ */
 export function isStarting(
   workload: Workload,
   pods: readonly Pod[],
   nodeOf: (name: string) => Node | undefined,
   nowMs: number,
+  isBlocked = false,
 ): boolean {
   const isWithin = (ms: number, time?: string | null): boolean => Math.abs(nowMs - Date.parse(time ?? '')) < ms
   const current = pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
@@ -24,6 +28,7 @@ export function isStarting(
     if (ready?.status !== 'True') return false
     if (metadata?.deletionTimestamp) return isWithin(maxSchedulingMs, metadata.deletionTimestamp)
     if ([...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(hasFailed)) return false
+    if (isBlocked) return isWithin(maxSchedulingMs, metadata?.creationTimestamp)
     return isWithin(maxStartMs, metadata?.creationTimestamp) || isWithin(maxStartMs, ready.lastTransitionTime)
   })
 }

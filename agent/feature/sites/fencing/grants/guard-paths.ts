@@ -27,6 +27,8 @@ export type FollowGuardRules = (listener: (rules: AllowRule[]) => void) => () =>
 
 /** Longer than a neighbour needs to start its guard and to open its firewall. */
 const warnAfterMs = 60_000
+/** Once the path has worked, the neighbour's firewall is already open. */
+const warnOfProvenPathAfterMs = 40_000
 
 /** The agent's care for the paths between its guard and the others. */
 export class GuardPaths {
@@ -100,8 +102,9 @@ export class GuardPaths {
   }
 
   get warnings(): Warning[] {
-    const names = this.hasLevel ? this.#blockedFor(warnAfterMs) : []
-    return names.length > 0 ? [guardUnreachable(names, guardPort, this.files.order?.usesGrants === true)] : []
+    const usesGrants = this.files.order?.usesGrants === true
+    const names = this.hasLevel ? this.#blockedFor(usesGrants ? warnOfProvenPathAfterMs : warnAfterMs) : []
+    return names.length > 0 ? [guardUnreachable(names, guardPort, usesGrants)] : []
   }
 
   get #linked(): string[] {
