@@ -122,7 +122,7 @@ test("a ready pod on a dead server is not running, and a namespace's user learns
   expect(why).toMatch(
     /Service web has no pod.*\n.*Pod web is in an unknown state.*\n.*Server off is dead: no ARP reply/,
   )
-  for (const text of ['What to do: switch it on', 'Secret key', 'has no port 81', 'IngressClass typo'])
+  for (const text of ['What to do: for server off, switch it on', 'Secret key', 'has no port 81', 'IngressClass typo'])
     expect(why).toContain(text)
   expect((await t.linesOf('why', 'ingress/web'))[3]).toMatchObject({ part: 'state', depth: 1, level: 3 })
 

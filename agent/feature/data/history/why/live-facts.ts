@@ -19,7 +19,7 @@ const maxRounds = 5
 /** Runs the pure function `explain`, fetches in parallel the facts that it asked for, and runs it again with them. */
 export async function withLiveFacts<T>(
   { node, rights }: QueryContext,
-  objects: ObjectFacts,
+  readObjects: () => Promise<ObjectFacts>,
   explain: (facts: Facts) => T,
 ): Promise<T> {
   const wanted: (() => Promise<unknown>)[] = []
@@ -43,8 +43,7 @@ export async function withLiveFacts<T>(
   const overview = onDemand(timeoutMs, ({ admin }, name) => admin.call(volumeOverviewCall, { node: name }))
   const health = onDemand(healthTimeoutMs, ({ admin }) => admin.call(healthCall))
   const seesHealth = rights.may('get', { resource: `calls.${adminGroup}`, namespace: '', name: healthCall.name })
-  const facts: Facts = {
-    ...objects,
+  const live: Omit<Facts, keyof ObjectFacts> = {
     report: onDemand<ReturnType<Facts['report']>>(
       timeoutMs,
       (own, name) => statusOf(own, name, rights.user.name),
@@ -55,7 +54,8 @@ export async function withLiveFacts<T>(
     incidents: () => (seesHealth && wanted.length === 0 && health('')?.incidents) || [],
   }
   for (let round = 0; ; round++) {
-    const result = explain(facts)
+    // A server's state can change during a round, and must match the remedy from health.
+    const result = explain({ ...(await readObjects()), ...live })
     if (wanted.length === 0 || round === maxRounds) return result
     await Promise.all(wanted.splice(0).map((fetch) => fetch()))
   }

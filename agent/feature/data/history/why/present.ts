@@ -10,7 +10,7 @@ import { withLiveFacts } from './live-facts.ts'
 import { objectFacts, objectIn } from './object-facts.ts'
 import { problemSentence } from './setting.ts'
 import { explainState } from './state/explain.ts'
-import type { Finding } from './state/facts.ts'
+import type { Finding, ObjectFacts } from './state/facts.ts'
 import { actionsOf, maxListed } from './state/finding.ts'
 
 const maxSentences = 50
@@ -28,7 +28,7 @@ export async function presentSentences(context: QueryContext, key: string): Prom
     const isDeleted = objectIn(registry.view(), key) !== undefined
     return isDeleted ? [{ text: 'It was deleted in this cut-off site.', depth: 0, part: 'state', level: 0 }] : []
   }
-  const objects = await objectFacts(context, view, namespace)
+  const objects = (): Promise<ObjectFacts> => objectFacts(context, view, namespace)
   const { findings, own } = await withLiveFacts(context, objects, (facts) => {
     const findings = explainState(facts, resource, object)
     return { findings, own: node && findings.length > 0 ? facts.report(node.name) : undefined }

@@ -29,7 +29,8 @@ export function silentServer(facts: Facts, name: string): Finding {
   if (facts.server(name).state === 'up') return { text, action: 'run skein health' }
   const open = facts.incidents().filter((one) => one.state === 'open' && one.nodes.includes(name))
   const [incident] = ['node-down', 'site-cut-off'].flatMap((kind) => open.filter((one) => one.kind === kind))
-  return { text: statusText(facts, name), action: incident?.remedy ?? 'run skein health before you restart anything' }
+  const remedy = incident?.kind === 'node-down' ? `for server ${name}, ${incident.remedy}` : incident?.remedy
+  return { text: statusText(facts, name), action: remedy ?? 'run skein health before you restart anything' }
 }
 
 function statusText(facts: Facts, name: string): string {
