@@ -25,7 +25,7 @@ export async function withLiveFacts<T>(
   const wanted: (() => Promise<unknown>)[] = []
   function onDemand<Value>(
     limitMs: number,
-    fetch: (own: OwnNode, name: string) => Promise<Value>,
+    load: (own: OwnNode, name: string) => Promise<Value>,
     ifFailed?: Value,
   ): (name: string) => Value | undefined {
     const values = new Map<string, Value | undefined>()
@@ -34,7 +34,7 @@ export async function withLiveFacts<T>(
         values.set(name, undefined)
         // The explanation is needed most when nodes fail, so it continues without their response.
         wanted.push(async () =>
-          values.set(name, await within(limitMs, fetch(node, name), () => new Error('late')).catch(() => ifFailed)),
+          values.set(name, await within(limitMs, load(node, name), () => new Error('late')).catch(() => ifFailed)),
         )
       }
       return values.get(name)
@@ -57,7 +57,7 @@ export async function withLiveFacts<T>(
     // A server's state can change during a round, and must match the remedy from health.
     const result = explain({ ...(await readObjects()), ...live })
     if (wanted.length === 0 || round === maxRounds) return result
-    await Promise.all(wanted.splice(0).map((fetch) => fetch()))
+    await Promise.all(wanted.splice(0).map((load) => load()))
   }
 }
 

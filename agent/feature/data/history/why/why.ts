@@ -11,7 +11,7 @@ import { evidenceSentences } from './evidence.ts'
 import { otherNamespaces } from './other-namespaces.ts'
 import { presentSentences } from './present.ts'
 import { ownerKeyOf, problemSentence } from './setting.ts'
-import { conditionProblems, podProblems } from './state/problem.ts'
+import { conditionProblems, type ObjectProblem, podProblems } from './state/problem.ts'
 
 /** The limit for all cause chains of one explanation. Most steps are status writes, which are not shown. */
 const maxSteps = 2000
@@ -45,7 +45,7 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
   const present = presentObject(inquiry.registry, key)
   // A pod's deletion request stays in the history, and includes its status at that time.
   const last = present ? undefined : (newest.get('deleted')?.after ?? newest.get('deleted')?.before)
-  const troubles = !last ? [] : isPod ? podProblems(last as unknown as Pod) : conditionProblems(last)
+  const troubles: ObjectProblem[] = !last ? [] : isPod ? podProblems(last as unknown as Pod) : conditionProblems(last)
   const [sentences, evidence] = await Promise.all([
     presentSentences(inquiry, key),
     present || newest.size > 0 ? evidenceSentences(inquiry, key) : [],

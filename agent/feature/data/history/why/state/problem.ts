@@ -117,7 +117,7 @@ const badConditions = new Set([
 ])
 
 /** Works for any kind, whatever the shape of its status. */
-export function conditionProblems({ status }: ApiObject): ObjectProblem[] {
+export function conditionProblems({ status }: ApiObject): Pick<ObjectProblem, 'text'>[] {
   const conditions = Array.isArray(status?.conditions) ? status.conditions : []
   return conditions
     .filter((one) => badConditions.has(`${one?.type} ${one?.status}`))

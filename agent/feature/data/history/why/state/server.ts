@@ -25,7 +25,7 @@ export function isSilent(facts: Facts, name: string): boolean {
 export function silentServer(facts: Facts, name: string): Finding {
   const text = `Server ${name} does not respond`
   if (facts.get(nodes, name) === 'hidden')
-    return { text, action: 'ask a cluster administrator to run skein health. Do not force-delete pods or delete PVCs' }
+    return { text, action: 'ask a cluster administrator to run skein health. Do not delete the pod or its PVCs' }
   if (facts.server(name).state === 'up') return { text, action: 'run skein health' }
   const open = facts.incidents().filter((one) => one.state === 'open' && one.nodes.includes(name))
   const [incident] = ['node-down', 'site-cut-off'].flatMap((kind) => open.filter((one) => one.kind === kind))
