@@ -1,6 +1,5 @@
 /** Separates a workload that is starting from one that has failed. Pure. */
 import type { ContainerStatus, Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import type { Workload } from './rules.ts'
 
 /** For a pod to be created and scheduled, which includes provisioning its volumes. */
 const maxSchedulingMs = 45_000
@@ -13,7 +12,7 @@ const normalWaits = ['ContainerCreating', 'PodInitializing', 'WaitingForSiteLog'
  * @param isBlocked they lack something, such as a Secret that an operator may still create
  */
 export function isStarting(
-  workload: Workload,
+  workload: Pick<Pod, 'metadata'>,
   pods: readonly Pod[],
   nodeOf: (name: string) => Node | undefined,
   nowMs: number,
