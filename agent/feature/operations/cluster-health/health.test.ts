@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import storedLedger from '../../../../test/fixtures/alert-ledger-0.4.json'
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf, warningKey } from '../../../framework/warning.ts'
+import { componentStarting } from '../../../framework/warnings.ts'
 import { diskSpaceLow, quorumLost, votersUnreachable } from '../../../node/status/warnings.ts'
 import { volumeCopyStale, volumePrimaryDead, volumeWithoutCopy } from '../../data/volumes/overview/warnings.ts'
 import { siteOnBranch } from '../../sites/autonomy/node/warnings.ts'
@@ -192,4 +193,13 @@ test('a database without a ready pod is not healthy, and neither is its site', (
   expect(statesWith()).toEqual([1, 'warning', 'warning', 'healthy'])
   expect(statesWith(crashLoop(db, 'db-0', 'db'))).toEqual([1, 'critical', 'critical', 'healthy'])
   expect(statesWith(...dead)).toEqual([1, 'critical', 'critical', 'healthy'])
+})
+
+test('a starting node or workload is neither healthy nor an incident', () => {
+  const unknown = { state: 'unknown', incidents: [] }
+  const booting = seen([componentStarting('runtime')], { uncertain: ['o1'] })
+  expect(clusterHealth('c', booting, [])).toMatchObject(unknown)
+  expect(clusterHealth('c', booting, recorded(booting)).incidents).toHaveLength(1)
+  const warning = workloadUnavailable({ kind: 'Deployment', namespace: 'shop', name: 'web' })
+  expect(clusterHealth('c', seen([]), [], [{ warning, nodes: [], isStarting: true }])).toMatchObject(unknown)
 })

@@ -1,5 +1,6 @@
 /** The health of the cluster and of each site. Pure. */
 
+import { componentStarting } from '../../../framework/warnings.ts'
 import { groupIncidents } from './incident/group.ts'
 import { type NodeFact, namesText, type Observation } from './incident/observation.ts'
 import { type Outage, withOutages } from './incident/outages.ts'
@@ -15,7 +16,10 @@ export function clusterHealth(
   outages: readonly Outage[] = [],
 ): ClusterHealth {
   const { observer, hasQuorum, nodes, uncertain } = seen
-  const grouped = groupIncidents(seen, open).map(({ incident }) => incident)
+  // A starting node is listed as unknown, until its start has lasted long enough to be recorded.
+  const isNormalStart = ({ code, since, nodes }: Incident): boolean =>
+    code === componentStarting.kind.code && !since && nodes.some((name) => uncertain.includes(name))
+  const grouped = groupIncidents(seen, open).flatMap(({ incident }) => (isNormalStart(incident) ? [] : incident))
   const incidents = hasQuorum ? withOutages(grouped, outages, seen) : grouped
   const isIn = (kind: Incident['kind'], node: string) =>
     incidents.some((one) => one.kind === kind && one.state === 'open' && one.nodes.includes(node))

@@ -160,7 +160,7 @@ async function create(request: Request, name: string, changesMode: boolean): Pro
   if (refusal && !(changesMode && facts.get(primary)?.modes.includes('mirrored') && isUndecided(view, primary)))
     writer.event(
       claim,
-      'Warning',
+      'Normal',
       'NotMirrored',
       `A failover loses the writes since the last copy, because ${refusal}. To require a mirror, create the PVC with the class mirrored`,
     )
