@@ -18,6 +18,7 @@ export const faults = {
   'host-network': "The node's firewall or network settings block the traffic of pods.",
   guard: "The node's fencing guard does not work.",
   'guard-port': 'The fencing guards in the site cannot reach each other.',
+  witness: 'Another server cannot use the same witness.',
   workload: 'The pods of the same workload keep crashing.',
 } as const
 

@@ -18,6 +18,7 @@ import { guardUnreachable } from '../../sites/fencing/grants/warnings.ts'
 import { guardFailing, podsFenced } from '../../sites/fencing/warnings.ts'
 import { serverYielded } from '../../sites/fencing/yield/warnings.ts'
 import { siteLogFailing, siteLogNoQuorum } from '../../sites/site-log/warnings.ts'
+import { witnessUnusable } from '../../sites/witness/warnings.ts'
 import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
 import { groupIncidents } from './incident/group.ts'
 import type { Observation } from './incident/observation.ts'
@@ -68,6 +69,7 @@ const faults: Record<string, Reports> = {
   'filesystem-read-only /data on a2': { o1: [primaryDead, yielded], a2: [storeFailing(), fileSystemReadOnly('/data')] },
   'feature-failed runtime on a2': { o1: [nodeWithoutRuntime('a2', 'x')], a2: [featureFailed('runtime', 'x', [])] },
   'pods-cannot-start on a2': { o1: [yielded], a2: [podsCannotStart('no address is free')] },
+  'witness-unusable w on a1': { a1: [witnessUnusable('w', 'x')], a2: [witnessUnusable('w', 'x')] },
   'clock-skew on a2': { a2: [clockSkew(1e6)] },
   'cpu-starved on a2': { o1: [linkUnstable('a2', 9)], a2: [linkUnstable('o1', 9), cpuStarved()] },
   'workload-crash-loop shop/statefulset/db': { o1: [workloadUnavailable(db), crashLoop(db, 'db-0', 'db')] },

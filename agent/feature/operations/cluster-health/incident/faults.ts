@@ -21,7 +21,7 @@ function signOf({ id: { node, subject }, warning }: Symptom): Sign | undefined {
 
 /** Whether the symptom is in the place where the sign's fault has effects. */
 function isInReach(sign: Sign, { id, warning, nodes: reporters }: Symptom, { nodes }: Observation): boolean {
-  if (sign.fault === 'workload') return id.subject === sign.subject
+  if (sign.fault === 'workload' || sign.fault === 'witness') return id.subject === sign.subject
   if (sign.fault === 'guard-port') {
     const siteOf = (node?: string) => nodes.find(({ name }) => name === node)?.site ?? node
     return siteOf(id.node) === siteOf(sign.nodes[0])

@@ -6,7 +6,7 @@ import { causesOf } from './declared.ts'
 import { describe } from './describe.ts'
 import { explains } from './explains.ts'
 import { followersOf, groupFaults, maxLeadMs } from './faults.ts'
-import { beyondCut, isMove } from './impact.ts'
+import { beyondCut, isMove, withoutAgent } from './impact.ts'
 import type { Group, Observation, Symptom } from './observation.ts'
 import type { IncidentRecord } from './record.ts'
 import { failedEarlierIn } from './states.ts'
@@ -65,6 +65,7 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
     // Without quorum, the state of pods is out of date.
     const facts = (hasQuorum ? current.facts : [])
       .map((fact) => (isBeyondCut ? beyondCut(fact) : fact))
+      .map((fact) => (cause.state === 'agent-not-responding' ? withoutAgent(fact) : fact))
       .map((warning): Symptom => ({ id: { code: warning.code, subject: warning.subject }, warning, nodes: [] }))
       .filter((fact) => belongs(fact) && !listed.has(warningKey(fact.id)))
     for (const { id } of facts) listed.add(warningKey(id))

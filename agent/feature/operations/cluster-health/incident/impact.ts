@@ -21,6 +21,7 @@ const earlierFaultMs = 5 * 60_000
 export const factPlurals: Record<string, string> = {
   'workload-degraded': 'workloads lack some pods',
   'workload-cut-off': 'workloads have pods that are cut off',
+  'workload-unreported': 'workloads have pods whose state is unknown',
   'workload-moved': 'workloads moved to other nodes',
   'volume-moved': 'PVCs moved to other nodes',
 }
@@ -36,6 +37,12 @@ function fact(code: string, subject: string, text: string): Warning {
 export function beyondCut(known: Warning): Warning {
   if (isMove(known)) return known
   return fact('workload-cut-off', known.subject, `the workload ${known.subject} has pods that are cut off`)
+}
+
+/** Pods keep running without their agent. */
+export function withoutAgent(known: Warning): Warning {
+  if (isMove(known)) return known
+  return fact('workload-unreported', known.subject, `the workload ${known.subject} has pods whose state is unknown`)
 }
 
 export function impactOf(

@@ -1,0 +1,17 @@
+import { expect, test } from 'bun:test'
+import type { PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
+import { startWarnings } from './start-failure.ts'
+
+test('only the lasting sandbox failure of an ordinary pod is a fault of the node', () => {
+  const countOf = (delayMs: number, spec: Partial<PodSpec> = {}) => {
+    const memory = { sandboxFailure: { message: 'no address is free', delayMs, isOfRuntime: true } }
+    return startWarnings({}, [{ pod: { spec: { containers: [], ...spec } }, memory }]).length
+  }
+  expect([countOf(16_000), countOf(32_000), countOf(32_000, { runtimeClassName: 'absent' })]).toEqual([0, 1, 0])
+})
+
+test('a restart of the runtime is not a fault', () => {
+  const countAt = (seenMs: number) =>
+    startWarnings({ runtimeFailure: { message: 'down', sinceMs: 0, seenMs } }, []).length
+  expect([countAt(10_000), countAt(30_000)]).toEqual([0, 1])
+})
