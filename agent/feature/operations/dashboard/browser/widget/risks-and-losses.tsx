@@ -17,7 +17,7 @@ function Entries({ title, tone, entries }: { title: string; tone: string; entrie
       <ul class="list">
         {entries.slice(0, count).map((entry) => (
           <li key={entry.id} class={`problem ${isAccepted(entry) ? 'quiet' : tone}`}>
-            <b>{entry.text}</b>
+            <p>{entry.text}</p>
             {!isAccepted(entry) && (
               <p>
                 <b>{incidentTexts.toDo}</b> {entry.remedy}
