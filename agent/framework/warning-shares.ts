@@ -7,27 +7,36 @@ const maxPerNamespace = 10
 
 type Marked = Warning & Partial<NodeWarning>
 
-const isUrgent = ({ severity, loss }: Marked): boolean => severity === 'critical' || loss !== undefined
-const bySeverity = (a: Marked, b: Marked): number => Number(isUrgent(b)) - Number(isUrgent(a))
-/** Acknowledging a warning frees its place in the share. */
+const isCritical = ({ severity }: Marked): boolean => severity === 'critical'
+/** Acknowledging a warning frees its place in the share. A new loss must be listed to be alerted. */
 const urgency = (a: Marked, b: Marked): number =>
-  Number(a.acknowledged ?? 0) - Number(b.acknowledged ?? 0) || bySeverity(a, b)
+  Number(a.acknowledged ?? 0) - Number(b.acknowledged ?? 0) ||
+  Number(isCritical(b)) - Number(isCritical(a)) ||
+  (b.loss?.until ?? b.loss?.from ?? '').localeCompare(a.loss?.until ?? a.loss?.from ?? '')
 
 /**
- * Critical warnings and losses come first. Among equals, those without a namespace lead, and then the namespaces
- * take turns. `counts` has a warning for each namespace that exceeds its share.
+ * Critical warnings and each namespace's newest loss come first. Among equals, those without a namespace lead, and then the
+ * namespaces take turns. `counts` has a warning for each namespace that exceeds its share.
+ * Losses have a separate share, because they accumulate until somebody acknowledges them.
  */
 export function withinShares<One extends Marked>(all: readonly One[]): { listed: One[]; counts: NodeWarning[] } {
-  const groups = [...Map.groupBy(all.toSorted(urgency), ({ namespace }) => namespace)]
-  const turns = groups.flatMap(([namespace, own]) =>
-    (namespace ? own.slice(0, maxPerNamespace) : own).map((one, index) => ({ one, turn: namespace ? index : -1 })),
+  const shares = Map.groupBy(all.toSorted(urgency), ({ namespace, loss }) => `${namespace ?? ''} ${loss !== undefined}`)
+  const turns = [...shares.values()].flatMap((own) =>
+    own.map((one, index) => ({
+      one,
+      turn: one.namespace ? index : -1,
+      isUrgent: isCritical(one) || (one.loss !== undefined && index === 0),
+    })),
   )
-  const counts = groups.flatMap(([namespace, own]) => {
-    const rest = own.slice(maxPerNamespace)
-    if (!namespace || rest.length === 0) return []
-    return { ...moreInNamespace(namespace, rest.length), acknowledged: rest.every(({ acknowledged }) => acknowledged) }
-  })
-  return { listed: turns.sort((a, b) => bySeverity(a.one, b.one) || a.turn - b.turn).map(({ one }) => one), counts }
+  const unlisted = turns.filter(({ turn }) => turn >= maxPerNamespace).map(({ one }) => one)
+  const counts = [...Map.groupBy(unlisted, ({ namespace }) => namespace!)].map(([namespace, rest]) => ({
+    ...moreInNamespace(namespace, rest.length),
+    acknowledged: rest.every(({ acknowledged }) => acknowledged),
+  }))
+  const listed = turns
+    .filter(({ turn }) => turn < maxPerNamespace)
+    .sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent) || a.turn - b.turn)
+  return { listed: listed.map(({ one }) => one), counts }
 }
 
 /** The listed warnings, followed by the counts of the rest. */

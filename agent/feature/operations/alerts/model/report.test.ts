@@ -53,3 +53,14 @@ test('the report of a node with a failed feature is incomplete', () => {
 test('no field of a warning has control characters', () => {
   expect(warn('a\r\n\x1b\x9b\u202eb')).toMatchObject({ subject: 'a b', text: 'a b', remedy: 'a b', line: 'a b: a b' })
 })
+
+test('losses and other warnings do not displace each other, and the newest loss is listed', () => {
+  const lossesIn = (namespace: string): Warning[] =>
+    Array.from({ length: 12 }, (_, index) => ({
+      ...warn(`${namespace}/lost${index}`),
+      loss: { volume: `${namespace}/db`, until: new Date(index).toISOString() },
+    }))
+  expect(textsOf([...flood('critical'), ...lossesIn('noisy')])).toContain('noisy/lost11')
+  const texts = textsOf([...[...'abcdef'].flatMap(lossesIn), warn('a/web', 'critical'), warn('sda')])
+  expect(texts).toEqual(expect.arrayContaining(['a/web', 'sda', 'f/lost11']))
+})
