@@ -27,7 +27,7 @@ export function ownIsolation(
   const isAlone = heard.length === 1 && !hasNeighbour
   if (!isAlone && (site === undefined || heard.some((node) => node.site !== site))) return undefined
   // If the quorum is on this side, its leader soon records all the others as gone.
-  const isSudden = (node: NodeFact) => (hasQuorum || !node.isGone) && !isExplained(node)
+  const isSudden = (node: NodeFact) => (hasQuorum || !node.isGone) && node.verdict !== 'lost' && !isExplained(node)
   const lost = nodes.filter((one) => isUnheard(one) && isSudden(one) && !one.isEdge && (isAlone || one.site !== site))
   const places = new Set(lost.map((node) => (node.site && node.site !== site ? node.site : node)))
   const hasLostHome = site !== undefined && lost.some((node) => node.isInHomeSite && node.site !== site)

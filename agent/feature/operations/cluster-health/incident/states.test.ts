@@ -77,3 +77,10 @@ test('a cut does not hide the death of a neighbour', () => {
   const one = seen('o1 k1 a2', { observer: 'a1', hasQuorum: false, sightings: sighted('none') })
   expect(titlesOf(one)).toEqual(['the site a (a1) is cut off', 'a2 is down'])
 })
+
+test('a shop is no longer cut off once the home site is lost', () => {
+  const one = seen('o1', { names: 'o1 a1 a2', observer: 'a1' })
+  one.nodes[0]!.verdict = 'lost'
+  expect(titlesOf(one)).toEqual(['o1 is lost'])
+  expect(statesOf(one).sites.get('a')!.state).toBe('up')
+})
