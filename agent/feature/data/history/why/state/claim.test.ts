@@ -1,7 +1,9 @@
 import { expect, test } from 'bun:test'
 import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
+import { podsCannotStart } from '../../../../../worker/runtime/warnings.ts'
 import { explainClaim } from './claim.ts'
 import type { Facts } from './facts.ts'
+import { explainPod } from './pod.ts'
 
 function explained(volume: Partial<VolumeState>, facts: Partial<Facts>): string {
   const replicated = { epoch: 1, primary: 'a', copies: ['b'], populated: true, ...volume }
@@ -42,4 +44,16 @@ test('a cut-off server is a cause only from outside its site', () => {
   const server: Facts['server'] = () => ({ state: 'cut-off', evidence: '' })
   expect(explained({}, { server })).toContain('Server a is cut off')
   expect(explained({}, { server, report: () => ({}) })).toContain('"isHealthy":true')
+})
+
+test("a starting pod is explained by its server's fault, and not by another application's outage", () => {
+  const codes = ['workload-unavailable', podsCannotStart.kind.code]
+  const facts = {
+    list: () => [],
+    server: () => ({ state: 'up' }),
+    report: () => undefined,
+    incidents: () => codes.map((code) => ({ kind: 'other', code, title: code, nodes: ['a'] })),
+  } as unknown as Facts
+  const { causes } = explainPod(facts, { metadata: { name: 'web' }, spec: { nodeName: 'a', containers: [] } })
+  expect(causes?.map(({ text }) => text)).toEqual(['An incident is open: pods-cannot-start'])
 })

@@ -6,7 +6,7 @@ import type { Facts, Finding } from './facts.ts'
 import { ageText, lastEvent } from './finding.ts'
 import { placementObstacles, unmetNeeds } from './pod-needs.ts'
 import { podProblems } from './problem.ts'
-import { incidentsOn, isSilent, serverObstacles, silentServer } from './server.ts'
+import { incidentsOn, isServerFault, isSilent, serverObstacles, silentServer } from './server.ts'
 
 const statusesOf = ({ status }: Pod): ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
@@ -123,6 +123,6 @@ function otherCauses(facts: Facts, pod: Pod, node: string): Finding[] {
     !!status?.conditions?.some((one) => one.type === type && one.status === 'True')
   const gate = spec!.readinessGates?.find(({ conditionType }) => !isTrue(conditionType))
   if (gate && isTrue('ContainersReady')) return [{ text: `Its readiness gate ${gate.conditionType} is not True` }]
-  const incidents = incidentsOn(facts, node)
+  const incidents = incidentsOn(facts, node, isServerFault)
   return [...lastEvent(facts, [pod], () => true), ...(incidents.length > 0 ? incidents : serverObstacles(facts, node))]
 }

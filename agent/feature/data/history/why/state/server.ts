@@ -1,6 +1,8 @@
 import type { ServerState } from '../../../../../../api/object/health/server-state.ts'
 import { nodes } from '../../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import { warningKindOf } from '../../../../../framework/warning.ts'
+import type { Incident } from '../../../../operations/cluster-health/index.ts'
 import type { Facts, Finding } from './facts.ts'
 import { ageText, limited } from './finding.ts'
 
@@ -60,8 +62,14 @@ export function serverObstacles(facts: Facts, name: string): Finding[] {
   return found
 }
 
-export function incidentsOn(facts: Facts, name: string): Finding[] {
-  const found = facts.incidents().filter((one) => one.nodes.includes(name) && !one.acknowledged)
+/** A risk, or the outage of another application on the same server, does not keep a pod from starting. */
+export function isServerFault({ kind, code }: Incident): boolean {
+  const { signals, isHealthCheck } = warningKindOf(code) ?? {}
+  return kind !== 'other' || isHealthCheck === true || (signals !== undefined && signals !== 'workload')
+}
+
+export function incidentsOn(facts: Facts, name: string, matches: (one: Incident) => boolean = () => true): Finding[] {
+  const found = facts.incidents().filter((one) => one.nodes.includes(name) && !one.acknowledged && matches(one))
   return limited(
     found.map(({ title, remedy }) => ({ text: `An incident is open: ${title}`, action: remedy })),
     'incidents',
