@@ -74,6 +74,11 @@ test('each refusal says why, and changes nothing', async () => {
   expect(await messageOf(unacknowledge(sources, { code }))).toContain(
     'is not acknowledged (no warning is acknowledged)',
   )
+  expect(await messageOf(acknowledge(sources, { code: 'service-without-workload' }))).toContain('alerts=false')
+  expect(await messageOf(unacknowledge(sources, { code: 'volume-writes-lost' }))).toContain('cannot be withdrawn')
+  const list = () => [{ code: 'no-heartbeat', subject: '', time: '', reporters: [] }]
+  const withRisk = { ...sources, acceptedRisks: { ...sources.store, list } }
+  expect(await messageOf(unacknowledge(withRisk, { code: 'no-hartbeat' }))).toContain('acknowledged: no-heartbeat')
   const many = Array.from({ length: maxAcknowledgements / 5 + 1 }, (_, index) => disk(`sd${index}`))
   for (const name of cluster.nodes.keys()) cluster.warnings[name] = many
   expect(await messageOf(acknowledge(sources, { code }))).toContain('at most 200 warnings')

@@ -12,6 +12,7 @@ import {
 } from '../../../framework/warning.ts'
 import { maxAcknowledgements, selects, type WarningSelector } from './acknowledgement.ts'
 import type { AcknowledgementStore } from './acknowledgement-store.ts'
+import { ingressWithoutService, serviceWithoutWorkload } from './applications/warnings.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 
 export interface AcknowledgeSources {
@@ -32,6 +33,10 @@ const maxReporters = 10
 /** Acknowledges the selected warnings that are active anywhere in the cluster now. Throws AdminRefusal if there is none. */
 export async function acknowledge(sources: AcknowledgeSources, selector: WarningSelector): Promise<Acknowledgement[]> {
   await assertQuorum(sources)
+  if ([serviceWithoutWorkload, ingressWithoutService].some(({ kind }) => kind.code === selector.code))
+    throw new AdminRefusal(
+      `${selector.code} cannot be acknowledged: to hide it, annotate the object or its namespace with skein.local/alerts=false`,
+    )
   const risks = warningKindOf(selector.code)?.part === 'risk' ? await sources.risks() : []
   if (risks.some(({ code }) => code === selector.code)) {
     const active = risks.map(({ code, subject, aboutNodes = [] }) => ({ id: { code, subject }, nodes: aboutNodes }))
@@ -87,10 +92,12 @@ export async function unacknowledge(
   selector: WarningSelector,
 ): Promise<Acknowledgement[]> {
   await assertQuorum(sources)
+  if (selector.code === 'volume-writes-lost')
+    throw new AdminRefusal('acknowledging a loss deletes its record, so it cannot be withdrawn')
   const isRisk = sources.acceptedRisks.list().some(({ code }) => code === selector.code)
   const store = isRisk ? sources.acceptedRisks : sources.store
-  const stored = store.list()
-  const selected = stored.filter((one) => selects(selector, one, one.reporters))
+  const stored = [...sources.store.list(), ...sources.acceptedRisks.list()]
+  const selected = store.list().filter((one) => selects(selector, one, one.reporters))
   if (selected.length === 0)
     throw new AdminRefusal(
       `the warning ${warningName(selector)} is not acknowledged (${listOf('acknowledged', stored)})`,
