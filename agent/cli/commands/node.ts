@@ -147,8 +147,11 @@ function votersText({ wanted, members, voters }: VotersView): string {
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`
 }
 
+/** For a node of release 0.4.0, which reports no status. */
+const linkWords: Record<string, string> = { linked: 'up', away: 'down' }
+
 function stateWord({ state, status }: Pick<ListedNode | AwaitedNode, 'state' | 'status'>): string {
-  return status && state !== 'this node' ? stateText(status.state) : state
+  return status && state !== 'this node' ? stateText(status.state) : (linkWords[state] ?? state)
 }
 
 /** In a pipe, the table keeps the columns and words that scripts rely on. */
