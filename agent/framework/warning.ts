@@ -19,6 +19,7 @@ export const faults = {
   guard: "The node's fencing guard does not work.",
   'guard-port': 'The fencing guards in the site cannot reach each other.',
   witness: 'Another server cannot use the same witness.',
+  'backup-destination': 'A node cannot copy snapshots to a backup destination.',
   workload: 'The pods of the same workload keep crashing.',
 } as const
 

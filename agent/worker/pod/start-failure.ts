@@ -5,7 +5,8 @@ import { podsCannotStart } from '../runtime/warnings.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 
 /** A restart of the container runtime takes less time. */
-const runtimeFailsAfterMs = 30_000
+const runtimeFailsAfterMs = 20_000
+const sandboxFailsAfterMs = 30_000
 
 interface Attempt {
   pod: Pod
@@ -29,7 +30,7 @@ function lastingSandboxError(attempts: readonly Attempt[]): string | undefined {
   return attempts.find(
     ({ pod, memory: { sandboxFailure: failure } }) =>
       failure?.isOfRuntime &&
-      failure.delayMs >= runtimeFailsAfterMs &&
+      failure.delayMs >= sandboxFailsAfterMs &&
       pod.status?.phase !== 'Failed' &&
       !hasSpecialSandbox(pod),
   )?.memory.sandboxFailure?.message

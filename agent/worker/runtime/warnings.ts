@@ -50,7 +50,7 @@ export const podsCannotStart = defineWarning(
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed', 'cpu'],
     signals: 'runtime',
-    summary: 'For 30 seconds, the container runtime has not been ready, or has failed to create the sandbox of a pod.',
+    summary: 'The container runtime has not been ready for 20 seconds, or has failed to create a sandbox for 30.',
     remedy:
       'Correct the stated error, or restart the agent with skein node restart. Running pods are not stopped by that.',
   },

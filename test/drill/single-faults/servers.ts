@@ -23,24 +23,29 @@ export const serverFaults: Rows = {
   async 'cordoned-standby'({ world: { admin }, standby }) {
     await admin.require(`kubectl cordon ${standby.name}`)
     return {
-      seenFrom: () => ({ cause: /cordoned/, isRisk: true }),
+      seenFrom: () => ({ cause: new RegExp(`^standby-gap: .*${standby.name} is cordoned`), isRisk: true }),
       skipsAlert: true,
       why: `node/${standby.name}`,
-      advice: /uncordon/i,
+      advice: /kubectl uncordon/,
       repair: () => admin.require(`kubectl uncordon ${standby.name}`),
     }
   },
   'hung-containerd': async ({ standby }) => ({
     ...everywhere(`on ${standby.name}: .*(containerd|runtime)`),
+    // The agent restarts containerd before an alert is due.
+    skipsAlert: true,
     why: `node/${standby.name}`,
     repair: await hangContainerd(standby.server),
   }),
-  'starved-cpu': async ({ standby }) => ({
-    ...everywhere(`^cpu-starved: on ${standby.name}`, standby),
-    why: `node/${standby.name}`,
-    advice: /CPU quota/,
-    repair: starveAgent(standby.server),
-  }),
+  async 'starved-cpu'({ world, standby }) {
+    world.wasStarved = true
+    return {
+      ...everywhere(`^cpu-starved: on ${standby.name}`, standby),
+      why: `node/${standby.name}`,
+      advice: /CPU quota/,
+      repair: starveAgent(standby.server),
+    }
+  },
   async 'wrong-clock'({ standby }) {
     const clock = new WrongClock(standby.server.directory)
     await clock.set('+2h')

@@ -24,7 +24,6 @@ export async function followRemedy(world: World, { title, remedy }: Finding, ...
     [/systemctl restart skein/, () => named().restartAgent('SIGKILL')],
     [/check its power/, () => powerCycle(named())],
     [/skein node restart/, (command) => admin.run(`${command} ${named().name}`)],
-    [/kubectl uncordon [a-z][\w-]+/, (command) => admin.run(command)],
     [/skein site takeover|skein volumes promote [\w/-]+/, (command) => admin.run(`${command} --yes`)],
   ]
   const [first] = responses

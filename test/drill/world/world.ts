@@ -35,6 +35,8 @@ export class World {
   readonly tasks = new Map<string, Action[]>()
   /** By the name of the user, or of the stolen server. */
   readonly revoked = new Map<string, Bun.TLSOptions | undefined>()
+  /** An agent was starved of CPU on purpose. */
+  wasStarved = false
   round = new Round()
   bound: BoundSite | undefined
   lab!: Lab

@@ -38,14 +38,14 @@ export async function hangContainerd(server: Server): Promise<Repair> {
   return hang(server, Number(await shellOn(server, `pgrep --oldest --full '${pattern}'`)))
 }
 
-/** Limits the agent of a network namespace to 1% of a CPU. */
+/** Limits the agent of a network namespace to 4% of a CPU. With much less, it counts as not responding. */
 export function starveAgent({ pid }: Server): Repair {
   const top = join('/sys/fs/cgroup', isCgroupV2 ? '' : 'cpu')
   const own = (isCgroupV2 ? /^0::(.*)/m : /\bcpu\b[^:]*:(.*)/).exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))![1]!
   const limited = join(top, `skein-starved-${pid}`)
   const quota = join(limited, isCgroupV2 ? 'cpu.max' : 'cpu.cfs_quota_us')
   mkdirSync(limited)
-  writeFileSync(quota, '1000')
+  writeFileSync(quota, '4000')
   writeFileSync(join(limited, 'cgroup.procs'), `${pid}`)
   return async () => {
     const move = `echo $pid >${join(top, own, 'cgroup.procs')} || true`

@@ -12,6 +12,8 @@ import {
   votersUnreachable,
 } from '../../../node/status/warnings.ts'
 import { podsCannotStart } from '../../../worker/runtime/warnings.ts'
+import { snapshotUploadFailed } from '../../data/backup/scheduled/warnings.ts'
+import { volumeBackupFailed } from '../../data/backup/volume/model/warnings.ts'
 import { fileSystemReadOnly } from '../../data/disk-health/warnings.ts'
 import { volumeCopyStale, volumePrimaryDead } from '../../data/volumes/overview/warnings.ts'
 import { guardUnreachable } from '../../sites/fencing/grants/warnings.ts'
@@ -70,6 +72,10 @@ const faults: Record<string, Reports> = {
   'feature-failed runtime on a2': { o1: [nodeWithoutRuntime('a2', 'x')], a2: [featureFailed('runtime', 'x', [])] },
   'pods-cannot-start on a2': { o1: [yielded], a2: [podsCannotStart('no address is free')] },
   'witness-unusable w on a1': { a1: [witnessUnusable('w', 'x')], a2: [witnessUnusable('w', 'x')] },
+  'snapshot-upload-failed s3 on o1': {
+    o1: [snapshotUploadFailed('s3', 'x')],
+    a2: [snapshotUploadFailed('s3', 'x'), volumeBackupFailed('shop/db', 'x')],
+  },
   'clock-skew on a2': { a2: [clockSkew(1e6)] },
   'cpu-starved on a2': { o1: [linkUnstable('a2', 9)], a2: [linkUnstable('o1', 9), cpuStarved()] },
   'workload-crash-loop shop/statefulset/db': { o1: [workloadUnavailable(db), crashLoop(db, 'db-0', 'db')] },

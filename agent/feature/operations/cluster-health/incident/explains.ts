@@ -28,8 +28,8 @@ export interface Circumstances {
 export function explains(cause: Cause, { warning, nodes: reporters }: Symptom, given: Circumstances): boolean {
   const { kind, failed, nodes } = cause
   const { impact, isRecovering, hasCostQuorum, allFailed, members } = given
-  // A fault of a node that has returned does not end by waiting.
-  if (isRecovering && faultOf(warning)) return false
+  // A fault of a node that has returned does not end by waiting, unless it came from being offline.
+  if (isRecovering && faultOf(warning) && !causesOf(warning).includes('offline')) return false
   const hasReturned = isRecovering && reporters.length > 0 && reporters.every((name) => nodes.includes(name))
   const sitesOf = (names: readonly string[]) =>
     members.flatMap(({ name, site }) => (site && names.includes(name) ? site : []))

@@ -20,7 +20,7 @@ export const remedies = {
   toleration: 'Remove the toleration for node.kubernetes.io/unreachable.',
   'no-room': 'Lower the requests, or add a server to the site.',
   'no-matching-node':
-    "Change the pod's placement rules, or the neighbours' labels and taints. Uncordon a drained neighbour.",
+    "If a neighbour is cordoned, run kubectl uncordon NODE. Otherwise change the pod's placement rules, or the neighbours' labels and taints.",
   'image-missing':
     'Run skein images pull IMAGE --node NODE, or skein images import there. Full peers prefetch the images of bound namespaces, and skein health reports if that keeps failing.',
   quorum: 'Choose where the voters are with skein site home.',

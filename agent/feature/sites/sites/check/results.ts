@@ -64,8 +64,11 @@ function podResult(
   const { candidates, ...outcome } = replacementOf(pod, scenario)
   if (!candidates) return { outcome }
   const fitting = placePod(pod, candidates, cluster)
-  if ('code' in fitting)
-    return { outcome: stops(fitting.code, `no neighbour of ${nodeName} can run it: ${fitting.reason}`) }
+  if ('code' in fitting) {
+    const cordoned = candidates.filter(({ spec }) => spec?.unschedulable).map((node) => `${nameOf(node)} is cordoned`)
+    const reason = (cordoned.length === candidates.length && cordoned.join(', ')) || fitting.reason
+    return { outcome: stops(fitting.code, `no neighbour of ${nodeName} can run it: ${reason}`) }
+  }
   const images = fitting.flatMap((node) => missingImages(pod, node, subjectOf(workloadOf(pod, facts))))
   return { outcome: lease ?? imageDoubt(images, scenario) ?? outcome, targets: fitting, images }
 }

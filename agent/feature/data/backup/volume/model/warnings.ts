@@ -85,7 +85,7 @@ export const volumeBackupFailed = defineWarning(
     code: 'volume-backup-failed',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['disk-full', 'disk-failed', 'offline'],
+    causedBy: ['disk-full', 'disk-failed', 'offline', 'backup-destination'],
     summary: 'The backup of a volume, its retention or its weekly check has failed.',
     remedy: 'Correct the stated cause, and run skein volumes backup.',
   },
