@@ -8,6 +8,9 @@ test('only the lasting sandbox failure of an ordinary pod is a fault of the node
     return startWarnings({}, [{ pod: { spec: { containers: [], ...spec } }, memory }]).length
   }
   expect([countOf(16_000), countOf(32_000), countOf(32_000, { runtimeClassName: 'absent' })]).toEqual([0, 1, 0])
+  const withLimit = (memory: string) =>
+    countOf(32_000, { containers: [{ name: 'c', resources: { limits: { memory } } }] })
+  expect(['128m', '128', '128Mi'].map(withLimit)).toEqual([0, 0, 1])
 })
 
 test('a restart of the runtime is not a fault', () => {

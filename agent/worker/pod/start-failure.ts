@@ -1,12 +1,15 @@
 /** Tells a node that can start no pod from a pod that cannot start. */
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
+import { podCpuAndMemory } from '../model/resources.ts'
 import { podsCannotStart } from '../runtime/warnings.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 
 /** A restart of the container runtime takes less time. */
 const runtimeFailsAfterMs = 20_000
 const sandboxFailsAfterMs = 30_000
+/** The sandbox starts within the pod's memory limit. A common mistake is `128m`, which is less than one byte. */
+const minMemoryBytes = 16 * 2 ** 20
 
 interface Attempt {
   pod: Pod
@@ -16,7 +19,9 @@ interface Attempt {
 /** These settings can make the sandbox of one pod fail on a healthy node. */
 function hasSpecialSandbox({ metadata, spec }: Pod): boolean {
   return Boolean(
-    spec?.runtimeClassName ||
+    (podCpuAndMemory({ spec }).memoryLimitBytes || Infinity) < minMemoryBytes ||
+      spec?.securityContext?.seLinuxOptions ||
+      spec?.runtimeClassName ||
       spec?.hostUsers === false ||
       spec?.setHostnameAsFQDN ||
       spec?.securityContext?.sysctls?.length ||
