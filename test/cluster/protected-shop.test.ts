@@ -57,6 +57,10 @@ test("a cut-off shop sells again after the database's server has lost power, and
     await shop.until('the former primary keeps the writes that were not copied', async () => {
       return missing === 0 || (await till.volume(victim)).diverged.some(({ node }) => node === victim.name)
     })
+    await shop.until('head office lists the loss', async () => {
+      const { stdout } = await shop.office.skein(['health', '-o', 'json', '--data-dir', shop.office.dataDirectory])
+      return JSON.parse(stdout).losses[0]?.volume === 'retail/data-db-0'
+    })
   } catch (error) {
     console.error(await shop.describe())
     throw error
