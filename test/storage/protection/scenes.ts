@@ -59,6 +59,7 @@ const needsOwnCluster = 'A site yields only once in ten minutes, so the long tes
 export const scenes: Record<keyof typeof situations, RealScene | string> = {
   'power-cut': { act: (till, { primary }) => till.cutPower(primary) },
   'firmware-arp': { act: (till, { primary }) => dieAnsweringArp(till, primary) },
+  'router-firmware-arp': { arbiter: 'router', act: (till, { primary }) => dieAnsweringArp(till, primary) },
   'no-data-disk': {
     async act(till, { primary }) {
       await till.cutPower(primary, { keepsLink: true })

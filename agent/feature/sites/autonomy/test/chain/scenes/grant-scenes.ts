@@ -24,7 +24,6 @@ async function expectWarning({ world, process, fencingWarnings }: Server): Promi
 export const grantScenes: Record<string, Scene> = {
   ...yieldScenes,
   ...overload,
-  'router-firmware-arp': { ...situations['firmware-arp'], result: 'waits', shapes: { thirdVote: ['router'] } },
   'router-arp-proxy': {
     ...situations['arp-proxy'],
     result: { copied: 'fails over' },

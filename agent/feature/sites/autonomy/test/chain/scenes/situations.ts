@@ -24,9 +24,18 @@ export const situations = {
   'firmware-arp': {
     situation: 'The primary is dead, but its firmware answers ARP',
     result: 'fails over',
-    remark: 'With `tieBreaker: router`, it waits until you unplug its network cable.',
     shapes: withoutRouter,
     isPredicted: true,
+    act({ primary }) {
+      primary.answersArpWhenOff = true
+      primary.cutPower()
+    },
+  },
+  'router-firmware-arp': {
+    situation: 'The same, with `tieBreaker: router`',
+    result: 'waits',
+    remark: 'Unplug its network cable. Do the same for a dead standby that answers ARP.',
+    shapes: withRouter,
     act({ primary }) {
       primary.answersArpWhenOff = true
       primary.cutPower()
