@@ -8,6 +8,8 @@ export interface Expected {
   seenFrom(observer: Machine): Diagnosis | undefined
   /** Its alert comes only after minutes, or cannot be delivered. */
   skipsAlert?: boolean
+  /** The code of a warning that this fault causes only in the lab. */
+  ignores?: string
 }
 
 export const everywhere = (cause: RegExp | string, except?: Machine, states?: Diagnosis['states']): Expected => ({
@@ -22,7 +24,15 @@ export const agentHangs = (machine: Machine): Expected =>
     [machine.name]: 'agent-not-responding',
   })
 
-export const diskFailed = (machine: Machine): Expected => everywhere(`${machine.name}.*disk`, machine)
+/** The drill's alert is sent before the guard reports the disk, and names only the silent agent. */
+export const diskFailed = (machine: Machine): Expected => ({
+  ...everywhere(`^node-silent: ${machine.name} has a failed data disk`, machine, {
+    [machine.name]: 'agent-not-responding',
+  }),
+  skipsAlert: true,
+  // The lab's servers see each other's mounts.
+  ignores: 'filesystem-read-only',
+})
 
 /** For a site of several servers without a voter. It cannot know the state of the servers beyond the cut. */
 export function cutOff(inside: Machine[], all: Machine[]): Expected {

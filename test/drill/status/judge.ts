@@ -43,9 +43,10 @@ export async function judgeStatus(world: World, expected: Expected): Promise<Ver
     // Release 0.4.0 has no states to judge.
     if (views.some(({ health }) => !health.risks)) return verdict
     errors = answers.flatMap(({ machine, diagnosis, health }) =>
-      (health ? healthErrors(health, diagnosis, (one) => isLasting(world, one)) : ['fails']).map(
-        (text) => `health on ${machine.name} ${text}`,
-      ),
+      (health
+        ? healthErrors(health, diagnosis, (one) => one.code === expected.ignores || isLasting(world, one))
+        : ['fails']
+      ).map((text) => `health on ${machine.name} ${text}`),
     )
     verdict.finding = views[0] && causeIn(views[0].health, views[0].diagnosis)
     if (views[0]?.diagnosis.isRisk) world.round.risk = verdict.finding?.id

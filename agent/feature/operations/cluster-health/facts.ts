@@ -101,6 +101,7 @@ function conditionsOf(node: Node, link: LinkStatus | undefined): Partial<NodeFac
     verdict: verdictOf(node),
     verdictMs: verdictTimeMs(node),
     isFenced: fenceMarkOf(node) !== undefined,
+    hasFailedDisk: fenceMarkOf(node)?.hasFailedDisk,
     hasNoStatus,
     readySinceMs: hasNoStatus ? undefined : changedMs,
     silentSinceMs: silences.length > 0 ? Math.min(...silences) : undefined,

@@ -39,10 +39,16 @@ export function findCauses(seen: Observation, failedEarlier: readonly string[]):
   }
   for (const [name, { id }] of silent) {
     const state = servers.get(name)?.state ?? 'unknown'
-    add({ ...id, ...wordsFor(name, state), state, warningId: id, kind: 'node-down', nodes: [name], failed: [name] })
+    const words = nodes.find((one) => one.name === name)?.hasFailedDisk ? failedDisk(name) : wordsFor(name, state)
+    add({ ...id, ...words, state, warningId: id, kind: 'node-down', nodes: [name], failed: [name] })
   }
   return [...causes, ...fullDisks(seen)]
 }
+
+const failedDisk = (name: string): Pick<Cause, 'title' | 'remedy'> => ({
+  title: `${name} has a failed data disk`,
+  remedy: `read dmesg on ${name}, and repair or replace the disk. Keep the old disk: it may have data that is not copied yet`,
+})
 
 /** A server that may still be running has writes that its copies lack, so only a dead server gets "check its power". */
 function wordsFor(name: string, state: ServerState): Pick<Cause, 'title' | 'remedy'> {

@@ -17,6 +17,8 @@ export interface NodeFact {
   verdict?: Verdict
   verdictMs?: number
   isFenced?: boolean
+  /** Its guard has asked for the fence for this reason. */
+  hasFailedDisk?: boolean
   /** Its Ready condition is absent or Unknown. */
   hasNoStatus?: boolean
   readySinceMs?: number

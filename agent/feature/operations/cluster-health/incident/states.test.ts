@@ -53,6 +53,12 @@ test.each<[string, string, Given]>([
   expect(findCauses(one, []).some(({ remedy }) => remedy.includes('its power'))).toBe(state === 'dead')
 })
 
+test('a server that has yielded because of its disk is not called down', () => {
+  const one = seen('a2', { sightings: sighted('arp'), a2: { isFenced: true, hasFailedDisk: true } })
+  expect(titlesOf(one)).toEqual(['a2 has a failed data disk'])
+  expect(statesOf(one).servers.get('a2')!.state).toBe('agent-not-responding')
+})
+
 test('a state begins with the earliest observation of the silence', () => {
   const { servers } = statesOf(seen('a2', { sightings: sighted('arp'), a2: { silentSinceMs: 50_000 } }))
   expect(servers.get('a2')!.since).toBe('1970-01-01T00:00:01.000Z')

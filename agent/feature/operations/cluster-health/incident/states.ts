@@ -78,6 +78,8 @@ function judgeByNeighbours(node: NodeFact, sightings: Sighting[], sinceMs?: numb
   const [guard, arp, none] = ['guard', 'arp', 'none'].map((wanted) => sightings.find(({ sign }) => sign === wanted)?.by)
   if (guard)
     return status('agent-not-responding', `the server is running: ${guard} gets its guard's heartbeats`, sinceMs)
+  if (arp && node.hasFailedDisk)
+    return status('agent-not-responding', 'its guard has reported that the data disk fails', sinceMs)
   // Some network cards answer ARP for a host that is off. After the verdict `dead`, a response means that it has booted.
   if (arp && node.isFenced && node.verdict !== 'dead')
     return status(
