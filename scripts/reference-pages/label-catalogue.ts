@@ -71,6 +71,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/backup-destinations-listed', 'Node', 'Those of them that come from the ConfigMap `skein-backup`.'],
     ['skein.local/replaced-values', 'ConfigMap', 'The earlier values of the keys that the ConfigMap `skein-backup` sets.'],
     ['skein.local/backup-holder', 'PersistentVolume', 'The public key of the node that last backed up or restored the volume.'],
+    ['skein.local/restored-again-at', 'PersistentVolume', 'The time of a repeated automatic restore. It gives the warning `volume-restored` a new subject.'],
     ['skein.local/restored-as-of', 'PersistentVolume', 'The time of the backup that an automatic restore has used. Remove it to end the warning `volume-restored`.'],
     ['skein.local/certificate-issuer', 'Secret', 'The name of the issuer that provided the certificate.'],
     ['skein.local/certificate-sha256', 'Secret', 'The digest of the issued certificate. Skein uses it to detect that someone else replaced the certificate.'],

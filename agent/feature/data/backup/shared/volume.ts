@@ -14,6 +14,8 @@ export const consistencyAnnotation = 'skein.local/last-backup-consistency'
 export const holderAnnotation = 'skein.local/backup-holder'
 /** The time of the backup that an automatic restore has used. An administrator removes it. */
 export const restoredAnnotation = 'skein.local/restored-as-of'
+/** The time of an automatic restore that found the previous one still annotated. Both may have used the same backup. */
+export const restoredAgainAnnotation = 'skein.local/restored-again-at'
 
 export interface BackupRecord {
   generation: number
@@ -42,6 +44,7 @@ export interface LocalVolume {
   /** Release 0.3.0 does not update it. */
   lastBackup?: BackupRecord
   restoredAsOf?: string
+  restoredAgainAt?: string
   isInconsistent: boolean
   /** The key of the node that last backed it up or restored it. */
   holder?: string
@@ -93,6 +96,7 @@ export function localVolumes(
       lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
       isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
       restoredAsOf: annotations[restoredAnnotation],
+      restoredAgainAt: annotations[restoredAgainAnnotation],
       holder: annotations[holderAnnotation],
       isExcluded: coverage ? coverage !== 'included' : owner?.annotations?.[backupAnnotation] === 'false',
       ...(coverage && { isBindMount: true, isUncovered: coverage === 'uncovered' }),

@@ -5,7 +5,7 @@ import { manifestFor } from '../../../../worker/volume/local-path/folder-manifes
 import { moveVolume } from '../../../../worker/volume/local-path/move-volume.ts'
 import { ownerOf } from '../../../../worker/volume/local-path/volume-origin.ts'
 import type { RestoreBackup } from '../../volumes/index.ts'
-import { holderAnnotation, type LocalVolume, restoredAnnotation } from '../shared/volume.ts'
+import { holderAnnotation, type LocalVolume, restoredAgainAnnotation, restoredAnnotation } from '../shared/volume.ts'
 import { type EngineParts, hasData } from './context.ts'
 import type { Installed, InstallJob } from './disk/disk.ts'
 import { download } from './disk/download.ts'
@@ -134,9 +134,13 @@ export class Restores {
         this.#parts.users.retryMounts(volume.namespace, volume.claimName)
       }
       if (volume.isLost) this.#parts.events.record(restoredEvent(volume, backup, node))
+      const restored = {
+        [restoredAnnotation]: isAutomatic ? backup.time : null,
+        [restoredAgainAnnotation]: isAutomatic && volume.restoredAsOf ? new Date().toISOString() : null,
+      }
       // The holder is cleared first, because `undo --last` would skip a command that has changed no object.
       for (const holder of [null, nodes().find((one) => one.name === node)?.key]) {
-        const annotations = { [holderAnnotation]: holder, [restoredAnnotation]: isAutomatic ? backup.time : null }
+        const annotations = { [holderAnnotation]: holder, ...restored }
         // The next backup records the holder too.
         await client
           .resource(persistentvolumes)

@@ -107,3 +107,9 @@ test('one ready node checks a destination that several have', () => {
     'a1',
   ])
 })
+
+test('a second restore from the same backup has its own subject', () => {
+  const volumes = [undefined, 'T2'].map((restoredAgainAt) => volume({ restoredAsOf: 'T1', restoredAgainAt }))
+  const warnings = coverageWarnings({ volumes, members: ['s1'], sinceMs: 0, nowMs: 0 })
+  expect(warnings.map(({ subject }) => subject)).toEqual(['a/b', 'a/b@T2'])
+})

@@ -66,8 +66,8 @@ export function coverageWarnings({
       volumeNodeLost,
       ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node) && !isAwaited?.(node),
     ),
-    ...volumes.flatMap(({ claim, name, restoredAsOf }) =>
-      restoredAsOf ? volumeRestored(claim, name, restoredAsOf) : [],
+    ...volumes.flatMap(({ claim, name, restoredAsOf, restoredAgainAt }) =>
+      restoredAsOf ? volumeRestored(claim, name, restoredAsOf, restoredAgainAt) : [],
     ),
   ]
 }

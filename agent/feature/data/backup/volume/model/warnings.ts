@@ -131,8 +131,10 @@ export const volumeRestored = defineWarning(
     summary: 'A lost volume was restored automatically, and lacks the writes since its last backup.',
     remedy: `Check the application's data. Then remove the annotation ${restoredAnnotation} from the PV.`,
   },
-  (claim: string, volume: string, time: string) => ({
+  (claim: string, volume: string, time: string, againAt?: string) => ({
     object: claim,
+    // The acknowledgement of an earlier restore must not cover this one.
+    subject: againAt ? `${claim}@${againAt}` : claim,
     loss: { volume: claim, from: time },
     text: `the PVC ${claim} was lost and restored from a backup, so its writes between ${time} and the loss are missing`,
     remedy: `check the data, then run kubectl annotate pv ${volume} ${restoredAnnotation}-`,
