@@ -28,3 +28,8 @@ test('a member without a Node object is listed', () => {
   const servers = serversOf([], [], [member('kiosk', 'dead')])
   expect(servers).toMatchObject([{ key: 'kiosk', state: 'dead', isOtherMember: true }])
 })
+
+test('a connected neighbour in a cut-off site is not offered for replacement', () => {
+  const members = [{ ...member('a2', 'cut-off'), state: 'linked' }, member('b1', 'cut-off')]
+  expect(serversOf([], [], members).map(({ mayBeGone }) => mayBeGone)).toEqual([false, true])
+})

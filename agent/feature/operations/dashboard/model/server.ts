@@ -24,6 +24,8 @@ export interface Server {
   node?: ApiObject
   /** A member that does not serve this dashboard. */
   isOtherMember: boolean
+  /** Whether to offer its replacement. The servers of a cut-off site still reach each other. */
+  mayBeGone: boolean
 }
 
 /** An item of `node-list`, which also has the edge nodes. */
@@ -60,6 +62,7 @@ export function serversOf(nodes: ApiObject[], peers: MeshNode[], members: Listed
       version: peer?.version ?? member?.version,
       address: member?.addresses.join(', '),
       isOtherMember: member !== undefined && member.state !== 'this node',
+      mayBeGone: member?.state === 'away' && ['dead', 'cut-off', 'lost'].includes(member.status?.state ?? ''),
     }
   })
 }

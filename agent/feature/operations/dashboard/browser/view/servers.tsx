@@ -26,9 +26,8 @@ function versionsText(servers: Server[]): string {
   return texts.servers.versions(groups.sort(([a], [b]) => byName(a, b)).map(([version, own]) => [version, own.length]))
 }
 
-function StatusNote({ server: { key, status, state, role, isOtherMember } }: { server: Server }) {
+function StatusNote({ server: { key, status, role, mayBeGone } }: { server: Server }) {
   const [line] = statusLines(key, status)
-  const mayBeGone = isOtherMember && ['dead', 'cut-off', 'lost'].includes(state)
   return line ? (
     <p>
       {line}{' '}
