@@ -9,6 +9,7 @@ import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
 import { SiteSettings } from './site-settings.ts'
 import { siteLab } from './test/site-lab.ts'
+import { listText } from './text.ts'
 
 test('a renamed site keeps its settings, and its name when a neighbour gets --site', async () => {
   await using lab = await siteLab()
@@ -48,3 +49,10 @@ test('sites are listed without the CRD, and choosing a home site installs it', a
   await setHome(lab.client, 'site-a')
   await lab.untilSites('site-a*:a,b site-c:c,d')
 }, 30_000)
+
+test('only a terminal gets the evidence below the list', () => {
+  const nodes = [{ name: 'a1', ready: false, voter: true, status: { state: 'dead' as const, evidence: 'no ARP' } }]
+  const sites = [{ name: 'a', phase: 'Ready' as const, home: true, lostAfter: '', nodes }]
+  expect(listText({ sites, current: true }, true)).toContain('no ARP')
+  expect(listText({ sites, current: true }, false).split('\n')).toHaveLength(2)
+})

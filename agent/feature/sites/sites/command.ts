@@ -11,7 +11,7 @@ const list: Subcommand<RunningNodeFlags> = {
   examples: { 'skein site list': 'Show which sites are reachable.' },
   async run(flags, _args, context) {
     const listing = await askNode(flags, listSitesCall)
-    return printResult(context, listing, listText(listing))
+    return printResult(context, listing, listText(listing, context.isTerminal))
   },
 }
 

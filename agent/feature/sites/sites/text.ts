@@ -12,22 +12,25 @@ function phaseText({ phase, status, nodes }: SiteSummary): string {
   return phaseWords[status.state] ?? (isReady ? 'Ready' : 'Degraded')
 }
 
-function statusNotes(sites: readonly SiteSummary[]): string {
+/** Scripts read the tables, so a pipe gets no notes. */
+function statusNotes(sites: readonly SiteSummary[], isTerminal: boolean): string {
   const lines = sites.flatMap(({ nodes }) => nodes.flatMap(({ name, status }) => statusLines(name, status)))
-  return lines.length > 0 ? `\n\n${lines.join('\n')}` : ''
+  return isTerminal && lines.length > 0 ? `\n\n${lines.join('\n')}` : ''
 }
 
 const staleNote = (isCurrent: boolean): string =>
   isCurrent ? '' : '\n\nThis node has no quorum. This is the last state that it knows.'
 
-export function listText({ sites, current }: SiteList): string {
+export function listText({ sites, current }: SiteList, isTerminal = false): string {
   if (sites.length === 0) return 'no sites yet: they are found once a node of this release is the leader'
   const rows = sites.map((site) => {
     const nodes = site.nodes.map(({ name }) => name).join(', ') || '-'
     return [site.name, phaseText(site), readyText(site), String(voterCount(site)), site.home ? 'yes' : '-', nodes]
   })
   return (
-    tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) + statusNotes(sites) + staleNote(current)
+    tableText(['SITE', 'STATUS', 'READY', 'VOTERS', 'HOME', 'NODES'], rows) +
+    statusNotes(sites, isTerminal) +
+    staleNote(current)
   )
 }
 
@@ -55,5 +58,5 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
   const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]
   const settings = site.settings?.map((one) => [one.setting, one.site, one.value ?? '-', one.object]) ?? []
   if (settings.length > 0) tables.push(tableText(['SETTING', 'SITE', 'VALUE', 'OBJECT'], settings))
-  return tables.join('\n\n') + statusNotes([site]) + staleNote(site.current)
+  return tables.join('\n\n') + statusNotes([site], isTerminal) + staleNote(site.current)
 }

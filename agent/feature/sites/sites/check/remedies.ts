@@ -8,7 +8,7 @@ export const remedies = {
   statefulset: 'Run skein protect NAMESPACE, or run a replica on each server.',
   'no-replica': 'See skein volumes describe NAMESPACE/PVC.',
   'not-bound': 'Run skein protect NAMESPACE.',
-  'no-site-log': "Connect and upgrade the site's servers, and see skein status there.",
+  'no-site-log': "Resolve the site's incidents in skein health first. If it has none, see skein status on its servers.",
   'no-third-vote':
     'Add a third server or a witness to the site, or set spec.tieBreaker: router on the Site. Otherwise, run skein site takeover after such a failure.',
   'vote-unavailable': "Check the site's other servers, and its witness or connection: see skein status on its servers.",
