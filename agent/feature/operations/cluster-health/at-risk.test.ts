@@ -1,12 +1,13 @@
 import { expect, test } from 'bun:test'
 import { RiskChecks } from '../../../framework/lifecycle/risk-checks.ts'
+import { volumeRestored } from '../../data/backup/volume/model/warnings.ts'
 import { accessRisks, singleWayIn } from '../../network/connect/risks.ts'
 import { pvcUnprotected } from '../../sites/sites/protect/warnings.ts'
 import { noHeartbeat } from '../alerts/risks.ts'
 import { withRisks } from './at-risk.ts'
 import { describeAlone } from './incident/describe.ts'
 import { brokenOf, type ClusterHealth } from './shared/health.ts'
-import { healthText } from './text.ts'
+import { healthText, withUnchecked } from './text.ts'
 
 const healthy: ClusterHealth = {
   cluster: 'c',
@@ -60,4 +61,15 @@ test.each([
     { name: 'b', rendezvous },
   ]
   expect(accessRisks(members, profiles).risks).toHaveLength(count)
+})
+
+test('a node of release 0.4.0 has not checked risks and losses', () => {
+  expect(healthText(withUnchecked(healthy))).toMatch(/not fully checked.*risks and losses were not checked/s)
+  expect(withUnchecked({ ...healthy, risks: [] }).unknown).toEqual([])
+})
+
+test('an acknowledged loss is not broken', () => {
+  const warning = volumeRestored('shop/db', 'pv', '2030-01-01T00:00:00Z')
+  const incidents = [{ ...describeAlone({ id: warning, warning, nodes: [] }), acknowledged: true }]
+  expect(brokenOf({ ...healthy, incidents, losses: [] })).toEqual([])
 })

@@ -3,7 +3,7 @@ import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../f
 import type { CommandModule } from '../../../framework/command.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { HealthState } from './shared/health.ts'
-import { healthText, pastText } from './text.ts'
+import { healthText, pastText, withUnchecked } from './text.ts'
 
 const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
 
@@ -26,7 +26,7 @@ export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: b
       const incidents = await askNode(flags, pastIncidentsCall)
       return printResult(context, { incidents }, pastText(incidents, flags.all))
     }
-    const health = await askNode(flags, healthCall)
+    const health = withUnchecked(await askNode(flags, healthCall))
     printResult(context, health, healthText(health, flags.all))
     return exitStatuses[health.state] ?? exitStatuses.unknown
   },

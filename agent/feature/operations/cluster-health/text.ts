@@ -29,6 +29,13 @@ function durationText(from: string, to: string): string {
   return minutes < 2880 ? `${Math.floor(minutes / 60)}h` : `${Math.floor(minutes / 1440)}d`
 }
 
+/** A node of release 0.4.0 does not know what it leaves out. */
+export function withUnchecked(health: ClusterHealth): ClusterHealth {
+  if (health.risks) return health
+  const note = `risks and losses were not checked, because ${health.node} runs an older release`
+  return { ...health, unknown: [...health.unknown, note] }
+}
+
 export function healthText(health: ClusterHealth, isFull = false): string {
   const { cluster, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
   const nodes = sites.flatMap((site) => site.nodes)

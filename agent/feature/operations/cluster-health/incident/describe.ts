@@ -69,6 +69,7 @@ export function describeAlone(symptom: Symptom, consequences: readonly Symptom[]
   return {
     id: warningName(id),
     kind: 'other',
+    ...(warningKindOf(code)?.part === 'loss' && { isLoss: true }),
     code,
     subject,
     severity,

@@ -13,6 +13,8 @@ export interface Incident {
   /** `recovering`: the cause has ended, but not all of its consequences. */
   state: 'open' | 'recovering' | 'resolved'
   acknowledged: boolean
+  /** Set for a loss of data, which `losses` lists until it is acknowledged. */
+  isLoss?: boolean
   title: string
   remedy: string
   /** Absent until the incident is recorded. */
@@ -92,7 +94,7 @@ export interface ClusterHealth {
 /** A risk or loss that is alerted is also in `incidents`, with the same ID, where existing programs expect it. */
 export function brokenOf({ incidents, risks = [], losses = [] }: ClusterHealth): Incident[] {
   const elsewhere = new Set([...risks, ...losses].map(({ id }) => id))
-  return incidents.filter(({ id }) => !elsewhere.has(id))
+  return incidents.filter(({ id, isLoss, acknowledged }) => !elsewhere.has(id) && !(isLoss && acknowledged))
 }
 
 /** Why a silent server is taken to be in the state that its incident names. */
