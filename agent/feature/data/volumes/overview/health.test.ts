@@ -6,7 +6,7 @@ import { fenceAnnotation, formatFenceMark } from '../../../../control/object/fen
 import { withOwner } from '../../../../control/volume-state/ownership.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { copyText } from '../shared/text.ts'
-import { nodeWarnings } from './health.ts'
+import { nodeWarnings, volumeWarnings } from './health.ts'
 import { volumeMetrics } from './metrics.ts'
 import { summarizeReplicated } from './summarize.ts'
 
@@ -119,4 +119,12 @@ test('a fenced primary that answers ARP is dead only for a bound volume', () => 
     nodeWarnings([volume], [copy], (name) => (name === 'a' ? { metadata: { annotations } } : {})),
   )
   expect(warnings.map(({ code }) => code)).toEqual(['volume-primary-dead', 'volume-primary-unresponsive'])
+})
+
+test.each([false, true])('the advice to wait ends with the fence (complete: %p)', (isComplete) => {
+  const volume = withOwner(volumeWith({}), { site: 'shop', generation: 1, version: 1 })
+  volume.spec.policy = { ...volume.spec.policy, failover: 'auto' }
+  const annotations = { [fenceAnnotation]: formatFenceMark({ id: '1', isComplete, atMs: 0 }) }
+  const [warning] = volumeWarnings(volume, [], (name) => (name === 'a' ? { metadata: { annotations } } : {}), 1000)
+  expect(warning!.remedy).toContain(isComplete ? 'skein volumes promote' : 'wait a minute')
 })

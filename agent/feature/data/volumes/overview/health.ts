@@ -67,7 +67,10 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     !nodeOf(name) || isFenced(volume, nodeOf(name)) || ['dead', 'lost'].includes(verdictOf(nodeOf(name)) ?? '')
   const siteFailsOver = siteOwnerOf(volume) !== undefined && spec.policy.failover === 'auto'
   if (isDead(status.primary)) {
-    const stage = nowMs - (failureTimeMs(nodeOf(status.primary) ?? {}) ?? 0) < 2 * fencedAfterMs ? 'due' : 'overdue'
+    const primary = nodeOf(status.primary) ?? {}
+    const isRecent = nowMs - (failureTimeMs(primary) ?? 0) < 2 * fencedAfterMs
+    // A failover follows a complete fence immediately, unless it is refused or delayed.
+    const stage = isRecent && !fenceMarkOf(primary)?.isComplete ? 'due' : 'overdue'
     yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
   }
   if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return

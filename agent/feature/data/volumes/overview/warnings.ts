@@ -119,7 +119,7 @@ export const volumePrimaryDead = defineWarning(
     text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
     remedy:
       hasCopy && siteFailover
-        ? `${siteFailover === 'due' ? `wait a minute for the failover, or start ${node}` : `start ${node}, or accept a loss with skein volumes promote ${pvc}`}. If the site has no quorum and ${node} is certainly off, run skein site takeover; otherwise see the PVC's events`
+        ? `${siteFailover === 'due' ? `wait a minute for the failover, or start ${node}` : `if the PVC does not fail over, start ${node}, or accept a loss with skein volumes promote ${pvc}`}. If the site has no quorum and ${node} is certainly off, run skein site takeover; otherwise see the PVC's events`
         : `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
 )
