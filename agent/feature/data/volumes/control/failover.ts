@@ -75,7 +75,9 @@ export async function reconcileFailover(
   }
   const { unreportedFailovers, ...reported } = status
   if (unreportedFailovers && !view.context.branch) {
-    for (const message of unreportedFailovers) view.event(writer, volume, 'Warning', 'FailedOver', message)
+    // Release 0.4.0 does not record what a copy has lost.
+    const type = modeOf(volume) === 'mirrored' && !status.lostWrites ? 'Normal' : 'Warning'
+    for (const message of unreportedFailovers) view.event(writer, volume, type, 'FailedOver', message)
     await writeState(writer, volume, reported)
     return undefined
   }

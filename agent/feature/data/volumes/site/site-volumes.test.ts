@@ -140,8 +140,11 @@ test.each(['main', 'a branch'])('%s fails a copied volume over only once its pri
   expect((await scene.of(pods).list()).items.map(({ metadata }) => metadata!.uid)).not.toContain(uid)
 })
 
-test('main reports a failover that happened on a branch', async () => {
-  await start()
+test.each([
+  ['copied', 'Warning', 'it lacks any writes after'],
+  ['mirrored', 'Normal', 'no acknowledged write'],
+])('main reports a %s failover on a branch as %s', async (mode, type, loss) => {
+  await start({ mode })
   await scene.killPrimary()
   await openBranch('node-1')
   await fence()
@@ -151,8 +154,9 @@ test('main reports a failover that happened on a branch', async () => {
   for (const event of (await scene.of(events).list()).items) await scene.of(events).delete(nameOf(event))
   await scene.cluster.changeLeader()
   await scene.pass(2)
-  expect(await scene.events()).toMatch(
-    /FailedOver: At .*cut off, node-1 took over from node-0: it lacks any writes after/,
+  const event = (await scene.of(events).list()).items.find(({ reason }) => reason === 'FailedOver')
+  expect(`${event?.type} ${event?.message}`).toMatch(
+    new RegExp(`${type} At .*cut off, node-1 took over from node-0: ${loss}`),
   )
   expect(recorded()!.status.unreportedFailovers).toBeUndefined()
 })
