@@ -52,17 +52,18 @@ export function serversOf(nodes: ApiObject[], peers: MeshNode[], members: Listed
   return [...names].sort(byName).map((key): Server => {
     const node = nodes.find(({ metadata }) => metadata.name === key)
     const [peer, member] = [peers.find(({ name }) => name === key), members.find(({ name }) => name === key)]
+    const state = stateOf(node, member?.status)
     return {
       key,
       node,
       site: siteOf(node) ?? '',
-      state: stateOf(node, member?.status),
+      state,
       status: member?.status,
       role: node?.metadata.labels?.[edgeLabel] ? 'edge' : peer?.role,
       version: peer?.version ?? member?.version,
       address: member?.addresses.join(', '),
       isOtherMember: member !== undefined && member.state !== 'this node',
-      mayBeGone: member?.state === 'away' && ['dead', 'cut-off', 'lost'].includes(member.status?.state ?? ''),
+      mayBeGone: state === 'dead' || state === 'lost' || (state === 'cut-off' && member?.state === 'away'),
     }
   })
 }
