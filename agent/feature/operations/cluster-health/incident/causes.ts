@@ -4,7 +4,7 @@ import type { ServerState } from '../../../../../api/object/health/server-state.
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
 import { faultOf } from './declared.ts'
-import type { Isolation } from './isolation.ts'
+import { type Isolation, lostHomeAdvice } from './isolation.ts'
 import { namesText, type Observation, type Symptom } from './observation.ts'
 import { isSilence, statesOf } from './states.ts'
 
@@ -26,7 +26,12 @@ export function findCauses(seen: Observation, failedEarlier: readonly string[]):
   const causes: Cause[] = []
   const add = (cause: Omit<Cause, 'signs'>) => {
     const own = symptoms.filter(({ id }) => warningName(id) === warningName(cause.warningId))
-    causes.push({ ...cause, signs: [...new Set([...own, ...cause.failed.flatMap((name) => silent.get(name) ?? [])])] })
+    const remedy = cause.remedy + (cause.state === 'cut-off' ? lostHomeAdvice(seen, cause.failed) : '')
+    causes.push({
+      ...cause,
+      remedy,
+      signs: [...new Set([...own, ...cause.failed.flatMap((name) => silent.get(name) ?? [])])],
+    })
     for (const name of cause.failed) silent.delete(name)
   }
   if (isolation) add(isolated(seen.observer, isolation))

@@ -1,5 +1,5 @@
 /** Decides on which side of a cut the observer is. Pure. */
-import type { NodeFact, Observation } from './observation.ts'
+import { type NodeFact, namesText, type Observation } from './observation.ts'
 
 export interface Isolation {
   /** Set if the observer's site is cut off, and not just the observer. */
@@ -37,4 +37,12 @@ export function ownIsolation(
     inside: heard.map(({ name }) => name),
     beyond: lost.map(({ name }) => name),
   }
+}
+
+/** From outside, a home site whose servers are all dead looks like a cut. The result is appended to the cut's remedy. */
+export function lostHomeAdvice({ nodes, hasQuorum }: Observation, failed: string[]): string {
+  const hidden = nodes.filter(({ name }) => failed.includes(name))
+  if (hidden.length === 0 || !hidden.every(({ isInHomeSite }) => isInHomeSite)) return ''
+  const first = hasQuorum ? 'skein site lost' : 'skein recover'
+  return `. Only if ${namesText(failed)} will never run again, see ${first}, and then skein volumes promote`
 }

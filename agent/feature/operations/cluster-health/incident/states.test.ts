@@ -90,3 +90,12 @@ test('a shop is no longer cut off once the home site is lost', () => {
   expect(titlesOf(one)).toEqual(['o1 is lost'])
   expect(statesOf(one).sites.get('a')!.state).toBe('up')
 })
+
+test('recovery is mentioned only if nothing but the home site is missing', () => {
+  const remedyOf = (silent: string, given: Given) =>
+    findCauses(seen(silent, { observer: 'a1', hasQuorum: false, ...given }), [])[0]!.remedy
+  expect(remedyOf('o1', { names: 'o1 a1 a2' })).toMatch(/^check.*Only if o1 will never run again, see skein recover/)
+  expect(remedyOf('o1', { hasQuorum: true })).toContain('see skein site lost, and then skein volumes promote')
+  expect(remedyOf('o1 k1', {})).not.toContain('Only if')
+  expect(remedyOf('a1 a2', { observer: 'o1' })).not.toContain('Only if')
+})

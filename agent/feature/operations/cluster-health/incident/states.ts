@@ -77,7 +77,7 @@ function judgeHeard(
 function judgeByNeighbours(node: NodeFact, sightings: Sighting[], sinceMs?: number): ServerStatus | undefined {
   const [guard, arp, none] = ['guard', 'arp', 'none'].map((wanted) => sightings.find(({ sign }) => sign === wanted)?.by)
   if (guard)
-    return status('agent-not-responding', `the server is running: ${guard} gets its guard's heartbeats`, sinceMs)
+    return status('agent-not-responding', `${guard} gets its guard's heartbeats, so the server is running`, sinceMs)
   if (arp && node.hasFailedDisk)
     return status('agent-not-responding', 'its guard has reported that the data disk fails', sinceMs)
   // Some network cards answer ARP for a host that is off. After the verdict `dead`, a response means that it has booted.
