@@ -37,7 +37,7 @@ test("a deleted pod's lines need pods/log in its own namespace, and only its nod
 
   const why = await t.told('why', 'cronjob/report', '-n', 'shop')
   expect(why).toMatch(
-    /Pod report-1-a: Container main crashed on .* UTC on node s3, with exit status 3.*\n {2}\| bad row\n/,
+    /Pod report-1-a: Container main crashed on .* UTC on node s3, with exit status 3. That pod no longer exists.*\n {2}\| bad row\n/,
   )
   expect(why).not.toContain('forged')
   expect(await whyAs('cat', 'pod/report-1-a')).toContain('"lines":["bad row"]')

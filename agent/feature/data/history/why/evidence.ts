@@ -51,7 +51,8 @@ async function crashSentences(context: QueryContext, find: FindEvidence, key: st
     const { name, exitCode } = crash.container!
     const subject = `${resource === 'pods' ? '' : `Pod ${pod.name}: `}Container ${name}`
     const verb = crash.cause === 'oom' ? 'ran out of memory' : 'crashed'
-    const text = `${subject} ${verb} on ${dayText(crash.atMs)} on node ${crash.node}, with exit status ${exitCode}.`
+    const gone = pod.present ? '' : ' That pod no longer exists.'
+    const text = `${subject} ${verb} on ${dayText(crash.atMs)} on node ${crash.node}, with exit status ${exitCode}.${gone}`
     const mayRead = await context.rights.mayReadLog(pod.key, pod.revision)
     sentences.push(withLines(text, crash, sentences, mayRead ? undefined : 'pods/log'))
   }
