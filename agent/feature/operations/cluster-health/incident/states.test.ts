@@ -35,6 +35,7 @@ const titlesOf = (one: Observation): string[] => findCauses(one, []).map(({ titl
 test.each<[string, string, Given]>([
   ['up', '', { a2: { verdict: 'dead' }, sightings: sighted('none') }],
   ['starting', '', { a2: { hasNoStatus: true } }],
+  ['starting', '', { a2: { hasNoStatus: true, verdict: 'dead' } }],
   ['unknown', '', { uncertain: ['a2'] }],
   ['unknown', '', { a2: { isEdge: true }, hasQuorum: false }],
   ['unknown', 'a2', {}],
@@ -98,4 +99,9 @@ test('recovery is mentioned only if nothing but the home site is missing', () =>
   expect(remedyOf('o1', { hasQuorum: true })).toContain('see skein site lost, and then skein volumes promote')
   expect(remedyOf('o1 k1', {})).not.toContain('Only if')
   expect(remedyOf('a1 a2', { observer: 'o1' })).not.toContain('Only if')
+})
+
+test('a dead edge node is not starting before the leader misses it', () => {
+  const { servers } = statesOf(seen('', { a2: { isEdge: true, hasNoStatus: true, verdict: 'dead' } }))
+  expect(servers.get('a2')!.state).toBe('dead')
 })

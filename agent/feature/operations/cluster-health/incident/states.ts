@@ -62,9 +62,12 @@ export function statesOf(
 }
 
 function judgeHeard(
-  { name, readySinceMs, hasNoStatus }: NodeFact,
+  { name, readySinceMs, hasNoStatus, isEdge, verdict, verdictMs }: NodeFact,
   { symptoms, uncertain, hasQuorum }: Evidence,
 ): ServerStatus {
+  // An edge node counts as heard until the leader misses it, which can be well after the verdict.
+  if (isEdge && hasNoStatus && verdict === 'dead')
+    return status('dead', 'its neighbours get no response from it on the local network', verdictMs)
   const own = symptoms.filter(({ nodes }) => nodes.includes(name))
   const starting = own.find(({ id }) => id.code === 'component-starting')
   if (starting) return status('starting', `its ${starting.id.subject} is still starting`)
