@@ -10,8 +10,8 @@ import { follow } from './advice.ts'
 import { isLasting } from './lasting-warnings.ts'
 import { advance } from './tasks.ts'
 
-/** Longer than the five minutes of evictions, restart back-offs and `workload-unavailable`. It restarts when a task advances. */
-const patienceMs = 420_000
+/** Longer than the five minutes of disk pressure, back-offs and `workload-unavailable`, plus the standby check. It restarts when a task advances. */
+const patienceMs = 540_000
 const adviceIntervalMs = 20_000
 const cronPatienceMs = 150_000
 
