@@ -112,6 +112,7 @@ export class Incidents {
         // An earlier release alerted the warnings about a disk one by one.
         legacyIds: incident.kind === 'disk-full' ? signs.map((one) => alertIdOf(one.id)) : [],
         isConfirmed: false,
+        isDiagnosis: incident.kind === 'node-down' && state === 'open',
         // Otherwise a node in a reboot loop would mute its consequences, and never be alerted itself.
         isMuted: incident.acknowledged || (state === 'recovering' && !isProtracted(record, nowMs)),
       }

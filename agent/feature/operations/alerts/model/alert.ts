@@ -38,6 +38,8 @@ export interface ActiveAlert extends TrackedAlert {
   isConfirmed: boolean
   /** A loss of data does not pass, so no receiver's delay applies. */
   isLoss?: boolean
+  /** Its title is the diagnosis of a silent server. If that changes, so does the safe remedy, and the alert is sent again. */
+  isDiagnosis?: boolean
   /** It is acknowledged, or part of an incident. It is not sent, but stays open if it was. */
   isMuted: boolean
 }

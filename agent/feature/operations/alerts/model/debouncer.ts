@@ -21,6 +21,8 @@ interface Observation {
 
 /** A receiver whose delay is at most this, the default, is notified of a failing health check at once. */
 const promptMs = 60_000
+/** Added to the receiver's delay for a changed diagnosis, because a server that boots passes through several states. */
+const revisionMs = 60_000
 
 /** Finds the changes that one receiver must be notified of, once they have lasted for its delay. Pure. */
 export class Debouncer {
@@ -33,15 +35,21 @@ export class Debouncer {
       !active.some((alert) => isSameAlert(alert, sent)) &&
       !sent.nodes.some((node) => uncertain.includes(node)) &&
       !mayBeUnlisted(sent, active)
+    const isRevised = ({ id, title, isDiagnosis }: ActiveAlert) =>
+      isDiagnosis && open.some((sent) => sent.id === id && sent.title !== undefined && sent.title !== title)
+    const isNew = (alert: ActiveAlert) => !open.some((sent) => isSameAlert(alert, sent))
     const changes = {
-      wrong: active.filter((alert) => !alert.isMuted && !open.some((sent) => isSameAlert(alert, sent))),
+      wrong: active.filter((alert) => !alert.isMuted && (isNew(alert) || isRevised(alert))),
       over: open.filter(isCleared),
     }
-    const keys = Object.entries(changes).flatMap(([kind, alerts]) => alerts.map(({ id }) => kind + id))
+    const revised = new Map(changes.wrong.filter(isRevised).map(({ id, title }) => [id, title]))
+    const keyOf = (kind: string, id: string) => kind + id + (revised.get(id) ?? '')
+    const keys = Object.entries(changes).flatMap(([kind, alerts]) => alerts.map(({ id }) => keyOf(kind, id)))
     // The last node to return from a cut-off site was observed as a part of that incident, and gets the whole delay.
     const fresh = changes.wrong.filter(({ id }) => !this.#observed.has(id))
     this.#observed = new Set(active.map(({ id }) => id))
     const beganMs = new Map(fresh.map(({ id }) => [`wrong${id}`, nowMs - (lastedMs?.get(id) ?? 0)]))
+    for (const id of revised.keys()) beganMs.set(keyOf('wrong', id), nowMs + revisionMs)
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? beganMs.get(key) ?? nowMs]))
     const prompt = changes.wrong.filter(({ isConfirmed, isLoss }) => isLoss || (isConfirmed && afterMs <= promptMs))
     const ageMs = (key: string) =>
@@ -50,7 +58,7 @@ export class Debouncer {
     // One cause shows on some nodes later than on others, so changes that are half due go into the same notification.
     const included = (kind: keyof AlertChanges) =>
       changes[kind]
-        .filter(({ id }) => ageMs(kind + id) >= afterMs / 2)
+        .filter(({ id }) => ageMs(keyOf(kind, id)) >= afterMs / 2)
         .map((alert) => ({ ...publicFields(alert), codedIds: alert.codedIds }))
     return { wrong: included('wrong'), over: included('over') }
   }
