@@ -102,6 +102,15 @@ test('without site quorum, the remedy is a takeover and not to wait for the fail
   expect(remedy).not.toContain('wait a minute')
 })
 
+test("a cut does not hide the takeover that a neighbour's death needs", () => {
+  const a1 = [...['o1', 'b1', 'b2', 'a2'].map((name) => nodeSilent(name)), siteLogNoQuorum('a'), fenced]
+  const sightings = [{ node: 'a2', by: 'a1', sign: 'none' } as const]
+  expect(incidentsOf(seen({ a1 }, { observer: 'a1', hasQuorum: false, sightings }))).toMatchObject([
+    { id: 'site-cut-off a' },
+    { id: 'node-silent a2', remedy: expect.stringContaining('certainly off, run skein site takeover') },
+  ])
+})
+
 test('warnings of release 0.4.0 name their nodes in the subject', () => {
   const old = [votersUnreachable(5, ['a2', 'b2'], true), volumeCopyStale('shop/x', 'a2', 'incomplete')]
   const o1 = [nodeSilent('a2'), nodeSilent('b2'), ...old.map(({ aboutNodes: _, ...rest }) => rest)]

@@ -33,6 +33,7 @@ export function explains(cause: Cause, { warning, nodes: reporters }: Symptom, g
   const hasReturned = isRecovering && reporters.length > 0 && reporters.every((name) => nodes.includes(name))
   const sitesOf = (names: readonly string[]) =>
     members.flatMap(({ name, site }) => (site && names.includes(name) ? site : []))
+  const hasNeighbourIn = (names: readonly string[]) => sitesOf(reporters).some((site) => sitesOf(names).includes(site))
   const applies = (declared: WarningCause): boolean => {
     switch (declared) {
       case 'named-node': {
@@ -43,10 +44,13 @@ export function explains(cause: Cause, { warning, nodes: reporters }: Symptom, g
         return named.some((name) => failed.includes(name)) && named.every((name) => allFailed.includes(name))
       }
       case 'neighbour':
-        return sitesOf(reporters).some((site) => sitesOf(failed).includes(site))
+        return hasNeighbourIn(failed)
       case 'any-node':
         return !isRecovering
       case 'no-quorum':
+        // The neighbour's incident shows the takeover as a remedy, and the incident of a cut does not.
+        if (cause.state === 'cut-off' && causesOf(warning).includes('neighbour') && hasNeighbourIn(allFailed))
+          return false
         return isRecovering ? hasReturned : hasCostQuorum
       case 'offline':
         return isRecovering ? hasReturned : kind === 'isolated'
