@@ -16,6 +16,7 @@ export const incidentTexts = {
 const words = { ...texts.problems, ...incidentTexts }
 const settleMs = 3000
 const recheckMs = 20_000
+const developingMs = 5 * 60_000
 
 /**
  * What `skein health` shows. The call asks every node, so it is repeated only when the warnings or `version` change,
@@ -24,18 +25,21 @@ const recheckMs = 20_000
 export function useHealth(version = ''): AdminResponse<ClusterHealth> {
   const warnings = useMesh().view?.warnings.map(({ key, acknowledged }) => key + acknowledged)
   const wanted = `${warnings?.join() ?? ''} ${version}`
-  const [asked, setAsked] = useState({ wanted })
+  const [asked, setAsked] = useState({ wanted, changedMs: Date.now() })
   const response = useAdmin<ClusterHealth>('health', {}, { version: asked })
   const { value, error } = response
   const [answered, setAnswered] = useState<typeof asked>()
   useEffect(() => setAnswered(value || error ? asked : undefined), [value, error])
   useEffect(() => {
-    const isNew = ({ since, state }: Incident) =>
-      state === 'recovering' || !since || Date.parse(value!.time) - Date.parse(since) < 5 * 60_000
+    // Some incidents never get a start time.
+    const ageMs = (since?: string) =>
+      since ? Date.parse(value!.time) - Date.parse(since) : Date.now() - asked.changedMs
+    const isNew = ({ since, state }: Incident) => state === 'recovering' || ageMs(since) < developingMs
     const isChanged = wanted !== asked.wanted
     const isDeveloping = error || value?.state === 'unknown' || value?.incidents.some(isNew)
     if (answered !== asked || !(isChanged || isDeveloping)) return undefined
-    const timer = setInterval(() => document.hidden || setAsked({ wanted }), isChanged ? settleMs : recheckMs)
+    const ask = () => setAsked({ wanted, changedMs: isChanged ? Date.now() : asked.changedMs })
+    const timer = setInterval(() => document.hidden || ask(), isChanged ? settleMs : recheckMs)
     return () => clearInterval(timer)
   }, [wanted, asked, answered])
   return response
