@@ -46,6 +46,8 @@ export function starveAgent({ pid }: Server): Repair {
   const quota = join(limited, isCgroupV2 ? 'cpu.max' : 'cpu.cfs_quota_us')
   mkdirSync(limited)
   writeFileSync(quota, '4000')
+  // With CONFIG_RT_GROUP_SCHED, a new cgroup refuses a process that has a real-time thread.
+  Bun.spawnSync(['chrt', '--all-tasks', '--other', '--pid', '0', `${pid}`])
   writeFileSync(join(limited, 'cgroup.procs'), `${pid}`)
   return async () => {
     const move = `echo $pid >${join(top, own, 'cgroup.procs')} || true`
