@@ -44,6 +44,7 @@ export class Proposals {
       mayWait: (payload) => this.#mayWait(payload),
     })
     this.#forwarded = new ForwardedProposals({
+      clock,
       propose: (payload, from) => this.#track(from, payload, this.#deferred.propose(payload)),
       answer: (to, number, outcome) => {
         if (outcome === 'committed') driver().proposalCommitted(to)

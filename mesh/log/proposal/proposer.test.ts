@@ -41,6 +41,7 @@ test('a leader that is late is asked again, and proposes it once', async () => {
   const isAskedAgain = Promise.withResolvers<void>()
   let proposals = 0
   const atLeader = new ForwardedProposals({
+    clock: systemClock,
     async propose() {
       proposals++
       await isAskedAgain.promise
@@ -147,4 +148,45 @@ test('a slow link gets no heap of proposals: they wait their turn, and who gives
   await Promise.all(patient)
   clearInterval(carrying)
   expect(sent).toEqual([1, 2, 3, 4])
+})
+
+/** The leader gets each proposal when its clock is `lateMs` further, unless `isCut` holds it in the link. */
+function forwarding(lateMs: number, isCut: boolean) {
+  const proposed: Uint8Array[] = []
+  const inLink: (() => Promise<void>)[] = []
+  const atLeader = new ForwardedProposals({
+    clock: { ...systemClock, nowMs: () => Date.now() + lateMs },
+    propose: async (payload) => ({ index: proposed.push(payload), term: 1 }),
+    answer: (_, number, answer) => proposer.answered(number, answer),
+  })
+  const proposer = new Proposer({
+    id: 'me',
+    clock: systemClock,
+    proposeHere: async () => 'unknown',
+    assertOpen() {},
+    send(_, datagram) {
+      if (datagram.kind !== 'proposal') return
+      const deliver = () => atLeader.take('me', datagram.number, datagram.payload)
+      if (isCut) inLink.push(deliver)
+      else void deliver()
+    },
+  })
+  proposer.leadershipChanged('leader')
+  return { proposer, proposed, inLink }
+}
+
+test.each([
+  ['is dropped', 100, 0],
+  ['is kept if a slow line needs that long for it', 1_000_000, 1],
+])('a proposal that arrives a minute after its deadline %s', async (_, sizeBytes, count) => {
+  const { proposer, proposed, inLink } = forwarding(60_000, true)
+  expect(await proposer.propose(new Uint8Array(sizeBytes), 50).catch(({ code }) => code)).toBe('Unknown')
+  await inLink[0]!()
+  expect(proposed).toHaveLength(count)
+})
+
+test('a node whose clock is behind can still write', async () => {
+  const { proposer, proposed } = forwarding(3_600_000, false)
+  await proposer.propose(new Uint8Array(1), deadlineMs)
+  expect(proposed).toHaveLength(1)
 })

@@ -7,6 +7,7 @@ import { StoreError } from '../../store/store.ts'
 import { maxWaitingBytes, maxWaitingProposals } from '../committed-log.ts'
 import type { ProposalOutcome } from '../driver/raft-driver.ts'
 import type { Datagram, Outcome } from './datagram.ts'
+import { expiringNumber } from './expiry.ts'
 import { Outbox } from './outbox.ts'
 
 interface ProposerOptions {
@@ -34,6 +35,7 @@ export class Proposer {
   readonly #options: ProposerOptions
   #leader: NodeId | null = null
   #waiting = 0
+  #waitingBytes = 0
   readonly #semaphore = new Semaphore(maxWaitingBytes)
   /** Not from 0: a late answer to this node before it was started again is none to what it asks now. */
   #forwards = Math.floor(Math.random() * 2 ** 48)
@@ -68,23 +70,26 @@ export class Proposer {
     // Those before it have deadlines too.
     const semaphore = this.#semaphore.acquire(payload.byteLength)
     if (semaphore !== undefined) await semaphore
+    this.#waitingBytes += payload.byteLength
     try {
       const done = this.#proposeUntil(payload, deadlineMs)
       if (this.#leader !== this.#options.id) this.#options.forwarding?.(payload, done)
       await done
     } finally {
       this.#semaphore.release(payload.byteLength)
+      this.#waitingBytes -= payload.byteLength
       this.#waiting--
     }
   }
 
   async #proposeUntil(payload: Uint8Array, deadlineMs: number): Promise<void> {
+    const refusers = new Set<NodeId>()
     for (let isUnknown = false; ; ) {
       // Once a leader may have taken it nobody is told that nothing was written: they would write it again.
       if (!isUnknown) this.#options.assertOpen()
       else if (this.#isClosed()) throw mayBeCommitted()
       const leader = this.#leader
-      const outcome = leader === null ? 'not committed' : await this.#proposeAt(leader, payload, deadlineMs)
+      const outcome = leader === null ? 'not committed' : await this.#proposeAt(leader, payload, deadlineMs, refusers)
       if (outcome === 'committed') return
       if (outcome === 'overloaded' && !isUnknown) {
         throw new StoreError('Overloaded', 'too many writes are waiting to be committed: try again later')
@@ -111,8 +116,11 @@ export class Proposer {
     }
   }
 
-  /** A leader that has lost its majority may never know: at the deadline the outcome is unknown. */
-  #proposeAt(leader: NodeId, payload: Uint8Array, deadlineMs: number): Promise<Outcome> {
+  /**
+   * A leader that has lost its majority may never know: at the deadline the outcome is unknown.
+   * @param refusers the nodes that have refused this proposal in time. Their clock may be ahead, so they get it without an expiry.
+   */
+  #proposeAt(leader: NodeId, payload: Uint8Array, deadlineMs: number, refusers: Set<NodeId>): Promise<Outcome> {
     const leftMs = Math.max(deadlineMs - this.#options.clock.monotonicMs(), 0)
     const { promise, resolve } = Promise.withResolvers<Outcome>()
     if (leader === this.#options.id) {
@@ -120,7 +128,11 @@ export class Proposer {
       void this.#options.proposeHere(payload).then((fate) => resolve(outcomeOf(fate)))
       return promise.finally(() => clearTimeout(timer))
     }
-    const number = ++this.#forwards
+    const counter = ++this.#forwards
+    const sizeBytes = this.#waitingBytes + (this.#options.queuedBytes?.(leader) ?? 0)
+    const number = refusers.has(leader)
+      ? counter
+      : expiringNumber(counter, this.#options.clock.nowMs() + leftMs, sizeBytes)
     let asked = 0
     let timer: ReturnType<typeof setTimeout>
     const send = () => {
@@ -135,8 +147,11 @@ export class Proposer {
       // A link that is still at work has lost nothing.
       if (asked === 0 || !this.#options.queuedBytes?.(leader)) this.#outbox.add(leader, send)
     }
-    // The answer that it was committed may be the one that was lost.
-    const settle = (outcome: Outcome) => resolve(asked > 1 && isInVain(outcome) ? 'unknown' : outcome)
+    const settle = (outcome: Outcome) => {
+      if (outcome === 'not committed') refusers.add(leader)
+      // The answer that it was committed may be the one that was lost.
+      resolve(asked > 1 && isInVain(outcome) ? 'unknown' : outcome)
+    }
     this.#forwarded.set(number, { leader, settle })
     ask()
     return promise.finally(() => {
