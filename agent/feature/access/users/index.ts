@@ -1,5 +1,6 @@
 export { daysOf, issueKubeconfig, type KubeconfigOrder, maxDays, serverUrl } from './issue.ts'
 export { recordIssued } from './record-issued.ts'
+export { rolesOf } from './roles.ts'
 export { admitCall as admitUserCall, kubeconfigCall, listCall as listUsersCall, revokeCall } from './rpc.ts'
 export { type CertificateSummary, shortId } from './shared/summary.ts'
 export type { UserCertificates } from './user-certificates.ts'

@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
+import { rootUserName } from '../../../framework/author/command-author.ts'
 import { CommandError, usageStatus } from '../../../framework/command.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { NodeStatus } from '../../../framework/status.ts'
@@ -23,6 +24,7 @@ export async function issueKubeconfig(
   { user, groups, days, ...given }: KubeconfigOrder,
 ): Promise<{ text: string; notes: string[] }> {
   if (user === '') throw new AdminRefusal("the user's name is empty: give a name")
+  if (user === rootUserName) throw new AdminRefusal(`${user} stands for root on a node: choose another user name`)
   const lifetimeMs = daysOf(days) * 24 * 3600_000
   const server = given.server ?? `https://${status?.apiAddresses?.[0] ?? '127.0.0.1:6443'}`
   // A virtual IP is not the default here: it forwards only the port of the main API.

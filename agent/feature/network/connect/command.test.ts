@@ -2,6 +2,8 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { closeMemoryApi, openMemoryApi } from '../../../../api/local/test/memory-api.ts'
+import { clusterrolebindings, clusterroles, namespaces } from '../../../../api/schema/generated/resources.ts'
 import { AdminRegistry, handle } from '../../../framework/admin-rpc.ts'
 import { serveAdmin } from '../../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
@@ -9,6 +11,8 @@ import { readProfile } from './client/profile.ts'
 import { command } from './command.ts'
 import { extensionName } from './protocol/messages.ts'
 import { addCall, removeCall } from './protocol/rpc.ts'
+import { addProfile } from './server/add-profile.ts'
+import { grantNotes } from './server/grant-notes.ts'
 
 let dataDir: string
 let out: string
@@ -57,4 +61,36 @@ test.each(['utf8', 'utf16le'] as const)('a profile that Windows has saved as %s 
   const extensions = [{ name: extensionName, extension: { format: 1, seed: key, directory } }]
   writeFileSync(out, `\ufeffusers: ${JSON.stringify(users)}\r\nextensions: ${JSON.stringify(extensions)}\r\n`, encoding)
   expect(await readProfile(out)).toMatchObject({ directory })
+})
+
+test("the name of a node's root user is refused", async () => {
+  const request = { user: 'skein:root', groups: [], days: 1 }
+  await expect(addProfile({} as never, {} as never, request)).rejects.toThrow('choose another')
+})
+
+test('adding a user reports what the user gets beyond the role', async () => {
+  const memory = await openMemoryApi()
+  const { client, api } = memory
+  const notes = (role: string, verbs: string[], resources: string[]) =>
+    client
+      .resource(clusterroles)
+      .create({ metadata: { name: role }, rules: [{ apiGroups: [''], verbs, resources }] })
+      .then(() => grantNotes(api.registry.view(), { user: 'bob', role, namespace: 'default' }).join())
+  try {
+    expect(await notes('reader', ['get'], ['pods'])).toBe('')
+    expect(await notes('writer', ['create'], ['pods'])).toContain('privileged pods')
+    const metadata = { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }
+    await client.resource(namespaces).patch('default', { metadata }, { type: 'merge' })
+    expect(await notes('confined', ['create'], ['pods'])).toBe('')
+    expect(await notes('owner', ['*'], ['*'])).toContain('turn off Pod Security')
+    const apiGroup = 'rbac.authorization.k8s.io'
+    await client.resource(clusterrolebindings).create({
+      metadata: { name: 'old' },
+      roleRef: { apiGroup, kind: 'ClusterRole', name: 'owner' },
+      subjects: [{ apiGroup, kind: 'User', name: 'bob' }],
+    })
+    expect(await notes('viewer', ['get'], ['pods'])).toContain('also has these roles from earlier bindings: owner')
+  } finally {
+    await closeMemoryApi(memory)
+  }
 })

@@ -13,7 +13,8 @@ const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out
     'The file is a profile, as from skein connect add. Run the command again for another machine or another role.',
   examples: {
     'skein user add alice --role cluster-admin': 'Add an administrator, and write alice.kubeconfig.',
-    'skein user add bob --role edit -n shop': 'Let bob change the applications in one namespace.',
+    'skein user add bob --role edit -n shop':
+      'Let bob run applications in one namespace. Unless it enforces Pod Security, bob can become root on the servers.',
   },
   declare(command) {
     command

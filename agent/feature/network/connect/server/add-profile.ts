@@ -6,6 +6,7 @@ import { dhtOf } from '../../../../../mesh/swarm/dht-choice.ts'
 import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
 import { createKubeconfig } from '../../../../cluster/certificate/kubeconfig.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { rootUserName } from '../../../../framework/author/command-author.ts'
 import { daysOf, recordIssued, shortId } from '../../../access/users/index.ts'
 import { apiPorts } from '../protocol/api-address.ts'
 import { extensionName, type ProfileExtension } from '../protocol/messages.ts'
@@ -24,6 +25,7 @@ export async function addProfile(
     throw new AdminRefusal('the name of a user or group must be one line of 1 to 253 characters')
   if (!isRevocable(user))
     throw new AdminRefusal('names that start with system: cannot be revoked: choose another user name')
+  if (user === rootUserName) throw new AdminRefusal(`${user} stands for root on a node: choose another user name`)
   const seed = randomBytes(32)
   const directory = directoryOf(node)
   const extension: ProfileExtension = { format: 1, seed: seed.toString('hex'), directory }

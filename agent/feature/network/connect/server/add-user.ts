@@ -8,6 +8,7 @@ import {
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import type { AddedProfile, addUserCall } from '../protocol/rpc.ts'
 import { addProfile } from './add-profile.ts'
+import { grantNotes } from './grant-notes.ts'
 import type { Needs } from './needs.ts'
 import type { Profiles } from './profiles.ts'
 
@@ -29,9 +30,9 @@ export async function addUser(
     throw new AdminRefusal(
       `there is no role "${role}": use view, edit, admin, cluster-admin, or a role that you have created`,
     )
-  const isKnown = node.userCertificates.overview().certificates.some(({ name }) => name === user)
+  const notes = grantNotes(view, { user, role, namespace })
   const added = await addProfile(node, profiles, { user, days, namespace, groups: [] })
-  if (isKnown) added.notes.push(`${user} already exists, and keeps all roles that are bound to this name`)
+  added.notes.push(...notes)
   // An object's name cannot contain % or /, and the user's part must not contain the separator.
   const name = `skein:user:${user.replace(/[%/:~]/g, (one) => `~${one.charCodeAt(0).toString(16)}`)}:${role}`
   const binding = {
