@@ -16,6 +16,7 @@ export function addIngressRoutes(sites: Record<Scheme, Site>, routes: PlannedIng
     for (const { object, only, rules, closedHosts } of routes) {
       const rulesOf = (host: string) => {
         const pattern = host === anyHost ? host : patternOf(ownHost(host, object, sources))
+        if (host === anyHost) site.catchAllAuthors.add(object)
         return entryOf(copies, pattern, () => {
           const before = site.hosts.get(pattern)
           const entry = { rules: [...(before?.rules ?? [])], fallback: before?.fallback ?? [] }

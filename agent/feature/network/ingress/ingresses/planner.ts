@@ -105,6 +105,8 @@ export class IngressPlanner {
       for (const { host, http } of ingress.spec?.rules?.length ? ingress.spec.rules : [{}]) {
         this.#sources.orTell(ingress, () => {
           const name = host ? ownHost(host, ingress, this.#sources) : anyHost
+          if (name === anyHost || ingress.spec?.defaultBackend)
+            for (const site of [plain, secure]) site.catchAllAuthors.add(ingress)
           if (wishes.passesTls) this.#passThrough(ingress, wishes, name, http?.paths[0]?.backend, secure)
           this.#addHost(ingress, wishes, name, http?.paths ?? [])
         })
@@ -120,7 +122,6 @@ export class IngressPlanner {
         const rules = ofGateway ? [...ofGateway.rules, ...own].sort(byPrecedence) : own
         const entry = { rules, fallback: fallback ?? ofGateway?.fallback ?? [] }
         hosts.set(patternOf(host), entry)
-        // Rules without a host are merged from all namespaces, so they have no one author.
         const by = host === anyHost ? ofGateway && authors.get(ofGateway) : author
         if (by) authors.set(entry, by)
       }

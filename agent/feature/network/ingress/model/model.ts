@@ -257,6 +257,8 @@ export interface Site {
   streams: Map<string, Stream>
   /** For the values of those three maps, the object that added each. */
   authors: Map<object, KubernetesObject>
+  /** Rules without a host are merged from all namespaces, so their entry has many authors. */
+  catchAllAuthors: Set<KubernetesObject>
 }
 
 export interface Port {
@@ -293,6 +295,7 @@ export function siteOf(ports: Ports, number: number, isTls: boolean, name = shar
     certificates: new Map(),
     streams: new Map(),
     authors: new Map(),
+    catchAllAuthors: new Set(),
   }))
 }
 

@@ -107,3 +107,22 @@ test.each([
   expect(hosts.get('?.shop.test')!.rules).not.toBeEmpty()
   expect<unknown>(hosts.get('pay.shop.test')?.rules).toEqual(isLeftOut ? [] : undefined)
 })
+
+const web = { service: { name: 'web', port: { number: 80 } } }
+
+test.each([
+  ['a rule without a host', ingress('tenant', 2021, ''), true],
+  ['an older rule without a host', ingress('tenant', 2019, ''), true],
+  ['a default backend', { ...ingress('tenant', 2021), spec: { ingressClassName: 'skein', defaultBackend: web } }, true],
+  ["a bound namespace's rule without a host", ingress('south', 2021, ''), false],
+])("%s and another site's host", (_, catchAll, isLeftOut) => {
+  const objects = storedObjects([
+    { kind: 'IngressClass', metadata: { name: 'skein' }, spec: { controller: controllerName } },
+    ...site('north', '192.168.1.2'),
+    ...site('south', '192.168.2.2'),
+    ingress('north', 2020, 'pay.shop.test'),
+    catchAll,
+  ] as KubernetesObject[])
+  const { hosts } = new SitePlans(objects, facts).own.ports.get(80)!.sites.get(sharedSite)!
+  expect<unknown>(hosts.get('pay.shop.test')).toEqual(isLeftOut ? { rules: [], fallback: [] } : undefined)
+})

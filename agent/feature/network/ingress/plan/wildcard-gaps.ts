@@ -12,13 +12,18 @@ export function excludeOwnedHosts(ports: Ports, owners: HostOwners, sources: Sou
   for (const site of ports
     .values()
     .flatMap(({ sites }) => [sites.get(sharedSite)].filter((one) => one !== undefined))) {
-    const { hosts, certificates, streams, authors } = site
+    const { hosts, certificates, streams, authors, catchAllAuthors } = site
     const isWild = (pattern: string) => /^[*?]/.test(pattern)
     if (![hosts, certificates, streams].some((entries) => entries.keys().some(isWild))) continue
+    // One object stands for its namespace, so that the work does not grow with hosts times objects.
+    const tenants = [...new Map([...catchAllAuthors].map((one) => [one.metadata!.namespace, one])).values()]
     // Entries are added afterwards, so that one host's new entry is not taken for another host's wildcard.
     const additions: (() => void)[] = []
     for (const host of owners.hosts) {
       const isExcluded = (pattern: string, entry: object | undefined) => {
+        // A host of another site has no entry here, so it would fall through to the rules without a host.
+        const isCatchAll = pattern === anyHost && entry === hosts.get(anyHost)
+        if (isCatchAll && !owners.namespaceOf(host) && tenants.some((one) => owners.refusal(host, one))) return true
         const author = entry && authors.get(entry)
         if (!author || !owners.excludes(host, pattern.replace('?', '*'), author)) return false
         if (pattern !== anyHost) tellExcluded(author, pattern, sources)
