@@ -129,7 +129,7 @@ async function create(
   const reach = dhtOf(finding) === 'none' ? undefined : { ...mesh.swarm.network.facts(), isMapped: finding.isMapped }
   const warnings = [
     joinReachWarning(waysToJoin(options, cluster, mesh), reach),
-    isEdge && edgeTokenWarning({ site, uses }, nodes),
+    isEdge && edgeTokenWarning({ site }, nodes),
   ]
   const warning = warnings.filter(Boolean).join('; ') || undefined
   return { token: await createJoinToken(sources, { ttlMs, uses, isEdge, site }), warning }

@@ -1,14 +1,14 @@
 import type { TokenOptions } from '../../../mesh/identity/token-service.ts'
 
 const anySiteWarning =
-  'anybody with a copy of this token can join any site, and get the Secrets of its bound namespaces: add --site to limit it to one site'
+  'a node with this token needs your confirmation to join a site with bound namespaces, but can replace any edge node that is down: add --site to limit the token to one site'
 
 /** A mistyped site is not refused, because it looks like a site whose first node has yet to join. */
 export function edgeTokenWarning(
-  { site, uses }: Pick<TokenOptions, 'site' | 'uses'>,
+  { site }: Pick<TokenOptions, 'site'>,
   nodes?: readonly { site?: string | undefined }[],
 ): string | undefined {
-  if (site === undefined) return uses > 1 ? anySiteWarning : undefined
+  if (site === undefined) return anySiteWarning
   if (nodes === undefined || nodes.some((node) => node.site === site)) return undefined
   return `the site ${site} has no nodes yet: if it is not a new site, check its name with skein site list`
 }

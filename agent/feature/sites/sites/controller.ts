@@ -21,6 +21,7 @@ import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
 import { type SiteSummary, summarize, validSiteOf, voterCount } from './summary.ts'
+import { unconfirmedSiteWarning } from './warnings.ts'
 
 export interface SiteControllerOptions {
   client: Client
@@ -46,6 +47,8 @@ export class SiteController {
   readonly #unwatch: () => void
   /** Since when each change of a Node has been proposed (`performance.now()`). */
   #proposedMs = new Map<string, number>()
+  /** The bound site that each edge node has chosen without a token for it. */
+  #unconfirmed = new Map<string, string>()
   readonly #reconciler = new Reconciler({
     reconcile: () => this.#reconcile(),
     failed: ({ message }) => this.#options.log.warn('the sites were not updated; trying again', { error: message }),
@@ -68,7 +71,8 @@ export class SiteController {
   }
 
   get bindingWarnings(): Warning[] {
-    return bindingWarnings(this.#namespaces.list(), this.summaries)
+    const unconfirmed = [...this.#unconfirmed].map(([node, site]) => unconfirmedSiteWarning(node, site))
+    return [...bindingWarnings(this.#namespaces.list(), this.summaries), ...unconfirmed]
   }
 
   get #boundSites(): Set<string | undefined> {
@@ -143,9 +147,16 @@ export class SiteController {
     const writes: Promise<unknown>[] = []
     let requeueMs: number | undefined
     this.#proposedMs = new Map()
-    const proposals = discoverSitesWithEdges(this.#members(membership.members), this.#members(membership.edges))
-    for (const [name, { assignment, settleMs }] of proposals) {
+    this.#unconfirmed = new Map()
+    const [edges, bound] = [this.#members(membership.edges), this.#boundSites]
+    const unplaced = new Set(edges.flatMap(({ name, label, site }) => ((label ?? site) === undefined ? name : [])))
+    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(this.#members(membership.members), edges)) {
       const node = this.#nodes.get(name)
+      // The node itself reports its flag and its neighbours, and the site would give it Secrets.
+      if (unplaced.has(name) && bound.has(assignment.site)) {
+        if (node) this.#unconfirmed.set(name, assignment.site)
+        continue
+      }
       const patch = node && assignmentPatch(node, assignment)
       // The wait of a joining member starts before it has a Node.
       if (node && !patch) continue

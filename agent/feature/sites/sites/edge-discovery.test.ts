@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
-import { siteLabel } from '../../../../api/object/site.ts'
-import { nodes } from '../../../../api/schema/generated/resources.ts'
+import { bindingLabels, siteLabel } from '../../../../api/object/site.ts'
+import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import { admit, removeMember } from '../../../../mesh/identity/admission.ts'
 import { createToken } from '../../../../mesh/identity/token-service.ts'
 import { readNameUse } from '../../../cluster/assignment/name-use.ts'
@@ -61,4 +61,24 @@ test('a deleted Node gives an edge node no second choice of its site', async () 
     { site: 'site-c' },
     undefined,
   ])
+}, 30_000)
+
+test('an edge node whose token has no site enters a bound site only when an administrator labels it', async () => {
+  await using lab = await siteLab()
+  const { client, membership, controller } = lab
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  await client.resource(namespaces).create({ metadata: { name: 'shop', labels: bindingLabels('site-c') } })
+  const limits = { ttlMs: 60_000, uses: 2, isEdge: true }
+  const { record } = await createToken(membership, '01'.repeat(32), { members: [], rendezvous: [] }, limits, 0)
+  for (const [name, claim] of Object.entries({ e: { site: 'site-c', neighbours: [] }, f: { neighbours: ['c'] } })) {
+    const applicant = { key: name, name, role: 'edge', token: record.key, replace: false } as const
+    await membership.change('joins', () => admit(membership, applicant, { nowMs: 9, isAlive: () => false }))
+    await membership.announce(name, { udp: [], webSocket: [] }, { rendezvous: [], listens: false, ...claim })
+    await addNodes(client, [fakeNode(name)])
+  }
+  await lab.until(() => controller.bindingWarnings.length === 2 || membership.edge('e')!.site)
+  expect([membership.edge('e')!.site, (await lab.labelsOf('e'))[siteLabel]]).toEqual([undefined, undefined])
+  await client.resource(nodes).patch('e', { metadata: { labels: { [siteLabel]: 'site-c' } } }, { type: 'merge' })
+  await lab.until(() => membership.edge('e')!.site === 'site-c' && controller.bindingWarnings.length === 1)
+  expect(JSON.stringify(controller.bindingWarnings)).toContain('kubectl label node f skein.local/site=site-c')
 }, 30_000)

@@ -47,6 +47,23 @@ export const siteUnknownWarning = defineWarning(
   }),
 )
 
+export const unconfirmedSiteWarning = defineWarning(
+  {
+    code: 'edge-site-unconfirmed',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary:
+      'An edge node is in no site, because its token names none and the site that it chose has bound namespaces.',
+    remedy: 'If you know the node, set its label skein.local/site. Otherwise remove it with skein node remove.',
+  },
+  (node: string, site: string) => ({
+    subject: node,
+    text: `the edge node ${node} waits to join the site ${site}, which would give it Secrets of the bound namespaces`,
+    remedy: `if you know this node, run kubectl label node ${node} skein.local/site=${site}; otherwise run skein node remove ${node}`,
+  }),
+)
+
 export const bindingWarning = defineWarning(
   {
     code: 'namespace-binding',
