@@ -21,7 +21,7 @@ import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { controllers } from './controllers.ts'
-import { helmCrds } from './settings.ts'
+import { helmCrds, state } from './settings.ts'
 import {
   chartLabel,
   helmChartConfigs,
@@ -292,3 +292,15 @@ test.each([{ conditions: 'a' }, { conditions: [null, { type: 'Ready', message: {
     expect((await ready())?.status).toBe('True')
   },
 )
+
+test('a HelmChart warns if editors of its namespace can start its Job through a Secret', async () => {
+  await settle()
+  const stored = cluster.api.registry.view()
+  const [, declared] = state() as unknown as { inspect(...args: unknown[]): unknown[] }[]
+  const findingsIn = (namespace: string, ignoreUpdates = false) => {
+    const valuesSecrets = [{ name: 'values', keys: ['a'], ignoreUpdates }]
+    return declared!.inspect(helmChart(namespace, 'till', { valuesSecrets }), undefined, stored)
+  }
+  expect(findingsIn('shop')).toMatchObject([{ field: 'spec.valuesSecrets', severity: 'warning' }])
+  expect([findingsIn('shop', true), findingsIn('kube-system')]).toEqual([[], []])
+})
