@@ -7,6 +7,7 @@ import { conditions, type Dependency, type Plan, projectLabel, type TargetNode }
 import { identityOf } from './context.ts'
 import { healthOf } from './health.ts'
 import { assertDistinct, objectName } from './names.ts'
+import { namespaceLabelsOf } from './network-labels.ts'
 import { networkPeerOf } from './network-mode.ts'
 import { isSupported, noteUnrecorded } from './node-support.ts'
 import { assertNoPortConflict } from './ports.ts'
@@ -153,7 +154,11 @@ export function manifestsOf({ namespace, claims, services, networkMembers }: Pla
     {
       apiVersion: 'v1',
       kind: 'Namespace',
-      metadata: { name: namespace, labels: { [projectLabel]: namespace }, annotations },
+      metadata: {
+        name: namespace,
+        labels: { [projectLabel]: namespace, ...namespaceLabelsOf(networkMembers ?? []) },
+        annotations,
+      },
     },
     ...claims,
     ...services.flatMap(({ objects, workload }) => [...objects, workload]),

@@ -2,10 +2,11 @@ import { isIP } from 'node:net'
 import type { ContainerPort, PodSpec, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { NetworkPolicy, NetworkPolicyPeer } from '../../../../../api/schema/generated/types/networking-v1.ts'
 import { aliasesAnnotation, maxAliases } from '../../../../network/dns/aliases.ts'
-import { projectLabel, serviceLabel } from '../model/plan.ts'
+import { serviceLabel } from '../model/plan.ts'
 import { definitionOf, identityOf, metadataOf, type ServiceContext } from './context.ts'
 import { hostNameOf } from './host-name.ts'
-import { objectName, prefixOf } from './names.ts'
+import { prefixOf } from './names.ts'
+import { networkLabel, peersOf } from './network-labels.ts'
 import { networkModeOf } from './network-mode.ts'
 import { isLoopback, portsOf } from './ports.ts'
 
@@ -16,7 +17,7 @@ interface Network {
   /** The label of its pods. */
   label: string
   isInternal: boolean
-  peer: NetworkPolicyPeer
+  peers: NetworkPolicyPeer[]
   aliases: string[]
 }
 
@@ -90,14 +91,12 @@ function networksOf({ service, root, project }: ServiceContext): Network[] {
       definition.get(option).note('has no effect: pods get their addresses from the pod network')
     for (const option of ['ipv4_address', 'ipv6_address'])
       attachment.get(option).unsupported("pods have no fixed address; use the service's name")
-    const label = `${isShared ? 'shared-network' : 'network'}.compose.skein/${objectName(name)}`
-    const namespaceSelector = isShared ? { matchExpressions: [{ key: projectLabel, operator: 'Exists' }] } : undefined
     return {
       name: (isShared ? name : `${prefixOf(project)}_${key}`).toLowerCase(),
       isShared,
-      label,
+      label: networkLabel(name, isShared),
       isInternal: definition.get('internal').flag() ?? false,
-      peer: { podSelector: { matchLabels: { [label]: 'true' } }, namespaceSelector },
+      peers: peersOf(name, isShared),
       aliases: attachment.get('aliases').texts(),
     }
   })
@@ -119,10 +118,10 @@ function policyOf(context: ServiceContext, networks: Network[], published: Conta
       podSelector: { matchLabels: { [serviceLabel]: context.name } },
       policyTypes: isInternal ? ['Ingress', 'Egress'] : ['Ingress'],
       ingress: [
-        ...networks.map(({ peer }) => ({ from: [peer] })),
+        ...networks.map(({ peers }) => ({ from: peers })),
         ...(ports.length > 0 && !isInternal ? [{ ports }] : []),
       ],
-      egress: isInternal ? networks.map(({ peer }) => ({ to: [peer] })) : undefined,
+      egress: isInternal ? networks.map(({ peers }) => ({ to: peers })) : undefined,
     },
   }
 }
