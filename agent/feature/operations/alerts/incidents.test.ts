@@ -152,6 +152,13 @@ test('consequences do not displace alerts from a chat message', () => {
   expect(JSON.stringify(body)).toContain('s3 is down')
 })
 
+test.each(['json', 'teams', 'discord'] as const)('quoted text is neither a mention nor a link in %s', (format) => {
+  const wrong = [{ id: 'a', text: 'no container @channel [Renew](https://x.test/a) in app@sha256:1', nodes: [] }]
+  const { body } = webhookRequest(format, new URL('https://chat.test'), notificationOf('shop', { wrong, over: [] }, 0))
+  const { text, content = text } = body as Record<string, string>
+  expect(content).toContain('@\u200bchannel [Renew]\u200b(https://x.test/a) in app@sha256:1')
+})
+
 test('a record is ignored once an earlier release coordinates again, because that release never closes it', async () => {
   await using cluster = await AlertingCluster.open(3)
   cluster.network.cut('s1')

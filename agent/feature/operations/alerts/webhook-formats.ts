@@ -1,4 +1,5 @@
 /** The request that each chat service expects. Pure. */
+import { withoutMarkup } from './model/alert-event.ts'
 import type { Notification } from './notification.ts'
 
 export const webhookFormats = ['json', 'slack', 'teams', 'discord', 'ntfy', 'telegram', 'google-chat'] as const
@@ -24,10 +25,10 @@ export function detectFormat({ hostname, pathname, searchParams }: URL): Webhook
   return isAt('chat.googleapis.com') ? 'google-chat' : 'json'
 }
 
-/** Warnings can quote what tenants wrote, so no format lets the text mention people. */
+/** Warnings can quote what tenants wrote, so no format lets the text mention people or disguise a link. */
 export function webhookRequest(format: WebhookFormat, url: URL, message: Notification): WebhookRequest {
   const { text, cluster, wrong } = message
-  const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+  const escaped = withoutMarkup(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
   switch (format) {
     case 'json':
       return { body: { ...message, text: escaped } }
@@ -38,7 +39,10 @@ export function webhookRequest(format: WebhookFormat, url: URL, message: Notific
       return { body: { ...message, text: escaped, type: 'message', attachments: [adaptiveCard(fitted(text, 8000))] } }
     case 'discord':
       // Without `wait`, Discord also reports success for a message that it drops.
-      return { body: { content: fitted(text, 2000), allowed_mentions: { parse: [] } }, query: { wait: 'true' } }
+      return {
+        body: { content: fitted(withoutMarkup(text), 2000), allowed_mentions: { parse: [] } },
+        query: { wait: 'true' },
+      }
     case 'ntfy': {
       const priority = wrong.some(({ severity }) => severity === 'critical') ? 'high' : 'default'
       return { body: fitted(text, 4000), query: { title: `Skein cluster ${cluster}`, priority } }

@@ -67,8 +67,12 @@ export function templateProblem(template: string): string | undefined {
   return 'expected a JSON object or array as the template, with variables only inside strings'
 }
 
-/** Values are escaped, so an alert's text cannot change the structure. */
+/** Breaks up mentions and Markdown links with a zero-width space. An address such as `user@host` stays as it is. */
+export const withoutMarkup = (text: string): string => text.replace(/(?<![a-z\d])@|\](?=\()/gi, '$&\u200b')
+
+/** Values are escaped, so an alert's text cannot change the structure. A template may be for a chat service. */
 export function filledTemplate(template: string, message: Message): string {
   const values: Record<string, string> = valuesOf(message)
+  values.text = withoutMarkup(values.text!).replace(/<([!@#]|http)/g, '<\u200b$1')
   return template.replace(placeholder, (_, name: string) => JSON.stringify(values[name]).slice(1, -1))
 }
