@@ -13,7 +13,7 @@ import { openDashboardCall } from '../../feature/operations/dashboard/rpc.ts'
 import { AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import { authorText } from '../../framework/author/command-author.ts'
 import { uploadsIn } from '../../framework/upload/receive.ts'
-import { uploadChunkCall } from '../../framework/upload/rpc.ts'
+import { beginUploadCall, endUploadCall, maxChunkBytes, uploadChunkCall } from '../../framework/upload/rpc.ts'
 import { importImagesCall, listImagesCall } from '../../worker/rpc.ts'
 
 setDefaultTimeout(60_000)
@@ -172,4 +172,14 @@ test('Ctrl-C cancels a restore, and a restarted node does not repeat it', async 
   expect(await restoreWithBreak(interrupt)).toEndWith('aborted\n')
   const restart = (): void => laptop.serve(...restoreHandlers(silentLogger, async function* () {}))
   expect(await restoreWithBreak(restart)).toContain('does not know this restore')
+})
+
+test('a damaged or oversized chunk is refused with the reason', async () => {
+  const content = { sha256: '0'.repeat(64), sizeBytes: 2 * maxChunkBytes }
+  const call = async ({ name }: { name: string }, request: object) =>
+    laptop.uploads.handlers.find((one) => one.name === name)!.respond(request as never, new AbortController().signal)
+  await call(beginUploadCall, content)
+  for (const data of [Buffer.from('damaged'), Bun.zstdCompressSync(Buffer.alloc(maxChunkBytes + 1))])
+    await expect(call(uploadChunkCall, { ...content, offset: 0, data })).rejects.toThrow('zstd frame of at most')
+  await call(endUploadCall, content)
 })

@@ -30,6 +30,16 @@ export function uploadedPath(folder: string, { sha256, sizeBytes }: Content): st
 
 const partialOf = (path: string): string => `${path}.partial`
 
+function decompressChunk(data: Uint8Array): Uint8Array {
+  try {
+    return zstdDecompressSync(data, { maxOutputLength: maxChunkBytes })
+  } catch {
+    throw new AdminRefusal(
+      `a chunk of the upload is damaged or too large: send each as a zstd frame of at most ${maxChunkBytes} bytes before compression`,
+    )
+  }
+}
+
 /** Receives files from commands on other machines. The files are its only state, so an upload survives a restart. */
 export class UploadReceiver {
   readonly #folder: string
@@ -90,7 +100,7 @@ export class UploadReceiver {
     const { sizeBytes, offset, data } = chunk
     if (existsSync(path)) return { receivedBytes: sizeBytes, path }
     if (!existsSync(partialOf(path))) throw new AdminRefusal('the node no longer has this upload: repeat the command')
-    const bytes = zstdDecompressSync(data, { maxOutputLength: maxChunkBytes })
+    const bytes = decompressChunk(data)
     if (offset + bytes.length > sizeBytes) throw new AdminRefusal('the upload is larger than announced')
     // After a lost response or a power cut the offsets differ, and the response corrects the sender.
     if (offset === (await stat(partialOf(path))).size) await appendFile(partialOf(path), bytes)

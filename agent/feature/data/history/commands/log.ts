@@ -72,7 +72,8 @@ export const command = onNode<LogFlags>({
     }
     const { operations, goOnBefore } = await history.log(request)
     for (const one of operations) print(one)
-    if (operations.length === 0 && goOnBefore === undefined) context.log.info('nothing was changed')
+    if (operations.length === 0 && goOnBefore === undefined)
+      context.log.info('no changes were found: the log shows only the objects that you have permission to read')
     if (goOnBefore !== undefined) context.log.info(`for earlier changes: --before ${goOnBefore}`)
     return 0
   },
