@@ -20,6 +20,7 @@ import { recordKeyOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { OwnSiteLog, SiteLogs } from '../../../../framework/state/site-logs.ts'
 import { SiteStepFailure } from '../../../../framework/state/site-step-failure.ts'
+import { LogShares } from './log-shares.ts'
 import { nextStep, reclaimed, type Step } from './transfer.ts'
 
 export interface KeeperOptions {
@@ -35,6 +36,8 @@ type Work = () => Promise<unknown>
 
 /** Other nodes leave the work to the site's leader for this long. */
 const standbyMs = 3000
+/** A refusal becomes a warning only if later runs repeat it. */
+const refusedRecheckMs = 30_000
 
 /** Main has no quorum, which has its own warning. */
 const isCutOff = (error: Error): boolean => isReason(error, 'ServiceUnavailable')
@@ -56,7 +59,7 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
     return owner !== undefined && siteLogs.generationOf(owner.site) > owner.generation
   }
 
-  function* siteWork(own: OwnSiteLog): Generator<Work> {
+  function* siteWork(own: OwnSiteLog, refusals: string[]): Generator<Work> {
     const { status } = own
     const site = siteLogs.of(status.site)!
     const stepFor = (volume: ReplicatedVolume): Step | undefined =>
@@ -64,12 +67,24 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
         boundSite: boundSiteOf(allNamespaces.get(volume.spec.claim.namespace)),
         primarySite: siteOf(allNodes.get(volume.status.primary)),
       })
-    for (const volume of volumes.list().filter(stepFor))
+    let shares: LogShares | undefined
+    for (const volume of volumes.list()) {
+      const planned = stepFor(volume)
+      if (!planned) continue
+      if ('main' in planned && !siteOwnerOf(volume) && !own.records.get(recordKeyOf(volume))) {
+        shares ??= new LogShares(status.site, volumes.list())
+        const refusal = shares.admit(volume)
+        if (refusal) {
+          refusals.push(refusal)
+          continue
+        }
+      }
       yield async () => {
         await own.barrier()
         const step = own.status.generation === status.generation ? stepFor(volume) : undefined
         return step && ('main' in step ? stored.update(step.main) : site.commit([step.log]))
       }
+    }
     const uids = new Set(volumes.list().map(uidOf))
     for (const record of own.records.list<VolumeRecord>(volumeRecordPrefix).filter(({ value }) => !uids.has(value.uid)))
       yield async () => {
@@ -92,15 +107,20 @@ export function startKeeper({ nodeName, client, volumes, siteLogs, log }: Keeper
             () =>
               stored.update(reclaimed(volume)),
         )
-      const work = [...reclaims, ...(own ? siteWork(own) : [])]
+      const refusals: string[] = []
+      const work = [...reclaims, ...(own ? siteWork(own, refusals) : [])]
+      const finish = (): number | undefined => {
+        failure.note(refusals[0])
+        return refusals.length > 0 ? refusedRecheckMs : undefined
+      }
       dueSinceMs = work.length > 0 ? (dueSinceMs ?? performance.now()) : undefined
-      if (dueSinceMs === undefined) return failure.note(undefined)
+      if (dueSinceMs === undefined) return finish()
       const waitMs = own?.status.leader === nodeName ? 0 : dueSinceMs + standbyMs - performance.now()
       if (waitMs > 0) return waitMs
       const results = await Promise.allSettled(work.map((one) => one()))
       const errors: Error[] = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
       if (errors.length > 0) throw errors.find((error) => !isCutOff(error)) ?? errors[0]
-      return failure.note(undefined)
+      return finish()
     },
     failed(error) {
       log.debug("a Volume differs from its site's log; trying again", { error: error.message })

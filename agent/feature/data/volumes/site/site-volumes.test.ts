@@ -32,6 +32,7 @@ import { volumeWarnings } from '../overview/health.ts'
 import { promote } from '../overview/promotion.ts'
 import type { Sources } from '../overview/sources.ts'
 import { type Keeper, startKeeper } from './keeper.ts'
+import { LogShares } from './log-shares.ts'
 
 let scene: VolumeScene
 let logs: MemorySiteLogs
@@ -319,4 +320,19 @@ test('the keeper reports why a step fails, until it succeeds', async () => {
   await until('the failure is noted', () => calls.at(-1)?.[0] === 'the log is full')
   apply.mockRestore()
   await until('the failure is cleared', () => calls.at(-1)?.[0] === undefined)
+})
+
+test('in a nearly full log, only the namespace above its share gets no further volume', async () => {
+  await start()
+  const { apiVersion, kind, spec, status } = await scene.volume()
+  const snapshots = Array.from({ length: 8000 }, () => ({ name: 'user-1' }))
+  const trashed = { ...status, snapshots, trashedAt: new Date().toISOString() }
+  await scene.of(replicatedVolumes).create({ apiVersion, kind, metadata: { name: 'old' }, spec, status: trashed })
+  await scene.run('auto', ['more'], {}, 'other')
+  const more = await scene.volume('more')
+  expect([more.status.populated, siteOwnerOf(more)]).toEqual([true, undefined])
+  await scene.pass(70)
+  expect(JSON.stringify(keeper.failure.warnings)).toContain('the namespace shop has used its share')
+  const shares = new LogShares('a', (await scene.of(replicatedVolumes).list()).items)
+  expect(shares.refusal({ ...more, spec: { ...spec, claim: { ...spec.claim, namespace: 'wiki' } } })).toBeUndefined()
 })

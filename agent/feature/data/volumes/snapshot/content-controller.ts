@@ -1,8 +1,14 @@
-import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerOf,
+  volumeDriver,
+} from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { ControlContext } from '../../../../control/controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../../../control/controller-runtime/controller.ts'
 import { keyFor, nameOf } from '../../../../control/object/meta.ts'
+import { LogShares } from '../site/log-shares.ts'
 import { nextContentStep } from './content.ts'
 import { contentNameOf, handleOf, isBoundTo, snapshotContents, volumeSnapshots } from './kinds.ts'
 
@@ -37,6 +43,10 @@ export function contentController({ informers }: ControlContext): ControllerDefi
         isBound: snapshot !== undefined && isBoundTo(content, snapshot),
         isRead: volumes.byIndex('reads-snapshot', handle.snapshot).length > 0,
         hasNode: (node) => informers.of(nodes).get(node) !== undefined,
+        logRefusal(one) {
+          const site = siteOwnerOf(one)?.site
+          return site && new LogShares(site, volumes.list()).refusal(one)
+        },
       })
       if (update) await writer.update(snapshotContents, update)
       if (snapshots) await writer.update(replicatedVolumes, { ...volume!, status: { ...volume!.status, snapshots } })

@@ -13,6 +13,8 @@ export interface ContentFacts {
   /** A new volume is being filled from it. */
   isRead: boolean
   hasNode(name: string): boolean
+  /** Why the site's log has no room for another snapshot of the volume. */
+  logRefusal?(volume: ReplicatedVolume): string | undefined
 }
 
 /** The next write. At most one field is set. */
@@ -23,7 +25,7 @@ export interface ContentStep {
   snapshots?: UserSnapshot[]
 }
 
-export function nextContentStep({ content, volume, isBound, isRead, hasNode }: ContentFacts): ContentStep {
+export function nextContentStep({ content, volume, isBound, isRead, hasNode, logRefusal }: ContentFacts): ContentStep {
   const handle = handleOf(content)
   const snapshotHandle = `${handle.volume}/${handle.snapshot}`
   const all = volume?.status.snapshots ?? []
@@ -42,6 +44,8 @@ export function nextContentStep({ content, volume, isBound, isRead, hasNode }: C
       return failed(`the snapshot ${snapshotHandle} does not exist: it was deleted, or lost with its server`)
     if (all.length >= maxSnapshotsPerVolume)
       return failed(`a volume can have at most ${maxSnapshotsPerVolume} snapshots: delete an older one`)
+    const refusal = logRefusal?.(volume)
+    if (refusal) return failed(refusal)
     return { snapshots: [...all, { name: handle.snapshot }] }
   }
   const { orphaned, ...imported } = entry

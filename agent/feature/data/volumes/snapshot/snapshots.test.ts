@@ -1,7 +1,12 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
-import { replicatedVolumes, type UserSnapshot, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import {
+  replicatedVolumes,
+  siteOwnerAnnotation,
+  type UserSnapshot,
+  volumeDriver,
+} from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
   deployments,
@@ -161,4 +166,16 @@ test("Kubernetes' snapshot controller keeps its part", async () => {
   await settle()
   await take()
   expect(await contents()).toMatchObject([{ status: { readyToUse: true } }])
+})
+
+test('a namespace above its share of a nearly full site log gets no further snapshot', async () => {
+  const { apiVersion, kind, spec, status } = await of(replicatedVolumes).get('pv')
+  const annotations = { [siteOwnerAnnotation]: '{"site":"a","generation":1,"version":1}' }
+  await of(replicatedVolumes).patch('pv', { metadata: { annotations } }, { type: 'merge' })
+  const snapshots = Array.from({ length: 8000 }, () => ({ name: 'user-1' }))
+  const metadata = { name: 'many', annotations }
+  await of(replicatedVolumes).create({ apiVersion, kind, metadata, spec, status: { ...status, snapshots } })
+  await add('first')
+  expect((await statusOf('first'))?.error?.message).toContain('has used its share')
+  expect(await entries()).toEqual([])
 })
