@@ -26,6 +26,12 @@ export interface Authorizer {
 /** Members of system:masters may do everything, whatever the roles say (upstream: the privileged group authorizer). */
 export const privilegedGroup = 'system:masters'
 
+/** The one definition of a cluster administrator: a user who may use all verbs on all resources. */
+export function isAdministrator(authorizer: Authorizer, user: UserInfo): boolean {
+  const scope = { version: '', subresource: '', namespace: '', name: '', path: '' }
+  return authorizer.authorize({ user, verb: '*', isResource: true, group: '*', resource: '*', ...scope }).allowed
+}
+
 /** The 403 of a request that no role allows. Upstream: responsewriters.ForbiddenStatusError. */
 export function notAllowed(attributes: Attributes, reason = ''): ApiError {
   const text = `${whatCannotBeDone(attributes)}${reason === '' ? '' : `: ${reason}`}`

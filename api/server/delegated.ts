@@ -1,9 +1,11 @@
+import { isAdministrator } from '../auth/authorizer.ts'
+import { impersonated } from '../auth/impersonation.ts'
 import { ApiError } from '../object/api-error.ts'
 import { statusOf } from '../object/status.ts'
 import { tenantOf, type UserInfo } from '../object/user.ts'
 import { toApiError } from '../resource/store-error.ts'
 import type { InFlight } from './in-flight.ts'
-import type { Call } from './request/call.ts'
+import { Call } from './request/call.ts'
 import type { Action, Delegate, Permit } from './request/delegate.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
@@ -43,13 +45,25 @@ export async function delegatedResponse(handler: Handler, arrival: Arrival): Pro
     await upload.arrival.promise
     if (upload.body instanceof ApiError) throw upload.body
     const begin = (action: Action) => permit(handler, arrival, action)
-    return await delegate!.respond({ info, headers, body: upload.body!, isInProcess: via === undefined, begin })
+    const allows = (action: Action) => isAllowed(handler, headers, caller, action)
+    return await delegate!.respond({ info, headers, body: upload.body!, isInProcess: via === undefined, allows, begin })
   } catch (error) {
     const response = errorResponse(undefined, toApiError(error))
     if (upload.body === undefined && via === 'http1') response.headers.set('connection', 'close')
     return response
   } finally {
     uploads.end(upload)
+  }
+}
+
+function isAllowed({ serving: { authorizer } }: Handler, headers: Headers, caller: UserInfo, action: Action): boolean {
+  const request = new Request(`https://localhost${action.path}`, { method: action.method })
+  try {
+    const call = new Call(request, readRequest(request), impersonated(caller, headers, authorizer), 0)
+    return authorizer.authorize(call.attributes()).allowed
+  } catch {
+    // `permit` reports and audits a refused impersonation.
+    return false
   }
 }
 
@@ -80,7 +94,7 @@ async function permit(handler: Handler, arrival: Arrival, action: Action): Promi
 }
 
 function assertAdministrator({ serving }: Handler, call: Call): void {
-  if (serving.authorizer.authorize({ ...call.attributes('*'), group: '*', resource: '*', name: '' }).allowed) return
+  if (isAdministrator(serving.authorizer, call.user)) return
   call.info.auditContext?.annotate('authorization.k8s.io/decision', 'forbid')
   const reason = `this request needs a cluster administrator, and the user "${call.user.name}" is not one`
   throw new ApiError(403, 'Forbidden', `${call.info.name} is forbidden: ${reason}`)

@@ -41,17 +41,25 @@ const registry = new AdminRegistry([
 function scene(more: Partial<AdminNode> = {}) {
   const [finish, record, { signal }] = [mock(), mock(), new AbortController()]
   const begin = mock().mockResolvedValue({ user: { name: 'ann', groups: [] }, signal, finish })
+  const allows = mock(() => true)
   const route = adminRoute({ registry, name: 'self', record, ...more })
   function post(target: string, fields = {}, isInProcess = false, changes = {}): Promise<string> {
     const [name, query] = target.split('?')
     const info = { name, path: callsPath + name, method: 'POST', query: new URLSearchParams(query), ...changes }
-    const request = { info, headers: new Headers(), body: Buffer.from(JSON.stringify(fields)), isInProcess, begin }
+    const request = {
+      info,
+      headers: new Headers(),
+      body: Buffer.from(JSON.stringify(fields)),
+      isInProcess,
+      allows,
+      begin,
+    }
     return route.respond(request as never).then(
       (response) => response.text(),
       ({ code, message }) => `${code} ${message}`,
     )
   }
-  return { post, begin, finish, record }
+  return { post, allows, begin, finish, record }
 }
 const longest = 'x'.repeat(maxLoggedLength - 'all {"id":""}'.length)
 
@@ -164,4 +172,13 @@ test("a user's concurrent calls are limited", async () => {
   const { post } = scene()
   const responses = await Promise.all(Array.from({ length: maxCallsOfUser + 1 }, () => post('list')))
   expect([...responses, await post('list')].filter((text) => text.startsWith('429'))).toHaveLength(1)
+})
+
+test('a user without any permission for a call is refused and audited before the body is examined', async () => {
+  const { post, allows, begin } = scene()
+  expect(await post('setting', 'text')).toBe('400 the request is not a JSON object')
+  allows.mockReturnValue(false)
+  begin.mockRejectedValue({ code: 403, message: 'forbidden' })
+  expect(await post('setting', 'text')).toBe('403 forbidden')
+  expect(begin.mock.calls.map(([{ method }]) => method)).toEqual(['POST'])
 })

@@ -5,6 +5,7 @@ import { dnsLabel, dnsSubdomain } from '../../../api/schema/validation/rule/form
 import type { Action, Delegate } from '../../../api/server/request/delegate.ts'
 import { noMethod, noRoute } from '../../../api/server/request/route.ts'
 import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
+import { always } from '../admin-call/policy.ts'
 import { type AdminNode, authorOf, type PreparedCall, prepareCall } from './dispatch.ts'
 import { adminGroup, apiErrorOf, callsPath, decodeRequest, type Part, responseOf } from './wire.ts'
 
@@ -14,10 +15,22 @@ export function adminRoute(self: AdminNode): Delegate {
   const running = new OwnerCounts()
   return {
     group: adminGroup,
-    async respond({ info: { name, path, method, query }, headers, body, isInProcess, begin }) {
+    async respond({ info: { name, path, method, query }, headers, body, isInProcess, allows, begin }) {
       if (path !== callsPath + name || dnsLabel(name).length > 0) throw noRoute()
       if (method !== 'POST') throw noMethod()
       const { node, namespace } = parametersOf(query)
+      const byName = actionFor(prepareCall(self, { name, fields: {}, node }), namespace, isInProcess)
+      // Examining a body costs more than sending it, so a user who may make no form of this call is refused first.
+      if (
+        !allows(byName) &&
+        (namespace !== undefined || !['GET', 'POST'].some((one) => allows({ ...byName, method: one })))
+      ) {
+        const isRead = self.registry.get(name)?.policy.isRead === always || body.length <= '{}'.length
+        // The request counts as a change, and is audited, unless it certainly is none.
+        const permit = await begin(isRead || namespace !== undefined ? byName : { ...byName, method: 'POST' })
+        // The user has gained the permission meanwhile.
+        permit.finish()
+      }
       const call = prepareCall(self, { name, fields: fieldsOf(body), node })
       const { user, signal, finish } = await begin(actionFor(call, namespace, isInProcess))
       const tenant = tenantOf(user)

@@ -49,12 +49,14 @@ export function checkRequestSize(sizeBytes: number): void {
 export function decodeRequest(body: Uint8Array): unknown {
   checkRequestSize(body.length)
   const end = body.indexOf(0)
+  let fields: unknown
   try {
-    const fields = JSON.parse(new TextDecoder().decode(end < 0 ? body : body.subarray(0, end)) || '{}')
-    return end < 0 ? fields : { ...fields, data: body.subarray(end + 1) }
+    fields = JSON.parse(new TextDecoder().decode(end < 0 ? body : body.subarray(0, end)) || '{}')
   } catch {
     throw new AdminRefusal('the request is not JSON')
   }
+  if (typeof fields !== 'object' || Array.isArray(fields)) throw new AdminRefusal('the request is not a JSON object')
+  return end < 0 ? fields : { ...fields, data: body.subarray(end + 1) }
 }
 
 const line = (value: object): Buffer => Buffer.from(`${JSON.stringify(value)}\n`)

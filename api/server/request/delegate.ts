@@ -16,6 +16,8 @@ export interface DelegatedRequest {
   body: Uint8Array
   /** It came from another server in this process, not through the API's port. */
   isInProcess: boolean
+  /** Whether RBAC allows the method and path. Nothing is audited. */
+  allows(action: Action): boolean
   /** Authorizes and audits the request. Throws ApiError. */
   begin(action: Action): Promise<Permit>
 }
