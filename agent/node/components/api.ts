@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { join } from 'node:path'
+import { isAdministrator } from '../../../api/auth/authorizer.ts'
 import type { Revocations } from '../../../api/auth/revocations.ts'
 import { TokenKeys } from '../../../api/auth/token-keys.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
@@ -102,6 +103,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const server = await startApiServer({ ...settings, site: hints }).catch((error) => {
     throw refusedAddress(error, '--listen')
   })
+  node.auditFiles.isAdministrator = (user) => isAdministrator(server.authorizer, user)
   if (node.apiEndpoint !== node.edgeApiEndpoint)
     await node.overlayAddress.whenAssigned(() => server.listen(node.apiEndpoint))
   server.metrics.addSource(() => running.metrics())

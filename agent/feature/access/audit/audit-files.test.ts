@@ -35,9 +35,10 @@ async function read(query: object = {}): Promise<number[]> {
 
 test('files have a size, are so many, and are read by root alone', async () => {
   for (let second = 0; second < 50; second++) expect(await files.write(event(second))).toBe(true)
+  await files.stop()
   const names = readdirSync(directory).sort()
-  expect(names).toHaveLength(3)
-  expect(names.at(-1)).toBe('audit.log')
+  expect(names).toHaveLength(4)
+  expect(names.slice(2)).toEqual(['audit.log', 'retained.log'])
   for (const name of names) {
     const { size, mode } = statSync(join(directory, name))
     expect(size).toBeLessThanOrEqual(1000)
@@ -53,7 +54,21 @@ test('a file that is too old goes at the next rotation', async () => {
   const [old] = readdirSync(directory).sort()
   utimesSync(join(directory, old!), 0, 0)
   for (let second = 12; second < 24; second++) await files.write(event(second))
+  await files.stop()
   expect(readdirSync(directory)).not.toContain(old)
+})
+
+test("a flood displaces neither an administrator's events nor another tenant's, also with many ServiceAccounts", async () => {
+  files = filesOf({ maxBytes: 4000 })
+  files.isAdministrator = ({ name }) => name === 'alice'
+  const write = (second: number, username: string) =>
+    files.write(event(second, { user: { username, groups: ['a"b'] } }))
+  await write(0, 'bob')
+  for (let second = 1; second <= 5; second++) await write(second, 'alice')
+  for (let second = 6; second < 200; second++) await write(second, `system:serviceaccount:noisy:a${second}`)
+  await files.stop()
+  expect([await read({ user: 'bob' }), await read({ user: 'alice' })]).toEqual([[0], [1, 2, 3, 4, 5]])
+  expect(files.warnings.map(({ subject }) => subject)).toEqual(['system:serviceaccount:noisy'])
 })
 
 test('half a line of a node that was killed does not spoil the next', async () => {

@@ -1,11 +1,15 @@
 import { constants } from 'node:fs'
-import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { type FileHandle, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import type { UserInfo } from '../../../../api/object/user.ts'
 import type { AuditLog } from '../../../../api/server/audit/audit.ts'
 import { Signal } from '../../../../mesh/concurrency/signal.ts'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { rootUserName } from '../../../framework/author/command-author.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { auditEventsLost } from './warnings.ts'
+import { retainEvents } from './retained-events.ts'
+import { auditEventsLost, auditLogFlooded } from './warnings.ts'
 
 /** The limits of each node's audit log: --audit-log-maxsize and the related flags of kube-apiserver. */
 export interface AuditRetention {
@@ -18,6 +22,11 @@ export interface AuditRetention {
 }
 
 const current = 'audit.log'
+/** Has each user's share of the events of deleted files. */
+export const retained = 'retained.log'
+const [hourMs, dayMs] = [3600_000, 24 * 3600_000]
+/** Files are read whole to choose their events. */
+const maxRetainedFileBytes = 128e6
 const lookAgainMs = 5000
 /** The least interval between writes. Lines that arrive in between are batched, since a write has a high fixed cost. */
 const gatheringMs = 2
@@ -29,6 +38,8 @@ const isRotated = (name: string) => /^audit-[0-9TZ.-]+\.log$/.test(name)
  */
 export class AuditFiles implements AuditLog {
   readonly directory: string
+  /** Set once the API runs. */
+  isAdministrator: (user: UserInfo) => boolean = () => false
   readonly #room: AuditRetention
   readonly #log: Logger
   readonly #grown = new Signal()
@@ -39,6 +50,9 @@ export class AuditFiles implements AuditLog {
   #outcome = Promise.withResolvers<boolean>()
   #writing: Promise<void> | undefined
   #lastMs = 0
+  /** Requests do not wait for the deletion of old files. */
+  #pruning = Promise.resolve()
+  #flood: { tenant: string; atMs: number } | undefined
   #failure: { message: string; since: string; missing: number } | undefined
 
   /** `directory` must exist and belong to this node only. */
@@ -56,13 +70,19 @@ export class AuditFiles implements AuditLog {
   }
 
   get warnings(): Warning[] {
-    return this.#failure ? [auditEventsLost(this.#failure, this.directory)] : []
+    const flood = this.#flood && Date.now() - this.#flood.atMs < hourMs ? [auditLogFlooded(this.#flood.tenant)] : []
+    return this.#failure ? [auditEventsLost(this.#failure, this.directory), ...flood] : flood
   }
 
   /** Oldest first. */
   async paths(): Promise<string[]> {
-    const rotated = (await readdir(this.directory)).filter(isRotated).sort()
-    return [...rotated, current].map((name) => join(this.directory, name))
+    const names = await readdir(this.directory)
+    const ordered = [...names.filter((name) => name === retained), ...names.filter(isRotated).sort(), current]
+    return ordered.map((name) => join(this.directory, name))
+  }
+
+  async #rotatedPaths(): Promise<string[]> {
+    return (await this.paths()).filter((path) => isRotated(basename(path)))
   }
 
   /** Resolves when more lines are written, or after a few seconds so that a reader that has gone is noticed. */
@@ -72,6 +92,7 @@ export class AuditFiles implements AuditLog {
 
   async stop(): Promise<void> {
     await this.#writing
+    await this.#pruning
     await this.#file?.close()
     this.#file = undefined
   }
@@ -124,7 +145,7 @@ export class AuditFiles implements AuditLog {
   }
 
   async #rotate(): Promise<void> {
-    const [, last] = (await this.paths()).reverse()
+    const last = (await this.#rotatedPaths()).at(-1)
     // Names must sort in order even if the machine's clock was set back.
     const name = (ms: number) => join(this.directory, `audit-${new Date(ms).toISOString().replaceAll(':', '-')}.log`)
     let atMs = Date.now()
@@ -134,17 +155,41 @@ export class AuditFiles implements AuditLog {
     this.#file = undefined
     // The new file is created at once, because readers look for it after the rotated one.
     this.#file = await this.#open()
-    await this.#prune()
+    // At most one deletion lags behind, so a flood cannot outrun them and fill the disk.
+    await this.#pruning
+    this.#pruning = this.#prune().catch(({ message }: Error) => {
+      this.#log.warn('old audit files were not deleted', { error: message })
+    })
   }
 
   async #prune(): Promise<void> {
     const { maxBackups, maxAgeDays } = this.#room
-    const rotated = (await this.paths()).slice(0, -1)
+    const rotated = await this.#rotatedPaths()
     const tooMany = maxBackups === 0 ? 0 : rotated.length - maxBackups
+    const sinceMs = maxAgeDays > 0 ? Date.now() - maxAgeDays * dayMs : 0
     for (const [index, path] of rotated.entries()) {
-      const isOld = maxAgeDays > 0 && (await stat(path)).mtimeMs < Date.now() - maxAgeDays * 24 * 3600_000
-      if (index < tooMany || isOld) await rm(path)
+      const { mtimeMs, size } = await stat(path)
+      if (index >= tooMany && mtimeMs >= sinceMs) continue
+      // On a full disk, deleting the file is what lets the log continue.
+      await this.#retain(path, size, sinceMs, mtimeMs).catch(({ message }: Error) => {
+        this.#log.warn("the users' shares of an old audit file were not kept", { error: message })
+      })
+      await rm(path)
     }
+  }
+
+  async #retain(path: string, sizeBytes: number, sinceMs: number, writtenMs: number): Promise<void> {
+    if (sizeBytes > maxRetainedFileBytes) return
+    const file = join(this.directory, retained)
+    const earlier = await readFile(file, 'utf8').catch(() => '')
+    const { kept, busiest } = retainEvents([...earlier.split('\n'), ...(await readFile(path, 'utf8')).split('\n')], {
+      isAdministrator: (user) => user.name === rootUserName || this.isAdministrator(user),
+      maxBytes: this.#room.maxBytes / 4,
+      since: sinceMs > 0 ? new Date(sinceMs).toISOString() : '',
+    })
+    if (busiest !== undefined && Date.now() - writtenMs < dayMs) this.#flood = { tenant: busiest, atMs: Date.now() }
+    if (kept.length > 0) await writeAtomically(file, `${kept.join('\n')}\n`, { sync: 'content' })
+    else await rm(file, { force: true })
   }
 
   #succeeded(): boolean {

@@ -1,5 +1,6 @@
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import type { AuditFiles } from './audit-files.ts'
+import { basename } from 'node:path'
+import { type AuditFiles, retained } from './audit-files.ts'
 import { type EventQuery, matchesQuery, parseEvent } from './event-query.ts'
 
 /** An event's line, and the time by which it is sorted. */
@@ -78,6 +79,8 @@ async function nextFile(
   const sinceMs = since === undefined ? 0 : Date.parse(since)
   // If `last` has been deleted in the meantime, it was older than all remaining files.
   let at = last ? found.findIndex((one) => one?.ino === last.inode) + 1 : 0
+  // The retained events are older still, and some of them were in `last`.
+  if (last && at === 0 && basename(paths[0]!) === retained) at++
   while (!last && at < paths.length - 1 && (found[at]?.mtimeMs ?? 0) < sinceMs) at++
   for (; at < paths.length; at++) {
     const file = await open(paths[at]!).catch(() => undefined)

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
-import { handle } from '../../../framework/admin-rpc.ts'
+import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
@@ -34,7 +34,13 @@ export async function start({
     gives: { auditFiles },
     stop: () => auditFiles.stop(),
     warnings: () => auditFiles.warnings,
-    admin: [handle(auditEventsCall, (query, signal) => asLines(clusterEvents(cluster, auditFiles, query, signal)))],
+    admin: [
+      handle(auditEventsCall, (query, signal) => {
+        if (query.since !== undefined && !(/^\d{4}-\d\d/.test(query.since) && Date.parse(query.since) >= 0))
+          throw new AdminRefusal('since must be a time such as 2030-01-31T08:00:00Z')
+        return asLines(clusterEvents(cluster, auditFiles, query, signal))
+      }),
+    ],
   }
 }
 

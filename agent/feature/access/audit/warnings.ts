@@ -14,3 +14,19 @@ export const auditEventsLost = defineWarning(
     remedy: `free some space in ${directory}`,
   }),
 )
+
+export const auditLogFlooded = defineWarning(
+  {
+    code: 'audit-log-flooded',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    summary: 'One user writes so many audit events that the log is rotated away within a day.',
+    remedy:
+      'Find the client with skein audit --user, or raise --audit-log-maxbackup. The warning ends an hour after the last rotation.',
+  },
+  (tenant: string) => ({
+    subject: tenant,
+    text: `${tenant} fills the audit log, so that its events are deleted within a day; other users keep their share`,
+  }),
+)
