@@ -64,3 +64,6 @@ export const sharedFlagsAnnotation = 'skein.local/shared-flags'
 
 export const alwaysEncrypts = ({ metadata }: KubernetesObject): boolean =>
   metadata?.annotations?.[sharedFlagsAnnotation]?.split(',').includes('encrypt=always') === true
+
+/** On the Node of a full peer: the bytes that its agent may use, which is the machine's RAM or its cgroup's limit. */
+export const memoryLimitAnnotation = 'skein.local/memory-limit'

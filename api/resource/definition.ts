@@ -14,6 +14,8 @@ export interface WriteContext {
   user: UserInfo
   /** A part of this process: what it may do was decided when it was written. */
   isTrusted?: boolean
+  /** It brings a change that a cut-off site has accepted to main. */
+  isMerge?: boolean
   dryRun?: boolean
   fieldManager?: string
   /** The revision whose event made the caller act. */

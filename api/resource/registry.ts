@@ -25,6 +25,15 @@ interface RegistryOptions {
   edgeConfigMaps?: EdgeConfigMaps
 }
 
+/** What a write adds to the stored objects. */
+export interface WriteGrowth {
+  namespace: string
+  resource: string
+  bytes: number
+  isUpdate?: boolean
+  isStatus?: boolean
+}
+
 /** What all verbs share: the cache, the definitions, and the way to commit. */
 export class Registry {
   readonly cache: Cache
@@ -39,7 +48,7 @@ export class Registry {
     throw new WebhookCallError('this process cannot call webhooks')
   }
   /** Called before an object is written, with the change of its stored size. It refuses the write by throwing. */
-  admitGrowth: ((context: WriteContext, growthBytes: number) => void) | undefined
+  admitGrowth: ((context: WriteContext, growth: WriteGrowth) => void) | undefined
   /** Called after each commit, before the response is sent. */
   onCommitted: ((committed: Committed, context: WriteContext) => void) | undefined
   #definitions = new Definitions()

@@ -24,6 +24,7 @@ import { Call } from './request/call.ts'
 import type { Delegate } from './request/delegate.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import type { MemoryGate } from './request/memory-gate.ts'
+import type { ObjectLimit } from './request/object-limit.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
 import type { ServerContext, SiteHints } from './request/server-context.ts'
@@ -47,6 +48,7 @@ export interface HandlerOptions extends ServerContext {
   log: Logger
   inFlight: InFlight
   memory: MemoryGate
+  objectLimit: ObjectLimit
   uploads: Uploads
   downloads: Downloads
   fairness: Fairness

@@ -3,6 +3,7 @@ import { Elysia } from 'elysia'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import { memoryBudget } from '../../mesh/thread/memory-budget.ts'
 import { admissionPlugins } from '../admission/plugins.ts'
 import { Authenticator, staticTokens, type TokenAuthenticator } from '../auth/authenticator.ts'
 import type { Authorizer } from '../auth/authorizer.ts'
@@ -31,7 +32,8 @@ import { NodeSessions } from './node-session.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
 import type { HttpVersion } from './request/http-version.ts'
-import { MemoryGate, type ObjectsSize, type ProcessMemory } from './request/memory-gate.ts'
+import { MemoryGate, type ProcessMemory } from './request/memory-gate.ts'
+import { ObjectLimit, type ObjectsSize } from './request/object-limit.ts'
 import type { SiteHints } from './request/server-context.ts'
 import { Uploads } from './request/uploads.ts'
 import { WriteBatches } from './request/write-batches.ts'
@@ -182,8 +184,9 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     metrics,
     monitoring,
     auditPolicyProblem,
-    exhaustedMemoryBudget: () => handler.serving.memory.exhaustedBudget(),
-    objectsNearLimit: () => handler.serving.memory.objectsNearLimit(),
+    exhaustedMemoryBudget: () =>
+      handler.serving.memory.exhaustedBudget() ?? handler.serving.objectLimit.exhaustedBudget(),
+    objectsNearLimit: () => handler.serving.objectLimit.nearLimit(),
     handle,
     gateway,
     serveNode: (tunnel, node) => nodeSessions.serve(tunnel, node),
@@ -252,13 +255,15 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   if (!options.omitsResourceMetrics) serveResourceMetrics(api.registry, podStreams, clock)
   const aggregation = new Aggregation({ registry: api.registry, podStreams, clock, authority })
   const objects = api.registry.cache.plainItems
-  const memory = new MemoryGate(clock, log, objects, options.memory)
+  const memory = new MemoryGate(clock, log, authorizer, options.memory)
+  const { budgetBytes = memoryBudget.totalBytes } = options.memory ?? {}
+  const objectLimit = new ObjectLimit({ registry: api.registry, authorizer, budgetBytes, clock, log })
   metrics.addGauge({
     name: 'skein_api_objects_bytes',
     help: 'Uncompressed size of all objects.',
     read: () => objects.totalBytes,
   })
-  api.registry.admitGrowth = (context, growthBytes) => memory.admitGrowth(context, growthBytes)
+  api.registry.admitGrowth = (context, growth) => objectLimit.admit(context, growth)
   const ping: HealthCheck = { name: 'ping', live: true, check: () => undefined }
   return {
     api,
@@ -285,6 +290,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     authorizer,
     downloads: new Downloads(deadlines.idleMs),
     memory,
+    objectLimit,
     uploads: new Uploads(deadlines.bodyMs),
     healthChecks: [ping, storeCheck(api), ...(options.healthChecks ?? [])],
     version,

@@ -63,6 +63,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/dns-networks', 'Namespace', 'The networks of a Compose project and the [names of its services](../start/coming-from-compose.md#names-and-networks) in them, as JSON.'],
     ['skein.local/import', 'ConfigMap in `kube-system`', 'The progress of an [import](../tasks/import.md), as JSON. The ConfigMap also has a label with this key.'],
     ['skein.local/imported', 'any object', 'The ID of the import that created the object.'],
+    ['skein.local/memory-limit', 'Node', 'The bytes that the agent of a full peer may use. They limit the [size of all objects](api-limits.md#memory-budget).'],
     ['skein.local/node-flags', 'Node', 'The values of `--node-label` and `--node-taint` that were last applied.'],
     ['skein.local/manifest', 'Secret in `kube-system`', 'A summary of an [auto-applied file](../tasks/manifests.md), as JSON. It is also the type of the Secret.'],
     ['skein.local/unlocked-by', 'Node', 'The unlock methods of an [encrypted node](../tasks/disk-encryption.md), as JSON.'],

@@ -1,5 +1,5 @@
 import { sizeText } from '../../../api/schema/size-text.ts'
-import type { ObjectsSize } from '../../../api/server/request/memory-gate.ts'
+import type { ObjectsSize } from '../../../api/server/request/object-limit.ts'
 import { defineWarning } from '../../framework/warning.ts'
 
 /** Sorted, so that all nodes give the same subject. */
@@ -296,11 +296,11 @@ export const objectsNearLimit = defineWarning(
     scope: 'node',
     causedBy: [],
     summary:
-      "The cluster's objects take more than 80 % of this node's limit, which is half of its memory budget. Beyond the limit, the node rejects writes that add data, and may run out of memory when it starts.",
+      "The cluster's objects take more than 80 % of their limit, which is half of the smallest memory budget of a full peer. Beyond the limit, the largest namespaces cannot add data.",
     remedy: 'Delete objects that you do not need, or give the node more memory and restart the agent.',
   },
-  ({ bytes, limitBytes, largest }: ObjectsSize) => ({
-    text: `the cluster's objects take ${sizeText(bytes, 'binary')} (${sizeText(largest.bytes, 'binary')} in ${largest.namespace ? `the namespace ${largest.namespace}` : 'cluster-scoped objects'}), and this node has room for ${sizeText(limitBytes, 'binary')}`,
+  ({ bytes, limitBytes, largest, smallestNode = 'this node' }: ObjectsSize) => ({
+    text: `the cluster's objects take ${sizeText(bytes, 'binary')} (${sizeText(largest.bytes, 'binary')} in ${largest.namespace ? `the namespace ${largest.namespace}` : 'cluster-scoped objects'}), and ${smallestNode} has room for ${sizeText(limitBytes, 'binary')}`,
     remedy: 'delete objects that you do not need, or give the node more memory and restart the agent',
   }),
 )

@@ -1,6 +1,7 @@
 import type { Client } from '../../../api/client/client.ts'
 import type { BranchState } from '../../../api/client/site-switch.ts'
 import { isReason } from '../../../api/object/api-error.ts'
+import { memoryLimitAnnotation } from '../../../api/object/capabilities.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import type { ContainerImage, Node, NodeStatus } from '../../../api/schema/generated/types/core-v1.ts'
@@ -10,6 +11,7 @@ import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { memoryLimitBytes } from '../../../mesh/thread/memory-budget.ts'
 import type { HealthFailure } from '../../framework/health.ts'
 import type { PressureCondition } from '../model/eviction-thresholds.ts'
 import { healthCondition } from './health-condition.ts'
@@ -144,6 +146,8 @@ export class NodeRegistration {
   async #register(): Promise<void> {
     const { client, nodeName, facts, podCidr, branch, configured, log } = this.#options
     const resource = client.resource(nodes)
+    const annotations =
+      configured && !branch?.isOnBranch ? { [memoryLimitAnnotation]: String(memoryLimitBytes()) } : undefined
     try {
       const node = await resource.get(nodeName, branch?.isOnBranch ? { resourceVersion: '0' } : {})
       const changed = configured && !branch?.isOnBranch && withLabelsAndTaints(node, configured)
@@ -152,6 +156,8 @@ export class NodeRegistration {
       const patch: Record<string, unknown> = {}
       if (Object.entries(labels).some(([key, value]) => node.metadata?.labels?.[key] !== value))
         patch.metadata = { labels }
+      if (annotations && node.metadata?.annotations?.[memoryLimitAnnotation] !== annotations[memoryLimitAnnotation])
+        patch.metadata = { labels, annotations }
       const before = node.spec?.podCIDR
       if (!isEqualJson(node.spec?.podCIDRs, this.#podCidrs)) patch.spec = { podCIDR: podCidr, podCIDRs: this.#podCidrs }
       if (before && before !== podCidr) log.info('the pod range of this node has changed', { before, now: podCidr })
@@ -159,6 +165,8 @@ export class NodeRegistration {
     } catch (error) {
       if (!isReason(error, 'NotFound')) throw error
       const node = newNode(nodeName, facts, this.#podCidrs)
+      if (annotations)
+        node.metadata = { ...node.metadata, annotations: { ...node.metadata?.annotations, ...annotations } }
       await resource.create(withLabelsAndTaints(node, configured ?? {}) ?? node)
     }
   }

@@ -36,6 +36,11 @@ export class PlainItems {
     return this.#totalBytes
   }
 
+  /** The sizes by namespace, with '' for the cluster-scoped objects. */
+  get namespaceBytes(): ReadonlyMap<string, number> {
+    return this.#namespaceBytes
+  }
+
   largestNamespace(): NamespaceSize {
     let largest = { namespace: '', bytes: 0 }
     for (const [namespace, bytes] of this.#namespaceBytes) if (bytes > largest.bytes) largest = { namespace, bytes }

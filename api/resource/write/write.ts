@@ -112,7 +112,7 @@ async function tryCreate(
     trackWrite(target, '', undefined, object, registry.clock.nowMs())
   }
   const value = storedBytes(object)
-  registry.admitGrowth?.(context, value.length)
+  registry.admitGrowth?.(context, { namespace, resource: definition.resource, bytes: value.length })
   if (context.dryRun) return new Item(key, namespace, name, value, 0)
   draft.changes.push({ key, value })
   const committed = await sent(
@@ -249,7 +249,8 @@ async function tryUpdate(
   // Migrations write objects as they are, to have them stored in today's version.
   const isOutdated = () => isOfEarlierVersion(registry.cacheOf(definition).get(key) ?? currentItem, definition)
   if (isSame && draft.changes.length === 0 && !isOutdated()) return currentItem
-  if (!vanishes) registry.admitGrowth?.(context, value.length - currentItem.sizeBytes)
+  const bytes = vanishes ? 0 : value.length - currentItem.sizeBytes
+  registry.admitGrowth?.(context, { namespace, resource: definition.resource, bytes, isUpdate: true, isStatus })
   if (context.dryRun) return new Item(key, namespace, name, value, currentItem.revision)
   draft.changes.push({ key, value: vanishes ? null : value })
   const committed = await sent(

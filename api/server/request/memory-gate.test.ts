@@ -1,7 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
-import { configmaps, rolebindings, roles } from '../../schema/generated/resources.ts'
+import {
+  clusterrolebindings,
+  configmaps,
+  events,
+  namespaces,
+  nodes,
+  rolebindings,
+  roles,
+} from '../../schema/generated/resources.ts'
 
 const maps = '/api/v1/namespaces/default/configmaps'
 const budgetBytes = 100 * 2 ** 20
@@ -139,11 +147,64 @@ test('then no other write may add much, and beyond a reserve a tenant may add no
   const copy = [{ op: 'copy', from: '/data/a', path: '/data/b' }]
   expect(await asTenant('PATCH', `${maps}/tenant`, copy, jsonPatch)).toBe(429)
 
-  for (const name of ['own-1', 'own-2'])
-    await t.client.resource(configmaps).create({ metadata: { ...metadata, name }, data: { text } })
+  const own = (name: string) =>
+    t.client.resource(configmaps).create({ metadata: { ...metadata, name }, data: { text } })
+  await own('own-1')
+  await expect(own('own-2')).rejects.toThrow('the namespace default has')
+  await t.client.resource(configmaps).create({ metadata: { name: 'own-2', namespace: 'kube-system' }, data: { text } })
   expect(await asTenant('POST', leases, lease('another'))).toBe(429)
   expect(await asTenant('PUT', `${maps}/own-1`, { metadata: { name: 'own-1' }, data: { text: text.slice(999) } })).toBe(
     200,
   )
   expect((await send('POST', leases, lease('administrator'))).status).toBe(201)
+})
+
+test('another namespace still gets a part of the reserve', async () => {
+  await t.client.resource(namespaces).create({ metadata: { name: 'quiet' } })
+  const create = (sizeBytes: number) =>
+    send('POST', '/api/v1/namespaces/quiet/configmaps', {
+      metadata: { generateName: 'm' },
+      data: { a: 'x'.repeat(sizeBytes) },
+    })
+  expect([(await create(900_000)).status, (await create(900_000)).status, (await create(5000)).status]).toEqual([
+    201, 429, 201,
+  ])
+})
+
+test('an administrator who is bound by RBAC can set a quota, even if the memory is used up', async () => {
+  const apiGroup = 'rbac.authorization.k8s.io'
+  await t.client.resource(clusterrolebindings).create({
+    metadata: { name: 'alice' },
+    roleRef: { apiGroup, kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: [{ apiGroup, kind: 'User', name: 'alice' }],
+  })
+  const quota = { metadata: { name: 'all', annotations: { a: 'x'.repeat(2000) } }, spec: { hard: { pods: '1' } } }
+  const create = async (user: string) =>
+    (await send('POST', '/api/v1/namespaces/default/resourcequotas', quota, { 'impersonate-user': user })).status
+  use(budgetBytes, 0)
+  expect([await create('tenant'), await create('alice')]).toEqual([429, 201])
+  use(0, 0)
+})
+
+test('the oldest Events are deleted before anything is rejected', async () => {
+  for (let index = 0; index < 15; index++) await send('DELETE', `${maps}/large-${index}`)
+  const names = async () =>
+    (await t.client.resource(events, 'default').list()).items.map(({ metadata }) => metadata!.name)
+  for (let index = 0; index < 25; index++) {
+    const event = {
+      metadata: { name: `e${index}` },
+      involvedObject: { namespace: 'default' },
+      message: 'x'.repeat(1e6),
+    }
+    expect((await send('POST', '/api/v1/namespaces/default/events', event)).status).toBe(201)
+  }
+  expect([(await names()).includes('e0'), (await names()).includes('e24')]).toEqual([false, true])
+})
+
+test('the full peer with the least memory sets the limit', async () => {
+  const metadata = { name: 'small', annotations: { 'skein.local/memory-limit': `${64 * 2 ** 20}` } }
+  await t.client.resource(nodes).create({ metadata, status: { capacity: { memory: '8Gi' } } })
+  use(0, 0)
+  expect(t.server.objectsNearLimit()).toMatchObject({ limitBytes: 28 * 2 ** 20, smallestNode: 'small' })
+  expect((await send('POST', maps, { metadata: { name: 'more' }, data: { a: 'x'.repeat(5000) } })).status).toBe(429)
 })

@@ -2,12 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { anonymousBytes, memoryBudget } from '../../../mesh/thread/memory-budget.ts'
-import { privilegedGroup } from '../../auth/authorizer.ts'
-import { ApiError } from '../../object/api-error.ts'
+import { type Authorizer, isAdministrator } from '../../auth/authorizer.ts'
 import { tooManyRequests } from '../../object/status.ts'
-import type { NamespaceSize, PlainItems } from '../../resource/cache/plain-items.ts'
-import type { WriteContext } from '../../resource/definition.ts'
 import type { Call } from './call.ts'
+import { isManagement, smallWriteBytes } from './object-shares.ts'
 
 /** The memory of the process. Tests replace it. */
 export interface ProcessMemory {
@@ -25,12 +23,6 @@ const ownMemory: ProcessMemory = {
 
 /** Writes wait from this share of the budget on. The rest is for those in progress, and for the node's own work. */
 const fullShare = 0.95
-/** A node that starts or opens a site's branch holds all objects uncompressed, so they may take only this share. */
-const objectsShare = 0.5
-/** Up to this share, small writes may still add data, so that operators keep working. */
-const reserveShare = 0.52
-/** The objects' size is reported from the first share of their limit on, until it falls below the second. */
-const [nearShare, clearShare] = [0.8, 0.75]
 const sampleMs = 50
 /** Longer than the allocator's delay before it returns free pages (`mesh/thread/runtime-settings.ts`). */
 const patienceMs = 8000
@@ -41,19 +33,10 @@ const collectionPauseMs = 5000
 const collectionShare = 1 / 50
 const warningPauseMs = 600_000
 /** A rejection is reported for at least this long, so that a node at its limit does not raise one alert after another. */
-const reportedMs = 300_000
-/** Enough to remove a finalizer or to cordon a node. */
-const smallWriteBytes = 1024
+export const reportedMs = 300_000
 const storingVerbs = new Set(['create', 'update', 'patch'])
 /** Leases keep their holders alive, and reviews are not stored. */
 const exemptGroups = new Set(['coordination.k8s.io', 'authentication.k8s.io', 'authorization.k8s.io'])
-
-/** The uncompressed size of all objects, and this node's limit for it. */
-export interface ObjectsSize {
-  bytes: number
-  limitBytes: number
-  largest: NamespaceSize
-}
 
 /** Whether a request can add much to the stored objects, and the cluster keeps working without it. */
 function isDeferrable({ info, user, request }: Call): boolean {
@@ -69,58 +52,42 @@ function isDeferrable({ info, user, request }: Call): boolean {
 export class MemoryGate {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #log: Pick<Logger, 'warn'>
-  readonly #objects: PlainItems
+  readonly #authorizer: Authorizer
   readonly #memory: ProcessMemory
   #wasFull = false
-  #isNearLimit = false
   #waiting = 0
   #sampledMs = Number.NEGATIVE_INFINITY
   #nextCollectionMs = Number.NEGATIVE_INFINITY
   #warnedMs = Number.NEGATIVE_INFINITY
   #refusedMs: number | undefined
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, log: Pick<Logger, 'warn'>, objects: PlainItems, memory = ownMemory) {
+  constructor(
+    clock: Pick<Clock, 'monotonicMs'>,
+    log: Pick<Logger, 'warn'>,
+    authorizer: Authorizer,
+    memory = ownMemory,
+  ) {
     this.#clock = clock
     this.#log = log
-    this.#objects = objects
+    this.#authorizer = authorizer
     this.#memory = memory
   }
 
   /** Undefined if the request may continue at once. Rejects with ApiError 429 if no memory becomes free in time. */
   admit(call: Call): Promise<void> | undefined {
-    return isDeferrable(call) && this.#isFull() ? this.#wait(call.request.signal) : undefined
-  }
-
-  /**
-   * Throws ApiError 429 if the objects have no room for a write that adds so many bytes. It judges the stored result, because
-   * a Lease can be large too, and a short patch can copy much.
-   */
-  admitGrowth({ user, isTrusted }: WriteContext, growthBytes: number): void {
-    if (growthBytes <= 0 || !this.#objectsExceed(objectsShare) || isTrusted) return
-    if (user.groups.includes('system:nodes')) return
-    const hasReserve = !this.#objectsExceed(reserveShare) || user.groups.includes(privilegedGroup)
-    if (hasReserve && growthBytes <= smallWriteBytes) return
-    const { budgetMiB, objectsMiB } = this.#noteRefusal()
-    const cause = `the cluster's objects take ${objectsMiB} MiB, more than half of this node's memory budget of ${budgetMiB} MiB`
-    // Without Retry-After, because waiting does not help, and kubectl would retry silently.
-    throw new ApiError(429, 'TooManyRequests', `${cause}: delete objects, or give the node more memory`)
+    if (!isDeferrable(call) || !this.#isFull()) return undefined
+    const { info, user, request } = call
+    const isExempt = isManagement(info.namespace, info.resource) && isAdministrator(this.#authorizer, user)
+    return isExempt ? undefined : this.#wait(request.signal)
   }
 
   /** The budget in bytes, from a rejected write until there is room again. Otherwise undefined, without a measurement. */
   exhaustedBudget(): number | undefined {
     if (this.#refusedMs === undefined) return undefined
     const isRecent = this.#clock.monotonicMs() - this.#refusedMs < reportedMs
-    if (isRecent || this.#objectsExceed(objectsShare) || this.#isFull()) return this.#memory.budgetBytes
+    if (isRecent || this.#isFull()) return this.#memory.budgetBytes
     this.#refusedMs = undefined
     return undefined
-  }
-
-  /** Also if the objects were written through other nodes, which may have more memory. */
-  objectsNearLimit(): ObjectsSize | undefined {
-    this.#isNearLimit = this.#objectsExceed(objectsShare * (this.#isNearLimit ? clearShare : nearShare))
-    if (!this.#isNearLimit) return undefined
-    const limitBytes = this.#memory.budgetBytes * objectsShare
-    return { bytes: this.#objects.totalBytes, limitBytes, largest: this.#objects.largestNamespace() }
   }
 
   #isFull(): boolean {
@@ -130,10 +97,6 @@ export class MemoryGate {
       this.#wasFull = this.#memory.usedBytes() > this.#memory.budgetBytes * fullShare
     }
     return this.#wasFull
-  }
-
-  #objectsExceed(share: number): boolean {
-    return this.#objects.totalBytes > this.#memory.budgetBytes * share
   }
 
   async #wait(signal: AbortSignal): Promise<void> {
@@ -161,20 +124,14 @@ export class MemoryGate {
     this.#nextCollectionMs = beginMs + Math.max(collectionPauseMs, tookMs / collectionShare)
   }
 
-  #noteRefusal(): { budgetMiB: number; objectsMiB: number } {
+  #refusal(): Error {
     const budgetMiB = Math.round(this.#memory.budgetBytes / 2 ** 20)
-    const objectsMiB = Math.round(this.#objects.totalBytes / 2 ** 20)
     const nowMs = this.#clock.monotonicMs()
     this.#refusedMs = nowMs
     if (nowMs - this.#warnedMs >= warningPauseMs) {
       this.#warnedMs = nowMs
-      this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB, objectsMiB })
+      this.#log.warn('the memory budget is used up: the API rejects writes that add data', { budgetMiB })
     }
-    return { budgetMiB, objectsMiB }
-  }
-
-  #refusal(): Error {
-    const { budgetMiB } = this.#noteRefusal()
     const advice = 'try again later, delete objects, or give the node more memory'
     return tooManyRequests(`this node has used up its memory budget of ${budgetMiB} MiB: ${advice}`, 5)
   }

@@ -27,7 +27,7 @@ export class MainWriter {
   /** Undefined if a precondition failed. Without a description, the transaction is not kept in the history. */
   async commit(draft: TransactionDraft, description?: Description): Promise<Committed | undefined> {
     const { user = mergeUser, message = 'record the progress of a merge', trailers } = description ?? {}
-    const context = { user: { name: user, groups: [] }, isTrusted: true, trailers, warn() {} }
+    const context = { user: { name: user, groups: [] }, isTrusted: true, isMerge: true, trailers, warn() {} }
     const sizeBytes = draft.changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
     await this.#bytes.acquire(sizeBytes, this.signal)
     const committed = await this.options.registry
