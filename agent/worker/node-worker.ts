@@ -1,65 +1,48 @@
 import { join, resolve } from 'node:path'
-import type { Informer } from '../../api/client/informer.ts'
-import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Warning } from '../framework/warning.ts'
-import { EvictionManager } from './eviction/eviction-manager.ts'
-import { StorageLimits } from './eviction/storage-limits.ts'
+import {
+  type Companion,
+  companions,
+  evictionManager,
+  imageCollector,
+  imageRepair,
+  keepWeighed,
+  type NodeWorkerDependencies,
+  thresholdsOf,
+} from './companions.ts'
+import type { EvictionManager } from './eviction/eviction-manager.ts'
 import { nodePressure } from './eviction/warnings.ts'
-import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
-import { ImageMounts } from './image/image-mounts.ts'
+import type { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
 import type { PullStatus } from './image/images.ts'
 import { ImageImports } from './image/import.ts'
 import { imageFilePath } from './image/integrity/image-integrity.ts'
 import type { ListedImage } from './image/listing.ts'
 import type { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
 import { LogRotation } from './log/log-rotation.ts'
-import { defaultHardThresholds, parseThreshold } from './model/eviction-thresholds.ts'
-import { cpuAndMemory } from './model/resources.ts'
 import { neighbourImages } from './neighbour-images.ts'
-import type { NodeRegistration } from './node/registration.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import { wakeAffectedPods } from './pod/hardware-change.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { PodWorkers } from './pod/pod-workers.ts'
 import { startWarnings } from './pod/start-failure.ts'
+import type { ImageRepair } from './repair/image-repair.ts'
 import { type ReplicatedUsers, replicatedUsers } from './replicated-users.ts'
-import { runtimeMessage } from './runtime/connection.ts'
-import { RuntimeEvents } from './runtime/event-stream.ts'
-import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
-import { OrphanedShims } from './runtime/orphaned-shims.ts'
+import { loadPauseImage } from './runtime/open-runtime.ts'
 import { withRunningRuntime } from './runtime/wait-for-runtime.ts'
 import { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
 import { StaticPods } from './static/static-pods.ts'
 import { StatsEndpoints } from './stats/endpoints.ts'
-import { killOrphanedExecs } from './stream/exec.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import { LocalVolumes } from './volume/local-path/local-volumes.ts'
 import type { NodeTrash } from './volume/local-path/node-trash.ts'
-import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
 import { type VolumeUsers, volumeUsers } from './volume-users.ts'
-import type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
+import type { Worker, WorkerStatus } from './worker-options.ts'
 
 const registrationPatienceMs = 10_000
 /** For what is being done for pods; then the calls of the runtime that are under way are broken off. */
 const stopPatienceMs = 4000
-
-/** Runs beside the pods from start to stop. */
-interface Companion {
-  start(): void
-  stop(): Promise<void>
-}
-
-export interface NodeWorkerDependencies {
-  options: WorkerOptions
-  parts: WorkerContext
-  runtime: OpenRuntime
-  registration: NodeRegistration
-  podInformer: Informer<Pod>
-  serviceInformer: Informer<Service>
-  stateDirectory: string
-}
 
 /** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
@@ -73,6 +56,10 @@ export class NodeWorker implements Worker {
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
+  /** Absent with an external runtime. */
+  readonly #repair: ImageRepair | undefined
+  readonly #eviction: EvictionManager
+  readonly #logRotation: LogRotation
   readonly #localPath: LocalVolumes
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
@@ -97,16 +84,22 @@ export class NodeWorker implements Worker {
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
-    this.#images = imageCollector(given, this.#podWorkers, this.prefetcher)
+    this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.#repair)
+    this.#repair = imageRepair(given, this.#podWorkers, this.#images)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), parts)
     this.trash = this.#localPath.trash
+    this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath)
+    this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, options.log, options.limits)
     this.#companions = [
       pages,
       this.#shutdown,
       this.#localPath,
       ...(options.isEdge ? [] : [this.prefetcher]),
-      ...companions(given, this.#podWorkers, this.#images, this.trash),
+      this.#logRotation,
+      this.#images,
+      this.#eviction,
+      ...companions(given, this.#podWorkers, this.#repair),
     ]
     this.#staticPods = podManifestPath
       ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
@@ -126,7 +119,9 @@ export class NodeWorker implements Worker {
     const pauseLoaded = loadPauseImage(runtime)
     // It may reject before it is awaited below, where the error fails the start.
     pauseLoaded.catch(() => {})
+    await this.#repair?.restore()
     await this.#imports.loadFolder(signal)
+    await this.#repair?.record()
     signal.throwIfAborted()
     keepWeighed(parts, this.#podWorkers)
     for (const companion of this.#companions) companion.start()
@@ -151,7 +146,9 @@ export class NodeWorker implements Worker {
   async importImages(file: string): Promise<string[]> {
     await this.#images.beforeImport(file)
     // Other sites find the images through the Node's status.
-    return this.#imports.import(file).finally(() => this.#given.registration.refresh())
+    const names = await this.#imports.import(file).finally(() => this.#given.registration.refresh())
+    await this.#repair?.verifyImported(names)
+    return names
   }
 
   withRuntime<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -199,6 +196,9 @@ export class NodeWorker implements Worker {
       this.#staticPods,
       this.#shutdown,
       this.#images.integrity,
+      this.#repair,
+      this.#eviction,
+      this.#logRotation,
       this.prefetcher,
       this.#localPath,
       devices,
@@ -218,7 +218,7 @@ export class NodeWorker implements Worker {
     this.#stopping.abort(new Error('the worker was stopped'))
     podInformer.stop()
     serviceInformer.stop()
-    const begun = [this.#staticPods, this.#podWorkers, registration, ...this.#companions]
+    const begun = [this.#staticPods, this.#podWorkers, registration, this.#repair, ...this.#companions]
     const ends = begun.map((part) => part?.stop())
     const ended = Promise.all(ends).then(() => parts.events.flushed())
     await Promise.race([ended, Bun.sleep(stopPatienceMs)])
@@ -229,105 +229,4 @@ export class NodeWorker implements Worker {
   #containers() {
     return this.#podWorkers.all().flatMap((podWorker) => podWorker.runtime.containers)
   }
-}
-
-const thresholdsOf = ({ evictionThresholds }: WorkerOptions) =>
-  evictionThresholds ?? defaultHardThresholds.map((text) => parseThreshold(text))
-
-/** The classes' shares follow the pods that there are. */
-function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podWorkers: PodWorkers): void {
-  const { cpu, memory } = allocatable()
-  const all = cpuAndMemory({ requests: { cpu: cpu! }, limits: { memory: memory! } })
-  let done = Promise.resolve()
-  const weigh = () => {
-    const weighing = () =>
-      cgroups.weigh(
-        podWorkers.all().map(({ pod }) => pod),
-        all,
-      )
-    done = done
-      .then(weighing)
-      .catch((error: unknown) => log.warn('failed to set the CPU weights of QoS classes', { error: String(error) }))
-  }
-  podWorkers.onChange(weigh)
-  weigh()
-}
-
-function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podWorkers: PodWorkers): Companion {
-  drivers.wake = (uid) => podWorkers.get(uid)?.refreshVolumes()
-  plugins.handle('CSIPlugin', async (plugin) => (await drivers.csi()).register(plugin))
-  return { start() {}, stop: () => drivers.stop() }
-}
-
-function imageCollector(
-  { options, parts, runtime }: NodeWorkerDependencies,
-  podWorkers: PodWorkers,
-  prefetcher: ImagePrefetcher,
-): ImageGarbageCollector {
-  const { dataDirectory, pageOfNode } = options
-  const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
-  return new ImageGarbageCollector({
-    ...parts,
-    dataDirectory,
-    pageOfNode,
-    limits: options.limits,
-    pods: () => podWorkers.all(),
-    prefetched: () => prefetcher.wanted,
-    discardPartialPulls: () => parts.images.discardDownloads(),
-    isKept: (id) => parts.pullRecords.isImported(id),
-    isImportedByDigest: (id) => parts.pullRecords.isImportedByDigest(id),
-    mounts: hasLayers ? new ImageMounts(runtime.connection, 'overlayfs') : undefined,
-  })
-}
-
-function companions(
-  { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
-  podWorkers: PodWorkers,
-  images: ImageGarbageCollector,
-  trash: NodeTrash,
-): Companion[] {
-  const { client, dataDirectory, log } = options
-  const { connection } = runtime
-  const volumeSourceChanged: VolumeSourceHandler = (kind, namespace, name) => {
-    for (const podWorker of podWorkers.all())
-      if (usesObject(podWorker.pod, kind, namespace, name)) podWorker.refreshVolumes()
-  }
-  const events = new RuntimeEvents(
-    connection,
-    (uid) => podWorkers.wake(uid),
-    log,
-    () => runtime.containerd?.checkProcess(),
-  )
-  runtime.containerd?.onRestart(() => {
-    events.resubscribe()
-    for (const podWorker of podWorkers.all()) podWorker.wake()
-  })
-  const leftCommands = {
-    start() {
-      void killOrphanedExecs(connection, stateDirectory).catch((error: unknown) => {
-        log.warn('failed to stop leftover commands', { error: runtimeMessage(error) })
-      })
-    },
-    async stop() {},
-  }
-  const thresholds = thresholdsOf(options)
-  const maintain = async () =>
-    (await trash.maintain(thresholds)) ||
-    (await parts.volumes.drivers.replicated.provider?.maintain(thresholds)) === true
-  return [
-    leftCommands,
-    events,
-    volumeDrivers(parts, podWorkers),
-    parts.plugins,
-    parts.hardware,
-    new SourceWatch(client, volumeSourceChanged, log, () => {
-      for (const podWorker of podWorkers.all()) podWorker.refreshVolumes()
-    }),
-    new LogRotation(connection, podWorkers, log, options.limits),
-    new StorageLimits(connection, podWorkers, parts.volumes, log),
-    images,
-    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, trash: { maintain } }),
-    ...(runtime.containerd ? [new OrphanedShims(connection, log)] : []),
-    { start() {}, stop: async () => parts.prober.stopAll() },
-  ]
 }

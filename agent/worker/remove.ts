@@ -4,6 +4,7 @@ import { OwnDirectory } from '../../mesh/removal/own-directory.ts'
 import { unmountBelow } from './host/mount.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { cleanKubeletDirectory } from './plugin/kubelet-directory.ts'
+import { findDatabaseDamage } from './repair/runtime-files.ts'
 import { unlinkRuntimeSocket } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import type { RuntimeConnection } from './runtime/connection.ts'
@@ -11,7 +12,7 @@ import { runtimeMessage } from './runtime/connection.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { openRuntime, type RuntimeOptions } from './runtime/open-runtime.ts'
 import { removeWithTask } from './runtime/orphaned-task.ts'
-import { runtimeProcesses } from './runtime/runtime-processes.ts'
+import { killRuntime } from './runtime/runtime-processes.ts'
 import { runtimeSocketOf, stateDirectoryOf } from './runtime/state-directory.ts'
 
 export interface RemoveWorkerOptions extends RuntimeOptions {
@@ -38,7 +39,13 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   const stateDirectory = options.stateDirectory ?? stateDirectoryOf(dataDirectory)
   let facts = readHostCapabilities(dataDirectory)
   try {
-    const runtime = await openRuntime(options, dataDirectory, stateDirectory, facts)
+    const runtime = await openRuntime(options, dataDirectory, stateDirectory, facts, {
+      // With a lost database, containerd would delete the images that a later start can restore.
+      async beforeLaunch() {
+        const damage = findDatabaseDamage(join(dataDirectory, 'containerd'))
+        if (damage !== undefined) throw new Error(damage)
+      },
+    })
     facts = runtime.facts
     try {
       if (options.isGraceful) await stopContainers(runtime.connection)
@@ -91,19 +98,6 @@ async function removeSandboxes(connection: RuntimeConnection): Promise<void> {
         )
       }),
     )
-  }
-}
-
-/** containerd and shims that outlived their pods: they name our directories in their command lines. */
-function killRuntime(directories: string[]): void {
-  const processes = [...runtimeProcesses('containerd'), ...runtimeProcesses('containerd-shim-runc-v2')]
-  for (const [pid, words] of processes) {
-    if (!words.some((word) => directories.some((directory) => word.startsWith(`${directory}/`)))) continue
-    try {
-      process.kill(pid, 'SIGKILL')
-    } catch {
-      // Gone meanwhile.
-    }
   }
 }
 

@@ -14,7 +14,7 @@ import { PullRecords } from './image/pull-records.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { cachedImages } from './node/cached-images.ts'
 import { hostIps, readMachine } from './node/machine.ts'
-import { embeddedRuntimeFeatures, nodeImages, type Readiness } from './node/node-object.ts'
+import { embeddedRuntimeFeatures, nodeImages } from './node/node-object.ts'
 import { NodeRegistration } from './node/registration.ts'
 import { NodeWorker } from './node-worker.ts'
 import { openImages } from './open-images.ts'
@@ -24,9 +24,10 @@ import { HostPorts } from './pod/admission/host-ports.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import { isFrozen } from './pod-freeze.ts'
 import { Prober } from './probe/prober.ts'
+import { readinessCheck } from './readiness.ts'
+import { DatabaseRepair } from './repair/database-repair.ts'
 import { linkRuntimeSocket } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
-import { runtimeMessage } from './runtime/connection.ts'
 import { defaultProviderDirectory } from './runtime/flags.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
@@ -51,7 +52,10 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
   const dataDirectory = resolve(options.dataDirectory)
   const stateDirectory = options.stateDirectory ?? stateDirectoryOf(dataDirectory)
   for (const directory of [dataDirectory, stateDirectory]) mkdirSync(directory, { recursive: true, mode: 0o700 })
-  const runtime = await openRuntime(options, dataDirectory, stateDirectory, readHostCapabilities(dataDirectory))
+  const facts = readHostCapabilities(dataDirectory)
+  const cgroups = new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), options.log)
+  const database = new DatabaseRepair({ ...options, dataDirectory, stateDirectory, cgroups })
+  const runtime = await openRuntime(options, dataDirectory, stateDirectory, facts, database)
   const aborted = untilAborted(options.signal)
   let worker: NodeWorker | undefined
   try {
@@ -61,7 +65,7 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
       options.isEdge || options.omitsLocalPathClass ? undefined : ensureLocalPathClass(options.client, options.log)
     const reclaimed = reclaimAfterCut(runtime, options)
     const [version] = await Promise.race([Promise.all([asked, offered, reclaimed]), aborted])
-    worker = nodeWorker({ options, runtime, dataDirectory, stateDirectory, version })
+    worker = nodeWorker({ options, runtime, database, dataDirectory, stateDirectory, version })
     await Promise.race([worker.start(), aborted])
     return worker
   } catch (error) {
@@ -93,12 +97,13 @@ function untilAborted(signal: AbortSignal | undefined): Promise<never> {
 interface Opened {
   options: WorkerOptions
   runtime: OpenRuntime
+  database: DatabaseRepair
   dataDirectory: string
   stateDirectory: string
   version: VersionResponse
 }
 
-function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }: Opened): NodeWorker {
+function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory, version }: Opened): NodeWorker {
   const { client, clock, log, nodeName } = options
   const { connection, facts } = runtime
   const machine = readMachine({
@@ -190,6 +195,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     creation: new Semaphore(parallelCreations),
   }
   const listImages = cachedImages(parts.connection, async () => nodeImages(await images.list()))
+  const readiness = readinessCheck(parts, runtime)
   const registration = new NodeRegistration({
     client,
     branch: options.branch,
@@ -205,7 +211,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     isRenewalPaused: options.isRenewalPaused,
     isEdge: options.isEdge,
     failures: options.failures,
-    readiness: () => readiness(parts),
+    readiness: () => readiness(worker.pods),
     offer: (told) => ({
       ...hardware.status(told),
       ...(parts.hasOwnRuntime && embeddedRuntimeFeatures(machine, options.runtimeHandlers)),
@@ -217,6 +223,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     options,
     parts,
     runtime,
+    database,
     registration,
     podInformer,
     serviceInformer,
@@ -234,31 +241,6 @@ function nodeCredentials(options: WorkerOptions, kubelet: KubeletDirectory, runt
     options.clock,
     (image) => options.preparePull?.(image, runtime.registries),
   )
-}
-
-async function readiness(parts: WorkerContext): Promise<Readiness> {
-  if (parts.isShuttingDown) return { ready: false, message: 'node is shutting down' }
-  const sinceMs = parts.runtimeFailure?.sinceMs ?? parts.clock.monotonicMs()
-  const state = await runtimeReadiness(parts)
-  parts.runtimeFailure = state.ready
-    ? undefined
-    : { message: state.message, sinceMs, seenMs: parts.clock.monotonicMs() }
-  return state
-}
-
-async function runtimeReadiness({ connection: { runtime } }: WorkerContext): Promise<Readiness> {
-  try {
-    const { status } = await runtime.status({}, { timeoutMs: 10_000 })
-    // Other conditions are informational, such as containerd's deprecation warnings.
-    const required = ['RuntimeReady', 'NetworkReady']
-    const failed =
-      status?.conditions.filter((condition) => !condition.status && required.includes(condition.type)) ?? []
-    if (failed.length === 0) return { ready: true }
-    const texts = failed.map(({ type, reason, message }) => `${type}=false reason:${reason} message:${message}`)
-    return { ready: false, message: `container runtime is not ready: ${texts.join(', ')}` }
-  } catch (error) {
-    return { ready: false, message: `container runtime is not responding: ${runtimeMessage(error)}` }
-  }
 }
 
 function readHostResolvConf(given: string | undefined): string {

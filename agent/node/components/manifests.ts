@@ -183,6 +183,8 @@ export const runtime = defineFeature({
     import('../../worker/image/integrity/warnings.ts'),
     import('../../worker/image/prefetch/warnings.ts'),
     import('../../worker/manifest/warnings.ts'),
+    import('../../worker/log/warnings.ts'),
+    import('../../worker/repair/warnings.ts'),
     import('../../worker/runtime/warnings.ts'),
     import('../../worker/shutdown/warnings.ts'),
     import('../../worker/static/warnings.ts'),

@@ -2,21 +2,32 @@ import { nodes } from '../../../api/schema/generated/resources.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { ImageGarbageCollector } from '../image/gc/garbage-collector.ts'
 import { countEviction } from '../metrics/kubelet-metrics.ts'
+import { isCritical } from '../model/critical-pod.ts'
 import { signals, type Threshold } from '../model/eviction-thresholds.ts'
 import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
+import type { ClaimedFolder } from '../volume/local-path/folder-report.ts'
 import type { VolumeTrash } from '../volume/local-path/trash.ts'
 import { type NodeObservations, observe } from './observe.ts'
+import { OversizedVolumes } from './oversized-volumes.ts'
 import { measurePods } from './pod-usage.ts'
-import { emptyThresholdHistory, evaluatePressure, type PressureEvaluation } from './pressure.ts'
-import { evictionMessage, rankForEviction } from './rank.ts'
+import {
+  emptyThresholdHistory,
+  evaluatePressure,
+  msUntilShortage,
+  type Observations,
+  type PressureEvaluation,
+} from './pressure.ts'
+import { evictionMessage, rankForEviction, worthEvicting } from './rank.ts'
 
 /** Upstream's monitoringInterval. */
 const intervalMs = 10_000
+const minIntervalMs = 1000
 /** How long an evicted pod may take to release its resources before the next eviction. Upstream's podCleanupTimeout. */
 const patienceMs = 30_000
 /**
@@ -33,6 +44,7 @@ export interface EvictionManagerOptions {
   dataDirectory: string
   thresholds: readonly Threshold[]
   images: Pick<ImageGarbageCollector, 'collect'>
+  volumes?: () => ClaimedFolder[]
   trash?: Pick<VolumeTrash, 'maintain'>
   /** Replaces the observation of the real machine. */
   look?: () => Promise<NodeObservations>
@@ -44,13 +56,19 @@ export interface EvictionManagerOptions {
  */
 export class EvictionManager {
   readonly #options: EvictionManagerOptions
+  readonly #oversized: OversizedVolumes
+  /** Each pod's usage of the disk at the last check of a shortage, by UID. */
+  #diskUsage = new Map<string, number>()
+  /** The observations at the beginning of the last check. */
+  #last: { observations: Observations; atMs: number } | undefined
+  #nextCheckMs = intervalMs
   #watched = emptyThresholdHistory
   /** When the wait for an evicted pod's cleanup began. */
   #waitsSinceMs: number | undefined
   /** The state that was last logged. */
   #told = ''
   readonly #reconciler = new Reconciler({
-    reconcile: () => this.#check().then(() => msUntilNextTick(intervalMs)),
+    reconcile: () => this.#check().then(() => Math.min(this.#nextCheckMs, msUntilNextTick(intervalMs))),
     failed: (error) =>
       this.#options.parts.log.warn('failed to measure resource pressure on this node', {
         error: runtimeMessage(error),
@@ -60,6 +78,12 @@ export class EvictionManager {
 
   constructor(options: EvictionManagerOptions) {
     this.#options = options
+    this.#oversized = new OversizedVolumes(options.volumes ?? (() => []), options.dataDirectory)
+    options.parts.pressure.refusal = (pod) => this.#oversized.refusal(pod)
+  }
+
+  get warnings(): Warning[] {
+    return this.#oversized.warnings
   }
 
   start(): void {
@@ -77,7 +101,8 @@ export class EvictionManager {
   async #look(): Promise<PressureEvaluation & NodeObservations> {
     const { parts, dataDirectory, thresholds, look } = this.#options
     const seen = await (look?.() ?? observe(dataDirectory, parts.connection))
-    const judged = evaluatePressure(thresholds, seen.observations, this.#watched, parts.clock.monotonicMs())
+    const shared = await this.#oversized.charge(thresholds, seen.observations)
+    const judged = evaluatePressure(thresholds, shared, this.#watched, parts.clock.monotonicMs())
     this.#watched = judged.watched
     parts.pressure.conditions = judged.conditions
     return { ...seen, ...judged }
@@ -93,10 +118,13 @@ export class EvictionManager {
   async #check(): Promise<void> {
     const { parts, podWorkers, images } = this.#options
     const isFreeingSpace = await this.#maintainTrash()
-    const { starved } = await this.#look()
+    const { starved, observations } = await this.#look()
+    this.#pace(observations)
+    this.#stopOversized()
     if (podWorkers.all().some(({ isEvicted }) => isEvicted)) this.#waitsSinceMs ??= parts.clock.monotonicMs()
     else this.#waitsSinceMs = undefined
     if (!starved) this.#told = ''
+    if (!starved) this.#diskUsage.clear()
     const isWaiting = parts.clock.monotonicMs() - (this.#waitsSinceMs ?? Number.NEGATIVE_INFINITY) < patienceMs
     if (!starved || isWaiting) return
     const { condition, resource } = signals[starved.threshold.signal]
@@ -125,18 +153,42 @@ export class EvictionManager {
     await this.#evict()
   }
 
+  /** A fast writer would pass from the threshold to a full disk between two regular checks. */
+  #pace(observations: Observations): void {
+    const { thresholds, parts } = this.#options
+    const [last, atMs] = [this.#last, parts.clock.monotonicMs()]
+    this.#last = { observations, atMs }
+    if (last === undefined) return
+    this.#nextCheckMs = Math.max(
+      minIntervalMs,
+      msUntilShortage(thresholds, last.observations, observations, atMs - last.atMs),
+    )
+  }
+
+  #stopOversized(): void {
+    for (const podWorker of this.#options.podWorkers.all()) {
+      const { pod, runtime, claim, isEvicted } = podWorker
+      const refusal = claim && !isEvicted && !isCritical(pod) ? this.#oversized.refusal(pod) : undefined
+      if (refusal === undefined || runtime.sandboxes.every(({ ready }) => !ready)) continue
+      podWorker.evict(`The node's disk is nearly full: ${refusal}. `, { isDisruption: true })
+    }
+  }
+
   async #evict(): Promise<void> {
     const { parts, podWorkers } = this.#options
     const { starved, hasImageFs } = await this.#look()
     if (!starved) return
     const { signal } = starved.threshold
-    const { resource } = signals[signal]
+    const { resource, condition } = signals[signal]
     const isImageFs = signal.startsWith('imagefs')
     const disks = { ownFiles: !hasImageFs || isImageFs, volumesAndLogs: !hasImageFs || !isImageFs }
     const running = podWorkers.all().filter(({ runtime, claim }) => claim && runtime.containers.length > 0)
-    const [first] = rankForEviction(await measurePods(parts, running, resource, disks), resource)
+    const uses = await measurePods(parts, running, resource, disks)
+    const helpful = condition === 'DiskPressure' ? worthEvicting(uses, this.#diskUsage, starved) : uses
+    this.#diskUsage = new Map(uses.map(({ pod, total }) => [pod.metadata!.uid!, total]))
+    const [first] = rankForEviction(helpful, resource)
     if (first === undefined) {
-      parts.log.warn('no pod can be evicted to reclaim the resource', { resource })
+      parts.log.debug('no pod can be evicted to reclaim the resource', { resource })
       return
     }
     const message = evictionMessage(resource, first, starved.least, starved.available)

@@ -15,7 +15,7 @@ import { PodModel, testPod } from '../pod/test/model.ts'
 import { EvictionManager } from './eviction-manager.ts'
 import { memoryIn } from './observe.ts'
 import { emptyThresholdHistory, evaluatePressure, type Observation } from './pressure.ts'
-import { evictionMessage, type PodResourceUsage, rankForEviction } from './rank.ts'
+import { evictionMessage, type PodResourceUsage, rankForEviction, worthEvicting } from './rank.ts'
 
 const mebi = 1024 * 1024
 const hard = defaultHardThresholds.map((text) => parseThreshold(text))
@@ -38,6 +38,11 @@ test.each<[string, EvictionSignal, number, number, string | undefined]>([
   expect(starved?.threshold.signal).toBe(condition === undefined ? undefined : signal)
 })
 
+/** A container that holds the whole disk. */
+const container = { id: 'c', name: 'main', logPath: import.meta.path }
+const attributes = { id: 'c', labels: { 'io.kubernetes.container.name': 'main' } }
+const stats = [{ attributes, writableLayer: { usedBytes: { value: 100n } } }]
+
 test('what ZFS keeps to give back is no memory in use', () => {
   const meminfo = 'MemTotal:        8000000 kB\nMemFree:           50000 kB\nMemAvailable:      60000 kB\n'
   const cache = (size: number) =>
@@ -54,13 +59,13 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
   const podWorker = {
     pod,
     uid: pod.metadata!.uid!,
-    runtime: { containers: [{}] },
+    runtime: { containers: [container] },
     claim: {},
     isEvicted: false,
     reclaim: () => new Promise(() => {}),
     evict: (message: string) => ended.push(message),
   }
-  const runtime = { listContainerStats: async () => ({ stats: [] }) }
+  const runtime = { listContainerStats: async () => ({ stats }) }
   const parts = {
     clock: systemClock,
     log: silentLogger,
@@ -85,7 +90,7 @@ test('no other pod is ended while the files of an evicted one or of the trash ar
   let isPurging = false
   const ended: string[] = []
   const pod = testPod({})
-  const runtime = { containers: [{}] }
+  const runtime = { containers: [container] }
   const running = { pod, runtime, claim: {}, async reclaim() {}, evict: (message: string) => ended.push(message) }
   const memory = { isReclaimed: false }
   const reclaim = async () => Object.assign(memory, { isReclaimed: true })
@@ -96,7 +101,7 @@ test('no other pod is ended while the files of an evicted one or of the trash ar
     nodeName: 'n',
     pressure: {},
     events: { record() {} },
-    connection: { runtime: { listContainerStats: async () => ({ stats: [] }) } },
+    connection: { runtime: { listContainerStats: async () => ({ stats }) } },
   }
   const pressure = new EvictionManager({
     parts: parts as unknown as WorkerContext,
@@ -198,3 +203,17 @@ test.each(['memory<1Mi', 'memory.available<x', 'nodefs.available<100%', 'memory.
     expect(() => parseThreshold(text)).toThrow('such as memory.available<100Mi')
   },
 )
+
+test('a pod is evicted for disk space only if that helps, or if it keeps filling the disk', () => {
+  const use = (uid: string, total: number) => ({
+    pod: { ...testPod({}), metadata: { uid } },
+    total,
+    containers: new Map(),
+  })
+  const chosen = (large: number, before: Record<string, number> = {}) =>
+    worthEvicting([use('idle', 1), use('large', large)], new Map(Object.entries(before)), {
+      least: 1000,
+      available: 500,
+    }).map(({ pod }) => pod.metadata!.uid)
+  expect([chosen(600), chosen(300), chosen(300, { idle: 1, large: 200 })]).toEqual([['large'], [], ['large']])
+})

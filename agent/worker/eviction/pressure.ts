@@ -71,3 +71,22 @@ export function evaluatePressure(
 }
 
 const urgency = ({ signal }: Threshold): number => (signal === 'memory.available' ? 0 : 1)
+
+/** When a disk threshold will be reached, if the disk keeps filling as it did between two observations. */
+export function msUntilShortage(
+  thresholds: readonly Threshold[],
+  before: Observations,
+  now: Observations,
+  elapsedMs: number,
+): number {
+  const times = thresholds.map((threshold) => {
+    const [earlier, later] = [before.get(threshold.signal), now.get(threshold.signal)]
+    if (!earlier || !later || signals[threshold.signal].condition !== 'DiskPressure') return Number.POSITIVE_INFINITY
+    const [used, left] = [
+      earlier.available - later.available,
+      later.available - thresholdQuantity(threshold, later.capacity),
+    ]
+    return used > 0 && left >= 0 ? (left / used) * elapsedMs : Number.POSITIVE_INFINITY
+  })
+  return Math.min(...times)
+}

@@ -33,6 +33,26 @@ export function rankForEviction(uses: readonly PodResourceUsage[], resource: Sta
     .map(({ use }) => use)
 }
 
+/**
+ * The pods whose eviction helps against a shortage of disk space or inodes: those that hold a real part of what is lacking, if
+ * together they hold all of it, and those that keep filling the disk.
+ * @param before each pod's usage at the last check, by UID
+ */
+export function worthEvicting(
+  uses: readonly PodResourceUsage[],
+  before: ReadonlyMap<string, number>,
+  { least, available }: { least: number; available: number },
+): PodResourceUsage[] {
+  const lacking = least - available
+  const evictable = uses.filter(({ pod }) => !isCritical(pod))
+  const canEnd = evictable.reduce((sum, { total }) => sum + total, 0) >= lacking
+  return evictable.filter(
+    ({ pod, total }) =>
+      (canEnd && total * evictable.length >= lacking) ||
+      total - (before.get(pod.metadata!.uid!) ?? total) >= least / 100,
+  )
+}
+
 /** The message in an evicted pod's status. Upstream: evictionMessage. */
 export function evictionMessage(
   resource: StarvedResource,

@@ -23,3 +23,19 @@ export const nodePressure = defineWarning(
     text: `this node has been low on ${resources[condition]}, and may refuse pods until five minutes after the shortage has ended`,
   }),
 )
+
+export const volumeFillsDisk = defineWarning(
+  {
+    code: 'volume-fills-disk',
+    severity: 'critical',
+    scope: 'node',
+    causedBy: [],
+    signals: 'disk-full',
+    summary: "A local-path volume has outgrown its PVC and nearly filled the node's disk, so its pods are stopped.",
+    remedy: "Delete files from the volume's folder, free other space on the disk, or increase the PVC's size.",
+  },
+  (claim: string, usage: string, path: string) => ({
+    object: claim,
+    text: `the PVC ${claim} has outgrown its size with ${usage}, so its pods are stopped until files are deleted from ${path} or the disk has room`,
+  }),
+)

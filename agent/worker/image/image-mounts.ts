@@ -55,11 +55,12 @@ export class ImageMounts {
     return (await this.#describe(image)).digests
   }
 
-  /** The image's layers; requires overlayfs, where each layer has a directory. */
-  async layersOf(image: string): Promise<Layer[]> {
+  /**
+   * The image's layers; requires overlayfs, where each layer has a directory.
+   * @param key a fixed name for a temporary snapshot, so that one left by a killed agent does not pin layers forever
+   */
+  async layersOf(image: string, key = 'skein-layers'): Promise<Layer[]> {
     const { parent, digests } = await this.#describe(image)
-    // A fixed key, so that a snapshot left by a killed agent does not pin layers forever.
-    const key = 'skein-layers'
     return this.#turns.run(key, async () => {
       await this.release(key)
       const [first] = await this.#view(key, parent)

@@ -70,6 +70,9 @@ declare module '../../framework/status.ts' {
 export class Images {
   readonly leases: PullLeases
   readonly transfers: ImageTransfers
+  /** Called when the runtime has gained an image. */
+  onAdded: (() => void) | undefined
+  #pause: PromiseWithResolvers<void> | undefined
   readonly #connection: RuntimeConnection
   /** Undefined with an external runtime. */
   readonly #registry: ImageRegistry | undefined
@@ -94,6 +97,32 @@ export class Images {
     this.#registry = registry
     this.#clock = clock
     this.#log = log
+  }
+
+  /**
+   * Delays pulls and imports while images are absent for a repair. They would otherwise download those images, and drop
+   * the records of who may use them.
+   */
+  pause(): void {
+    this.#pause ??= Promise.withResolvers()
+  }
+
+  get isPaused(): boolean {
+    return this.#pause !== undefined
+  }
+
+  resume(): void {
+    this.#pause?.resolve()
+    this.#pause = undefined
+  }
+
+  async resumed(): Promise<void> {
+    while (this.#pause) await this.#pause.promise
+  }
+
+  /** Creates an image from blobs on this node, also during a pause. */
+  async restore(image: ServedImage): Promise<void> {
+    await this.#import(this.#registry!, { ...image, password: randomUUID() })
   }
 
   async find(name: string): Promise<PresentImage | undefined> {
@@ -142,6 +171,7 @@ export class Images {
   }
 
   async #download(name: string, auth: Credentials | undefined, options: PullOptions): Promise<PulledImage> {
+    await this.resumed()
     if (name === helmImageName && this.#registry) return { id: await this.#import(this.#registry, await helmImage()) }
     const { bulk, pacing, sharing, toolsImage } = this.transfers
     if (name === toolsImageName && toolsImage) return { id: await this.#import(this.#registry!, toolsImage()) }
@@ -188,7 +218,9 @@ export class Images {
   async #ask(name: string, auth: Credentials | undefined, options: CallOptions): Promise<string> {
     try {
       const request = { image: { image: name }, auth }
-      return (await this.#connection.images.pullImage(request, options)).imageRef
+      const { imageRef } = await this.#connection.images.pullImage(request, options)
+      this.onAdded?.()
+      return imageRef
     } catch (error) {
       const message = runtimeMessage(error)
       throw (await this.#forgetDamaged(message)) ? new DigestMismatchError(message) : new Error(message)
@@ -216,6 +248,7 @@ export class Images {
         'images cannot be imported into an external container runtime: use its own tools (ctr images import)',
       )
     }
+    await this.resumed()
     const names: string[] = []
     for (const image of await readImageArchive(file)) {
       if (isWanted && !(await isWanted(image))) continue

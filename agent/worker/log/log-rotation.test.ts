@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { defaultLimits } from '../node/flags.ts'
 import { nextCheckMs, rotationMs } from './log-rotation.ts'
 import { rotatedName } from './rotated-files.ts'
+import { logsToTrim } from './trim.ts'
 
 const { maxLogBytes } = defaultLimits
 
@@ -32,4 +33,16 @@ test('after a clock was ahead, or within one second, the log rotated last still 
   expect(rotatedName('/logs/0.log', rotationMs('/logs/0.log.20260102-030405', nowMs))).toBe(
     '/logs/0.log.20260102-030406',
   )
+})
+
+test('a full file system is trimmed at the cost of the namespace with most logs, unless something else fills it', () => {
+  const file = (namespace: string, megabytes: number, modifiedMs: number, isCurrent = false) => ({
+    namespace,
+    sizeBytes: megabytes * 2 ** 20,
+    modifiedMs,
+    isCurrent,
+  })
+  const files = [file('quiet', 2, 0), file('noisy', 9, 9, true), file('noisy', 10, 5), file('noisy', 10, 3)]
+  const trimmed = (megabytes: number) => logsToTrim(files, megabytes * 2 ** 20).map(({ modifiedMs }) => modifiedMs)
+  expect([trimmed(5), trimmed(25), trimmed(100)]).toEqual([[3], [3, 5, 9], []])
 })

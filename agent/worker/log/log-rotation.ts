@@ -1,20 +1,28 @@
-import { statSync } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
+import { statfsSync, statSync } from 'node:fs'
+import { mkdir, rename, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { PodRuntimeState } from '../model/state.ts'
 import { defaultLimits, type NodeLimits } from '../node/flags.ts'
 import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import { rotatedFiles, rotatedName } from './rotated-files.ts'
+import { type LogFile, logsToTrim } from './trim.ts'
+import { containerLogsTrimmed } from './warnings.ts'
 
 /** Upstream's default of containerLogMonitorInterval. */
 const intervalMs = 10_000
 /** A fast-growing log is checked more often, but rotated file names have a resolution of one second. */
 const minIntervalMs = 1000
+/** Logs are trimmed to keep this much of their file system free, or half of a smaller one. */
+const spareBytes = 50 * 2 ** 20
+const reportedMs = 3600_000
 
 /** The pods whose logs are rotated. */
 interface NodePods {
-  all(): readonly { runtime: PodRuntimeState }[]
+  all(): readonly { pod: Pod; runtime: PodRuntimeState }[]
 }
 
 /** A log that grows. */
@@ -49,6 +57,8 @@ export class LogRotation {
   readonly #limits: NodeLimits
   /** Sizes at the last check, by container ID. */
   #seen = new Map<string, { sizeBytes: number; atMs: number }>()
+  /** The last pod whose logs were trimmed. */
+  #trimmed: { pod: string; directory: string; atMs: number } | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
   #isStopped = false
   #running: Promise<void> | undefined
@@ -58,6 +68,11 @@ export class LogRotation {
     this.#connection = connection
     this.#pods = pods
     this.#log = log
+  }
+
+  get warnings(): Warning[] {
+    const last = this.#trimmed
+    return last && performance.now() - last.atMs < reportedMs ? [containerLogsTrimmed(last.pod, last.directory)] : []
   }
 
   start(): void {
@@ -82,12 +97,14 @@ export class LogRotation {
     const before = this.#seen
     this.#seen = new Map()
     const growing: LogGrowth[] = []
+    let anyLog: string | undefined
     for (const { runtime } of this.#pods.all()) {
       for (const { id, state, logPath } of runtime.containers) {
         if (state !== 'running') continue
         try {
           // The runtime holds the file open, so its metadata is in memory. The thread pool would cost two wake-ups per log.
-          const { size } = statSync(logPath)
+          const size = statSync(logPath, { throwIfNoEntry: false })?.size ?? (await this.#reopen(id, logPath))
+          anyLog = logPath
           const atMs = performance.now()
           const last = before.get(id) ?? { sizeBytes: 0, atMs: atMs - intervalMs }
           const bytesPerMs = (size - last.sizeBytes) / Math.max(1, atMs - last.atMs)
@@ -101,7 +118,43 @@ export class LogRotation {
         }
       }
     }
+    if (anyLog !== undefined) {
+      await this.#trim(anyLog).catch((error: unknown) => {
+        this.#log.debug('container logs not trimmed', { error: runtimeMessage(error) })
+      })
+    }
     return Math.max(minIntervalMs, Math.min(nextCheckMs(growing, this.#limits), msUntilNextTick(intervalMs)))
+  }
+
+  /** The runtime would keep writing to a deleted file, without any limit. Returns the size of the new file. */
+  async #reopen(containerId: string, file: string): Promise<number> {
+    await mkdir(dirname(file), { recursive: true, mode: 0o755 })
+    await this.#connection.runtime.reopenContainerLog({ containerId }, { timeoutMs: 15_000 })
+    return 0
+  }
+
+  /** On a full file system, no log would grow to the size at which it is rotated, and all containers would lose their output. */
+  async #trim(anyLog: string): Promise<void> {
+    const { bavail, blocks, bsize } = statfsSync(anyLog)
+    const neededBytes = Math.min(spareBytes, (blocks * bsize) / 2) - bavail * bsize
+    if (neededBytes <= 0) return
+    const files: (LogFile & { path: string; pod: string; id: string })[] = []
+    for (const { pod, runtime } of this.#pods.all()) {
+      const { namespace = '', name } = pod.metadata!
+      for (const { id, state, logPath } of runtime.containers) {
+        for (const path of [...(await rotatedFiles(logPath).catch(() => [])), logPath]) {
+          const { size: sizeBytes = 0, mtimeMs: modifiedMs = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {}
+          const isCurrent = path === logPath && state === 'running'
+          if (sizeBytes > 0)
+            files.push({ namespace, sizeBytes, modifiedMs, isCurrent, path, id, pod: `${namespace}/${name}` })
+        }
+      }
+    }
+    for (const { path, id, pod, isCurrent } of logsToTrim(files, neededBytes).reverse()) {
+      this.#trimmed = { pod, directory: dirname(dirname(dirname(path))), atMs: performance.now() }
+      await rm(path, { force: true })
+      if (isCurrent) await this.#reopen(id, path)
+    }
   }
 
   async #rotate(containerId: string, file: string): Promise<void> {

@@ -10,7 +10,7 @@ export class RejectionError extends Error {
   }
 }
 
-/** The pod needs hardware that may still appear or become free. */
+/** The pod needs hardware or disk space that may still appear or become free. */
 export class HardwareUnavailableError extends Error {
   override readonly name = 'WaitError'
   /** The event's reason. */

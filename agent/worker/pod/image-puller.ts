@@ -54,6 +54,7 @@ export class ImagePuller {
       return
     }
     try {
+      await parts.images.resumed()
       const offers = parts.pullRecords.offers(image, await this.#secrets(pod))
       // A cut-off site probably cannot reach the registry, and the local image is better than no pod.
       const mustPull = policy === 'Always' && !parts.branch?.isOnBranch

@@ -23,6 +23,7 @@ import type { WorkerContext } from './context/worker-context.ts'
 import { PodExecutor } from './executor.ts'
 import { forgetOldImages } from './plan/image-change.ts'
 import { planPod } from './plan/plan.ts'
+import { lostRunFailure } from './plan/restart.ts'
 import { type PodNeighbors, PodResizer } from './resize/pod-resizer.ts'
 import { StaticRecord } from './status/static-record.ts'
 import { podStatus, type StatusInput } from './status/status.ts'
@@ -320,6 +321,7 @@ export class PodWorker {
     const { clock, podGates } = this.#parts
     this.memory.hold = this.claim && podGates?.hold(this.pod, this.isRunning!)
     podGates?.podsChanged()
+    this.memory.podFailure ??= lostRunFailure(this.pod, this.#runtime)
     return planPod({
       pod: this.#resizer.sized,
       gone: this.#gone,

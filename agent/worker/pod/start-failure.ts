@@ -31,7 +31,7 @@ function hasSpecialSandbox({ metadata, spec }: Pod): boolean {
 }
 
 /** The delay between attempts doubles, so it is about as long as the failure has lasted. */
-function lastingSandboxError(attempts: readonly Attempt[]): string | undefined {
+export function lastingSandboxError(attempts: readonly Attempt[]): string | undefined {
   return attempts.find(
     ({ pod, memory: { sandboxFailure: failure } }) =>
       failure?.isOfRuntime &&

@@ -26,7 +26,15 @@ import type { HostCapabilities } from './host-capabilities.ts'
 import { pacedEnvironment, pacingProxyOf, pullEnvironment, pullSettingsHash } from './registry-settings.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
 
+/** Called while containerd is not running. An error fails the launch. */
+export interface LaunchChecks {
+  beforeLaunch(): Promise<void>
+  /** containerd has exited at its start with this output. True if the cause is removed, so that it can be launched again. */
+  afterExit?(output: string): Promise<boolean>
+}
+
 export interface ContainerdOptions {
+  checks?: LaunchChecks
   payload: Payload
   /** Kept over reboots. */
   dataDirectory: string
@@ -65,6 +73,8 @@ const maxLogBytes = 16 << 20
 export class Containerd {
   readonly socketPath: string
   readonly connection: RuntimeConnection
+  /** Why it could not be started again after an exit. */
+  launchError: string | undefined
   readonly #options: ContainerdOptions
   readonly #configFile: string
   readonly #logFile: string
@@ -200,10 +210,12 @@ export class Containerd {
   }
 
   async #launch(signal?: AbortSignal): Promise<void> {
-    const { payload, log, clock } = this.#options
+    const { payload, log, clock, checks } = this.#options
     signal?.throwIfAborted()
+    await checks?.beforeLaunch()
     const startedMs = clock.monotonicMs()
     const logFd = openSync(this.#logFile, 'a', 0o600)
+    const logOffset = statSync(this.#logFile).size
     const program = payload.path('bin/containerd')
     let child: Bun.Subprocess
     try {
@@ -229,7 +241,9 @@ export class Containerd {
       if (this.#stopped) return
       signal?.throwIfAborted()
       if (child.exitCode !== null || child.signalCode !== null) {
-        throw new Error(`containerd exited immediately:\n${this.#logTail()}`)
+        const output = readFileSync(this.#logFile).subarray(logOffset).toString()
+        if (await checks?.afterExit?.(output)) return this.#launch(signal)
+        throw new Error(`containerd exited immediately:\n${/^panic: .*/m.exec(output)?.[0] ?? this.#logTail()}`)
       }
       if (clock.monotonicMs() - startedMs > startTimeoutMs) {
         throw new Error(`containerd is not responding after ${startTimeoutMs / 1000} s:\n${this.#logTail()}`)
@@ -301,9 +315,11 @@ export class Containerd {
       if (this.#stopped) return
       try {
         await this.#launch()
+        this.launchError = undefined
         for (const listener of this.#restartListeners) listener()
       } catch (error) {
-        log.error('containerd cannot be started', { error: runtimeMessage(error) })
+        this.launchError = runtimeMessage(error)
+        log.error('containerd cannot be started', { error: this.launchError })
       }
     }
   }

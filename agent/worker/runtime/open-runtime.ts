@@ -11,7 +11,7 @@ import { ImageRegistry, type RegistryDirectories, type ServedImage } from '../oc
 import { toolsImage } from '../oci/tools-image.ts'
 import { cniWarnings } from './add-ons.ts'
 import { connectRuntime, isCode, type RuntimeConnection, runtimeMessage } from './connection.ts'
-import { Containerd } from './containerd.ts'
+import { Containerd, type LaunchChecks } from './containerd.ts'
 import type { RuntimeHandler } from './flags.ts'
 import { CgroupDriver } from './generated/cri/api_pb.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
@@ -58,6 +58,7 @@ export async function openRuntime(
   dataDirectory: string,
   stateDirectory: string,
   facts: HostCapabilities,
+  checks?: LaunchChecks,
 ): Promise<OpenRuntime> {
   const { runtimeEndpoint, payload, clock, signal, log } = options
   if (runtimeEndpoint) {
@@ -87,6 +88,7 @@ export async function openRuntime(
   const pause = pauseImage(payload.path('bin/pause'), pauseArguments)
   registry.serve(pause)
   const containerd = await Containerd.start({
+    checks,
     payload,
     dataDirectory,
     stateDirectory,

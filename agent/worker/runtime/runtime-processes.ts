@@ -43,3 +43,16 @@ export function killIfUnstarted(pid: number): void {
     // The process has exited.
   }
 }
+
+/** Kills containerd and its shims if their command lines name one of these directories. */
+export function killRuntime(directories: string[]): void {
+  const processes = [...runtimeProcesses('containerd'), ...runtimeProcesses('containerd-shim-runc-v2')]
+  for (const [pid, words] of processes) {
+    if (!words.some((word) => directories.some((directory) => word.startsWith(`${directory}/`)))) continue
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // Gone meanwhile.
+    }
+  }
+}

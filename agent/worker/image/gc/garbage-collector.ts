@@ -32,6 +32,7 @@ export interface ImageGcOptions extends Omit<IntegrityOptions, 'mounts' | 'signa
   /** Whether an imported image is meant to have no tag. */
   isImportedByDigest?(id: string): boolean
   discardPartialPulls?(): Promise<void>
+  removed?(): Promise<void> | undefined
   /** Absent if this node does not verify image files. */
   mounts?: ImageMounts
 }
@@ -235,6 +236,7 @@ export class ImageGarbageCollector {
     await this.#options.connection.images.removeImage({ image: { image: id } }, call)
     this.integrity?.forget(id)
     this.removedCount++
+    await this.#options.removed?.()
     this.#options.log.info(`unused image removed, ${why}`, { image: id })
   }
 }

@@ -37,6 +37,8 @@ export interface IntegrityOptions {
   dataDirectory: string
   /** Fetches a path from another node's worker. If absent, damaged files are not repaired from other nodes. */
   pageOfNode?: PodStreams['nodePage']
+  /** No other node has repaired this image. */
+  unrepaired?(id: string): void
   mounts: ImageMounts
   signal: AbortSignal
 }
@@ -89,6 +91,7 @@ export class ImageIntegrity {
         }
         if (suspects.has(id)) await this.#compare(id, known)
         if (known.damage.length > 0) await this.#mend(known)
+        if (known.damage.length > 0) this.#options.unrepaired?.(id)
       } catch (error) {
         signal.throwIfAborted()
         log.debug('failed to verify the files of an image', { image: known.name, error: runtimeMessage(error) })

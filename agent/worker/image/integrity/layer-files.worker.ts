@@ -1,5 +1,5 @@
 /** Reads all files of a layer, on a thread of its own: to list them, or to compare them with their list. */
-import { closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs'
+import { closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeAtomicallySync } from '../../../../mesh/file/atomic-file.ts'
 import type { LayerFile, LayerTask } from './layer-task.ts'
@@ -49,10 +49,20 @@ function isWhole(folder: string, { path, hash }: LayerFile): boolean {
   }
 }
 
+/** A damaged list is deleted, so that it is recorded again. */
+function readList(list: string): LayerFile[] {
+  const text = readFileSync(list, 'utf8')
+  try {
+    return JSON.parse(text)
+  } catch {
+    rmSync(list)
+    return []
+  }
+}
+
 self.onmessage = ({ data: { task, folder, list } }: MessageEvent<LayerTask>) => {
   if (task === 'list') {
     writeAtomicallySync(list, JSON.stringify([...filesOf(folder)]), { sync: 'content' })
     self.postMessage([])
-  } else
-    self.postMessage((JSON.parse(readFileSync(list, 'utf8')) as LayerFile[]).filter((file) => !isWhole(folder, file)))
+  } else self.postMessage(readList(list).filter((file) => !isWhole(folder, file)))
 }

@@ -43,6 +43,8 @@ export interface WorkerContext {
   isShuttingDown?: boolean
   /** Why the container runtime is not ready, and the monotonic times of the first and last failed check. */
   runtimeFailure?: { message?: string; sinceMs: number; seenMs: number }
+  /** The runtime has failed to start a container of this image, or without an ID a sandbox. */
+  startFailed?(imageId?: string): void
   images: Images
   pullRecords: PullRecords
   volumes: PodVolumes
@@ -64,7 +66,11 @@ export interface WorkerContext {
   unsafeSysctls: readonly string[]
   allocatable(): Readonly<Record<string, string>>
   /** The node's current pressure conditions. */
-  pressure: { conditions: readonly PressureCondition[] }
+  pressure: {
+    conditions: readonly PressureCondition[]
+    /** Why this pod must not start, although others may. */
+    refusal?(pod: Pod): string | undefined
+  }
   /** All services that this node knows. */
   services(): Service[]
   /** See WorkerOptions. */

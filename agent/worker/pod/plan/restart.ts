@@ -82,3 +82,15 @@ export function describeDelay(delayMs: number): string {
   const seconds = Math.round(delayMs / 1000)
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`
 }
+
+/** The failure of a pod that may run only once and has begun, if a rebuilt runtime no longer knows that. */
+export function lostRunFailure(
+  { metadata, spec, status }: Pod,
+  { containers }: PodRuntimeState,
+): { reason: string; message: string } | undefined {
+  if (spec!.restartPolicy !== 'Never' || containers.length > 0 || metadata!.deletionTimestamp) return undefined
+  if (status?.phase !== 'Pending' && status?.phase !== 'Running') return undefined
+  const all = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+  const message = 'The container runtime has lost the containers of this pod, whose restart policy is Never'
+  return all.some(({ state }) => state?.running) ? { reason: 'ContainerStatusUnknown', message } : undefined
+}

@@ -18,6 +18,14 @@ export interface VolumeFolder {
   hasPvElsewhere?: boolean
 }
 
+/** The folder of a bound PV. */
+export interface ClaimedFolder {
+  path: string
+  namespace: string
+  claim: string
+  sizeBytes: number
+}
+
 const mostNamed = 5
 
 export function folderWarnings(folders: readonly VolumeFolder[]): Warning[] {

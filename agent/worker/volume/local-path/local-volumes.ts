@@ -11,8 +11,9 @@ import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import { wholeUnits } from '../../model/resources.ts'
 import { assertFitForFirstUse } from './first-use.ts'
-import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import { type ClaimedFolder, folderWarnings, type VolumeFolder } from './folder-report.ts'
 import { isMarked, markerOf, resolveLinks } from './node-path.ts'
 import { NodeTrash } from './node-trash.ts'
 import { type ChooseDirectory, LocalPathProvisioner } from './provisioner.ts'
@@ -74,6 +75,18 @@ export class LocalVolumes {
         return { name, path: volume.spec!.local!.path, state: 'missing', volume: name, owner: ownerOf(volume) }
       })
     return [...[...this.#provisioners.values()].flatMap((one) => one.folders()), ...missing]
+  }
+
+  claimedFolders(): ClaimedFolder[] {
+    return this.#volumes
+      .list()
+      .filter((volume) => volume.status?.phase === 'Bound' && isProvisionedOn(volume, this.context.nodeName))
+      .map(({ spec }) => ({
+        path: spec!.local!.path,
+        namespace: spec!.claimRef?.namespace ?? '',
+        claim: spec!.claimRef?.name ?? '',
+        sizeBytes: wholeUnits(spec!.capacity?.storage ?? '0') ?? 0,
+      }))
   }
 
   /** Never throws: status must work on a failing disk. */

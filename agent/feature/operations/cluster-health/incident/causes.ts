@@ -114,7 +114,8 @@ function fullDisks({ symptoms, acknowledged }: Observation): Cause[] {
     subject: signs[0]!.id.subject,
     kind: 'disk-full',
     title: `the disk of ${node} is nearly full`,
-    remedy: 'free some space (see skein images list and skein volumes list)',
+    remedy:
+      'free some space. Unused images are safe to remove (see skein images list), but a volume may hold the only copy of its data',
     nodes: [node],
     failed: [node],
     signs,

@@ -1,0 +1,123 @@
+/** One tenant fills each shared pool of a server with 1 GB in turn, while another tenant deploys and serves. */
+import '../lab/needs-root.ts'
+import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { statfsSync, writeFileSync } from 'node:fs'
+import { builtExecutable, Lab } from '../lab/lab.ts'
+import { MemoryCgroup } from '../lab/memory-cgroup.ts'
+import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import type { Server } from '../lab/server.ts'
+import { SmallDisk } from '../lab/small-disk.ts'
+import { until } from '../lab/until.ts'
+
+setDefaultTimeout(900_000)
+
+const cgroup = new MemoryCgroup(2 ** 30)
+let lab: Lab
+let server: Server
+let deployments = 0
+
+const as = (tenant: string, args: string[], stdin?: string): Promise<string> =>
+  server.kubectl(['--as', tenant, '-n', tenant, ...args], { stdin })
+const create = (tenant: string, ...objects: object[]): Promise<string> =>
+  as(tenant, ['create', '--validate=false', '-f', '-'], manifest(...objects))
+const untilHealthSays = (text: string): Promise<unknown> =>
+  until(`health says ${text}`, async () =>
+    (await server.skein(['health', '--all', '--data-dir', server.dataDirectory])).stdout.includes(text),
+  )
+
+async function boot(): Promise<void> {
+  await server.start()
+  writeFileSync(cgroup.processesFile, `${server.pid}`)
+  await server.ready()
+}
+
+async function deploy(): Promise<void> {
+  const name = `web-${deployments++}`
+  await as('quiet', ['create', 'deployment', name, '--image=skein.local/busybox:1', '--', 'httpd', '-f', '-h', '/etc'])
+  await as('quiet', ['rollout', 'status', '--timeout=2m', `deployment/${name}`])
+}
+
+const expectServed = async (): Promise<void> =>
+  expect(await as('quiet', ['exec', 'deployment/web-0', '--', 'wget', '-qO-', '127.0.0.1/hosts'])).toContain(
+    'localhost',
+  )
+
+beforeAll(async () => {
+  lab = await Lab.forTest('greedy')
+  server = await lab.publicServer('s1', 1, {
+    images: ['busybox'],
+    // The lab turns eviction off for the executable that it chooses itself.
+    executable: builtExecutable,
+    flags: ['--audit-log-maxsize', '1'],
+    prepare: async ({ dataDirectory }) => void (await SmallDisk.mount(dataDirectory, 3000, ['-N', '20000'])),
+  })
+  await boot()
+  await server.writeKubeconfig()
+  await server.kubectl(['create', 'clusterrolebinding', 'alice', '--clusterrole=cluster-admin', '--user=alice'])
+  for (const tenant of ['noisy', 'quiet']) {
+    await server.kubectl(['create', 'namespace', tenant])
+    await server.kubectl(['-n', tenant, 'create', 'rolebinding', 'own', '--clusterrole=edit', `--user=${tenant}`])
+  }
+  await deploy()
+})
+
+afterEach(async () => {
+  await deploy()
+  await expectServed()
+  expect(await as('quiet', ['get', 'pods', '--no-headers'])).not.toMatch(/Error|Evicted|Completed|Pending/)
+})
+
+afterAll(async () => {
+  await lab.close()
+  cgroup.remove()
+})
+
+async function fillVolume(name: string, script: string): Promise<void> {
+  const volume = claim(name, { resources: { requests: { storage: '10Mi' } } })
+  const mounts = [{ name, mountPath: '/data' }]
+  await create('noisy', volume, scriptPod(name, `cd /data; ${script}`, { mounts, volumes: [claimed(name)] }))
+  await as('noisy', ['wait', '--for=jsonpath={.status.reason}=Evicted', '--timeout=5m', `pod/${name}`])
+  await untilHealthSays(`the PVC noisy/${name} has outgrown its size`)
+  await deploy()
+  await server.kubectl(['-n', 'noisy', 'delete', `pod/${name}`, `pvc/${name}`])
+  await until('the space is free', () => {
+    const { bavail, blocks, ffree, files } = statfsSync(server.dataDirectory)
+    return bavail > blocks / 2 && ffree > files / 2
+  })
+}
+
+test('disk space', () =>
+  fillVolume('videos', 'while :; do dd if=/dev/zero bs=1M count=30 >>all 2>/dev/null; sleep 1; done'))
+
+test('inodes', () =>
+  fillVolume('pictures', 'for n in $(seq 0 200 99999); do seq $n $((n + 199)) | xargs touch; sleep 1; done'))
+
+test('the audit log', async () => {
+  await server.token()
+  const url = `/api/v1/namespaces/noisy/configmaps?dryRun=All&x=${'x'.repeat(60_000)}`
+  for (let count = 0; count < 130; count++)
+    await as('noisy', ['create', '--raw', url, '-f', '-'], '{"metadata":{"name":"a"}}')
+  await untilHealthSays('noisy fills the audit log')
+  expect(await server.ask('audit', '--user', 'skein:root')).toContain('token-create')
+  expect(await server.ask('audit', '--user', 'quiet')).toContain('web-0')
+})
+
+test('the memory for objects, and the node restarts', async () => {
+  const large = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { generateName: 'large-' },
+    data: { a: 'x'.repeat(1e6) },
+  }
+  let refusal = ''
+  for (let count = 0; count < 40 && !refusal; count++)
+    await create('noisy', ...Array(20).fill(large)).catch((error: Error) => (refusal = error.message))
+  expect(refusal).toContain('the namespace noisy has')
+  await untilHealthSays('in the namespace noisy')
+  await server.kubectl(['--as', 'alice', '-n', 'noisy', 'create', 'quota', 'all', '--hard=configmaps=10'])
+  for (const verb of ['cordon', 'uncordon']) await server.kubectl(['--as', 'alice', verb, 's1'])
+  await deploy()
+  await server.end('SIGKILL')
+  await boot()
+  expect(cgroup.kills).toBe(0)
+})
