@@ -17,7 +17,7 @@ let server: Server
 let deployments = 0
 
 const as = (tenant: string, args: string[], stdin?: string): Promise<string> =>
-  server.kubectl(['--as', tenant, '-n', tenant, ...args], { stdin })
+  server.kubectl(['--kubeconfig', `${server.directory}/${tenant}`, '-n', tenant, ...args], { stdin })
 const create = (tenant: string, ...objects: object[]): Promise<string> =>
   as(tenant, ['create', '--validate=false', '-f', '-'], manifest(...objects))
 const untilHealthSays = (text: string): Promise<unknown> =>
@@ -56,6 +56,7 @@ beforeAll(async () => {
   await server.kubectl(['create', 'clusterrolebinding', 'alice', '--clusterrole=cluster-admin', '--user=alice'])
   for (const tenant of ['noisy', 'quiet']) {
     await server.kubectl(['create', 'namespace', tenant])
+    writeFileSync(`${server.directory}/${tenant}`, await server.ask('kubeconfig', '--user', tenant))
     await server.kubectl(['-n', tenant, 'create', 'rolebinding', 'own', '--clusterrole=edit', `--user=${tenant}`])
   }
   await deploy()

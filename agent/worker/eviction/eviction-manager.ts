@@ -159,10 +159,9 @@ export class EvictionManager {
     const [last, atMs] = [this.#last, parts.clock.monotonicMs()]
     this.#last = { observations, atMs }
     if (last === undefined) return
-    this.#nextCheckMs = Math.max(
-      minIntervalMs,
-      msUntilShortage(thresholds, last.observations, observations, atMs - last.atMs),
-    )
+    const leftMs = msUntilShortage(thresholds, last.observations, observations, atMs - last.atMs)
+    // Writers come in bursts, so one quiet interval lengthens the pause only a little.
+    this.#nextCheckMs = Math.max(minIntervalMs, Math.min(leftMs / 2, this.#nextCheckMs * 1.5, intervalMs))
   }
 
   #stopOversized(): void {

@@ -10,7 +10,7 @@ import { runtimeMessage } from '../runtime/connection.ts'
 import { loadPauseImage, type OpenRuntime } from '../runtime/open-runtime.ts'
 import type { DatabaseRepair } from './database-repair.ts'
 import { type ImageRecord, ImageRecords, nameOfRecord, readRecords } from './image-records.ts'
-import { hasLostLayers, isInUse, removeWithContainers } from './lost-layers.ts'
+import { hasLostLayers, isInUse, mendPause, removeWithContainers } from './lost-layers.ts'
 import { hasPackedLayers, restoreImages, saveImages, servedImages } from './saved-images.ts'
 import { imagesNotRestored, runtimeRepaired, runtimeRepairFailed } from './warnings.ts'
 
@@ -156,20 +156,24 @@ export class ImageRepair {
 
   /** Layers are shared, so one damaged suspect leads to a check of all images. */
   async #repairAny(suspects: readonly string[]): Promise<void> {
-    const { database, runtime, integrity } = this.#options
+    const { database, runtime, integrity, log } = this.#options
     await this.#record()
     const { records } = readRecords(database.root)
     const isDamaged = async (record: ImageRecord): Promise<boolean> =>
       (await hasLostLayers(runtime, record.id)) ||
       // Without packed layers, removing the image would be worse than its damage.
-      (integrity?.isDamaged(record.id) === true && (record.isBuiltIn || (await hasPackedLayers(database.root, record))))
+      (integrity?.isDamaged(record.id) === true && (await hasPackedLayers(database.root, record)))
     const damagedOf = async (all: ImageRecord[]): Promise<ImageRecord[]> => {
       const damaged: ImageRecord[] = []
       for (const record of all) if (await isDamaged(record)) damaged.push(record)
       return damaged
     }
-    const suspected = records.filter(({ id, isBuiltIn }) => suspects.includes(isBuiltIn ? '' : id))
-    if ((await damagedOf(suspected)).length === 0) return
+    // A sandbox that exits at once shows only as a container that cannot start.
+    const suspected = records.filter(({ id, isBuiltIn }) => isBuiltIn || suspects.includes(id))
+    const damaged = await damagedOf(suspected)
+    for (const record of suspected.filter((one) => one.isBuiltIn && !damaged.includes(one)))
+      if (await mendPause(runtime, record)) log.warn('the pause image was damaged, and is restored')
+    if (damaged.length === 0) return
     await this.#unpackAgain(await damagedOf(records)).catch((error: unknown) => {
       this.#failure = runtimeMessage(error)
       throw error

@@ -1,5 +1,7 @@
 /** Finds images whose unpacked layers are gone, and makes the runtime forget those layers. */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { ImageMounts } from '../image/image-mounts.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import { ContainerState, PodSandboxState } from '../runtime/generated/cri/api_pb.ts'
@@ -24,6 +26,20 @@ export async function hasLostLayers({ connection, snapshotter }: OpenRuntime, id
       runtimeMessage(error),
     )
   }
+}
+
+/**
+ * Replaces the only file of the pause image if it differs from the executable's, and returns whether it did. Removing the
+ * image would not help, because the next sandbox pulls it before its layer is gone.
+ */
+export async function mendPause(runtime: OpenRuntime, { id, digests }: ImageRecord): Promise<boolean> {
+  const { connection, snapshotter, pauseProgram, pauseDigest } = runtime
+  if (snapshotter !== 'overlayfs' || !digests.some((name) => name.endsWith(`@${pauseDigest}`))) return false
+  const { folder } = (await new ImageMounts(connection, snapshotter).layersOf(id, viewKey))[0]!
+  const [file, program] = [join(folder, 'pause'), readFileSync(pauseProgram!)]
+  if (existsSync(file) && readFileSync(file).equals(program)) return false
+  await writeAtomically(file, program, { mode: 0o755, temporary: `${folder}.mending` })
+  return true
 }
 
 async function usersOf({ runtime }: RuntimeConnection, images: readonly ImageRecord[]) {

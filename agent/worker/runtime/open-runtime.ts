@@ -46,6 +46,8 @@ export interface OpenRuntime {
   snapshotter?: string
   /** Of the pause image that this build has. */
   pauseDigest?: string
+  /** The only file of that image. */
+  pauseProgram?: string
   toolsImage?: () => ServedImage
   /** About settings and add-ons that have no effect. */
   warnings?(pods: readonly Pod[]): Warning[]
@@ -112,6 +114,7 @@ export async function openRuntime(
     registry,
     registries,
     pauseDigest: pause.manifest,
+    pauseProgram: payload.path('bin/pause'),
     toolsImage: () => toolsImage(payload.path('bin/busybox')),
     snapshotter: facts.snapshotter,
     warnings: (pods) => [...registryWarnings(registries.configuration), ...cniWarnings(pods, options.cniConfiguration)],
