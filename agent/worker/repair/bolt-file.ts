@@ -9,6 +9,8 @@ const bucketFlag = 0x01
 /** Of a page's header, of each element, and of a bucket's header. */
 const headerBytes = 16
 const noFreelist = 2n ** 64n - 1n
+/** containerd's limit for a label's key and value together. */
+const maxLabelBytes = 4096
 const pageSizes = [4096, 16_384, 65_536]
 
 interface Meta {
@@ -58,6 +60,7 @@ function childrenOf(page: Buffer, { pageBytes }: Meta, id: number): number[] {
   if (flags !== branchFlag && flags !== leafFlag) throw new Damage(`page ${id}`)
   const children: number[] = []
   let end = 0
+  let mayBeLabels = true
   for (let index = 0; index < page.readUInt16LE(10); index++) {
     const at = headerBytes * (index + 1)
     const [first = 0, second = 0, keyBytes = 0, valueBytes = 0] = [0, 4, 8, 12].map((n) => page.readUInt32LE(at + n))
@@ -68,11 +71,14 @@ function childrenOf(page: Buffer, { pageBytes }: Meta, id: number): number[] {
     const value = at + second + keyBytes
     end = value + valueBytes
     if (keyBytes === 0 || end > page.length) throw new Damage(`page ${id}`)
+    if (keyBytes + valueBytes > maxLabelBytes) mayBeLabels = false
     // A small bucket is stored inline, with the root 0.
     const root = first & bucketFlag ? Number(page.readBigUInt64LE(value)) : 0
     if (root !== 0) children.push(root)
   }
-  // Overflow pages have no header. None of containerd's values has a whole page of zeros.
+  // An image chooses its labels, which may consist of zeros.
+  if (mayBeLabels) return children
+  // Overflow pages have no header. None of containerd's other values has a whole page of zeros.
   for (let at = pageBytes; at + pageBytes <= end; at += pageBytes)
     if (page.subarray(at, at + pageBytes).every((byte) => byte === 0)) throw new Damage(`page ${id + at / pageBytes}`)
   return children
