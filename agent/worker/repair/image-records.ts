@@ -7,7 +7,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { writeAtomically, writeAtomicallySync } from '../../../mesh/file/atomic-file.ts'
 import { listDirectory } from '../host/list-directory.ts'
+import { repositoryOf } from '../image/pull-access.ts'
 import { type ImageDocument, resolveImage } from '../image/sharing/manifests.ts'
+import { pauseImageName } from '../oci/pause-image.ts'
 import type { Image } from '../runtime/generated/cri/api_pb.ts'
 import { blobFile } from './runtime-files.ts'
 
@@ -93,7 +95,10 @@ export class ImageRecords {
     for (const { id, repoTags, repoDigests, pinned } of images) {
       const file = recordFile(this.#root, id)
       const [tags, digests] = [repoTags.toSorted(), repoDigests.toSorted()]
-      const summary = { id, tags, digests, isImported: isImported(id), isBuiltIn: pinned }
+      // An administrator may pin other images with ctr.
+      const isBuiltIn =
+        pinned && [...tags, ...digests].some((name) => repositoryOf(name) === repositoryOf(pauseImageName))
+      const summary = { id, tags, digests, isImported: isImported(id), isBuiltIn }
       wanted.add(file)
       if (this.#written.get(file) === JSON.stringify(summary)) continue
       const text = JSON.stringify({

@@ -118,8 +118,9 @@ export class ImageRepair {
   }
 
   async #restore(): Promise<void> {
-    const { database, images, log } = this.#options
+    const { database, runtime, images, log } = this.#options
     const { signal } = this.#stopping
+    const restoring = { images, log, signal, pauseDigest: runtime.pauseDigest }
     const saved = database.savedDirectories()
     // Read first, because restoring deletes the saved records.
     const known = [...saved, database.root].flatMap((root) => readRecords(root).records.map((one) => ({ root, one })))
@@ -127,7 +128,7 @@ export class ImageRepair {
     try {
       this.#kept.clear()
       for (const directory of saved) {
-        const kept = await restoreImages(directory, { images, log, signal }, () => this.#adopt(known, directory))
+        const kept = await restoreImages(directory, restoring, () => this.#adopt(known, directory))
         if (kept) this.#kept.set(directory, kept)
       }
       await this.#adopt(known, database.root)

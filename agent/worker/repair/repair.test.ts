@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import { type ImageRecord, recordFile } from './image-records.ts'
+import { ownArchitecture } from '../image/sharing/manifests.ts'
+import type { Image } from '../runtime/generated/cri/api_pb.ts'
+import { type ImageRecord, ImageRecords, readRecords, recordFile } from './image-records.ts'
 import { RepairLog } from './repair-log.ts'
 import { blobFile, reportsDamage, snapshottersOf } from './runtime-files.ts'
 import { restoreImages } from './saved-images.ts'
@@ -25,25 +27,27 @@ function savedImage(name: string, { isImported = false, layer = 'layer' }) {
     write(blobFile(root, digest), stored)
     return { mediaType: 'application/octet-stream', digest, size: text.length }
   }
-  const manifest = add(JSON.stringify({ config: add('{}'), layers: [add('layer', layer)] }))
+  const config = add(JSON.stringify({ architecture: ownArchitecture }))
+  const manifest = add(JSON.stringify({ config, layers: [add('layer', layer)] }))
   const digests = [`shop.test/till@${manifest.digest}`]
   const record: ImageRecord = {
-    id: name,
+    id: config.digest,
     tags: ['shop.test/till:1'],
     digests,
     isImported,
     isBuiltIn: false,
     documents: {},
   }
-  write(recordFile(root, name), JSON.stringify(record))
+  write(recordFile(root, record.id), JSON.stringify(record))
   const unpacked = join(snapshottersOf(root)[0]!, 'snapshots/1/fs/till')
   write(unpacked, 'program')
-  return { root, unpacked }
+  return { root, unpacked, id: record.id }
 }
 
 async function restore(root: string, { present = false, fails = false } = {}) {
   const restored: string[] = []
   const images = {
+    find: async () => undefined,
     has: async () => present,
     async restore({ name }: { name: string }) {
       if (fails) throw new Error('no space left on device')
@@ -81,6 +85,23 @@ test('nothing is deleted if a record is damaged', async () => {
   write(recordFile(root, 'other'), '')
   expect((await restore(root)).kept).toEqual([])
   expect(existsSync(unpacked)).toBe(true)
+})
+
+test('nothing is deleted if an image was added without a record', async () => {
+  const { root, unpacked, id } = savedImage('unrecorded', {})
+  rmSync(recordFile(root, id))
+  expect((await restore(root)).kept).toEqual([])
+  expect(existsSync(unpacked)).toBe(true)
+})
+
+test('only the pause image counts as built in', async () => {
+  const root = join(scratch, 'pinned')
+  const images = ['skein.local/pause:1', 'shop.test/till:1'].map(
+    (id) => ({ id, repoTags: [id], repoDigests: [], pinned: true }) as unknown as Image,
+  )
+  await new ImageRecords(root).update(images, () => false)
+  const builtIn = readRecords(root).records.filter(({ isBuiltIn }) => isBuiltIn)
+  expect(builtIn.map(({ id }) => id)).toEqual(['skein.local/pause:1'])
 })
 
 test('a node repairs three times in an hour, also across restarts', async () => {

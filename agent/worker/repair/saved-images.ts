@@ -1,13 +1,20 @@
 /** Creates images again from a directory that was set aside. It has the layout of containerd's root directory. */
 import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, linkSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { syncDirectory, writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { listDirectory } from '../host/list-directory.ts'
 import type { Images } from '../image/images.ts'
 import { repositoryOf } from '../image/pull-access.ts'
-import { childrenOf, type ImageDocument, mediaTypeOf, resolveImage } from '../image/sharing/manifests.ts'
+import {
+  childrenOf,
+  type ImageDocument,
+  mediaTypeOf,
+  ownArchitecture,
+  resolveImage,
+} from '../image/sharing/manifests.ts'
 import type { Blob, ServedImage } from '../oci/registry.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import {
@@ -19,7 +26,9 @@ import {
   recordsOf,
   restoreDocuments,
 } from './image-records.ts'
-import { blobFile, snapshottersOf } from './runtime-files.ts'
+import { blobFile, blobsOf, snapshottersOf } from './runtime-files.ts'
+
+const maxManifestBytes = 256 * 1024
 
 const readDocument = (root: string, digest: string): ImageDocument =>
   JSON.parse(readFileSync(blobFile(root, digest), 'utf8'))
@@ -83,9 +92,36 @@ export async function saveImages(root: string, target: string, records: readonly
 }
 
 export interface Restoring {
-  images: Pick<Images, 'has' | 'restore'>
+  images: Pick<Images, 'find' | 'has' | 'restore'>
+  /** The manifest of the pause image, which the runtime may have pulled after the last update of the records. */
+  pauseDigest?: string
   log: Logger
   signal: AbortSignal
+}
+
+/**
+ * Whether the directory has the packed layers of an image that neither the records nor the runtime know. ctr adds such
+ * images, and so does an earlier release after a rollback.
+ */
+async function hasUnrecordedImage(
+  saved: string,
+  records: readonly ImageRecord[],
+  { images, pauseDigest }: Restoring,
+): Promise<boolean> {
+  const load = async ({ digest }: { digest: string }) => {
+    if (statSync(blobFile(saved, digest)).size > maxManifestBytes) throw new Error('the blob is a layer')
+    return readDocument(saved, digest)
+  }
+  for (const hex of listDirectory(join(blobsOf(saved), 'sha256'))) {
+    const digest = `sha256:${hex}`
+    // Most blobs are not manifests.
+    const image = await resolveImage({ mediaType: '', digest, size: 0 }, load).catch(() => undefined)
+    if (image?.architecture !== ownArchitecture || digest === pauseDigest) continue
+    if (records.some(({ id }) => id === image.id)) continue
+    const isPacked = image.layers.every((layer) => existsSync(blobFile(saved, layer.digest)))
+    if (isPacked && !(await images.find(image.id))) return true
+  }
+  return false
 }
 
 /**
@@ -95,11 +131,13 @@ export interface Restoring {
  */
 export async function restoreImages(
   saved: string,
-  { images, log, signal }: Restoring,
+  restoring: Restoring,
   beforeDeletion: () => Promise<void>,
 ): Promise<string[] | undefined> {
-  const { records, isComplete } = readRecords(saved)
+  const { images, log, signal } = restoring
+  const { records, isComplete: areReadable } = readRecords(saved)
   restoreDocuments(saved, records)
+  const isComplete = areReadable && !(await hasUnrecordedImage(saved, records, restoring))
   const missing: ImageRecord[] = []
   for (const record of records.filter(({ isBuiltIn }) => !isBuiltIn)) {
     const names = record.tags.length > 0 ? record.tags : record.digests
