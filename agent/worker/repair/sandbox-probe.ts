@@ -49,6 +49,9 @@ export class SandboxProbe {
     const linux = { cgroupParent: dirname(this.#cgroups.parentOf({ metadata })) }
     try {
       await this.#connection.runtime.runPodSandbox({ config: { metadata, labels, linux } }, call)
+    } catch (error) {
+      // A CNI plugin such as Multus looks the pod up in the API, so the probe would fail forever on a healthy node.
+      if (!runtimeMessage(error).replaceAll('\\', '').includes(`"${metadata.name}" not found`)) throw error
     } finally {
       // What cannot be removed now is removed after the next probe.
       await this.#removeAll().catch(() => {})
