@@ -102,6 +102,7 @@ export function imageRepair(
   const repair = new ImageRepair({ ...parts, database, runtime, integrity, repaired })
   parts.startFailed = (imageId) => repair.suspect(imageId)
   parts.images.onAdded = () => void repair.record()
+  parts.pullRecords.onNoLongerImported = parts.images.onAdded
   return repair
 }
 

@@ -35,6 +35,8 @@ interface Saved extends Remembered {
  * empty, so that images keep working.
  */
 export class PullRecords {
+  /** Called when a pull has shown that a registry has an imported image. */
+  onNoLongerImported: (() => void) | undefined
   readonly #file: string
   readonly #connection: RuntimeConnection
   readonly #log: Logger
@@ -108,8 +110,10 @@ export class PullRecords {
       const pulled = await pull()
       const { id, isImported } = pulled
       await this.#pulled(image, id, isImported ? undefined : offer?.proof)
+      const wasImported = this.isImported(id)
       const imported = this.#state.imported?.filter((other) => other !== id)
       if (imported !== undefined && !isImported) await this.#set({ ...this.#state, imported })
+      if (wasImported && !isImported) this.onNoLongerImported?.()
       return pulled
     } finally {
       const running = this.#running.get(name)! - 1
