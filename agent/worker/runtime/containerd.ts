@@ -301,6 +301,8 @@ export class Containerd {
         askedMs = clock.monotonicMs()
         const hasAnswered = performance.now() - this.connection.succeededMs('Status') < 2 * statusLagMs
         failures = hasAnswered || (await this.#answers(5000)) ? 0 : failures + 1
+        // A launch that has timed out may still succeed.
+        if (failures === 0 && this.launchError !== undefined) this.#restarted()
         if (failures < hungAfterFailures) {
           this.#boundLog()
           continue
@@ -315,13 +317,17 @@ export class Containerd {
       if (this.#stopped) return
       try {
         await this.#launch()
-        this.launchError = undefined
-        for (const listener of this.#restartListeners) listener()
+        this.#restarted()
       } catch (error) {
         this.launchError = runtimeMessage(error)
         log.error('containerd cannot be started', { error: this.launchError })
       }
     }
+  }
+
+  #restarted(): void {
+    this.launchError = undefined
+    for (const listener of this.#restartListeners) listener()
   }
 
   /** Ends early when the process ends or `stop` is called. */
