@@ -189,3 +189,8 @@ export class StoreError extends Error {
 export const maxValueBytes = 1_500_000
 /** Largest sum of keys and values of one transaction, in bytes. */
 export const maxTransactionBytes = 4_000_000
+
+/** Of a state that is being loaded, this much stays uncompressed. Holding all of it would take twice the memory of the running node. */
+export const plainLoadBytes = 16 * 2 ** 20
+/** Smaller values would save less than compression's bookkeeping costs. */
+export const minCompressedBytes = 1024

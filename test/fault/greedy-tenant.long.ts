@@ -1,7 +1,7 @@
 /** One tenant fills each shared pool of a server with 1 GB in turn, while another tenant deploys and serves. */
 import '../lab/needs-root.ts'
 import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { statfsSync, writeFileSync } from 'node:fs'
+import { existsSync, statfsSync, writeFileSync } from 'node:fs'
 import { builtExecutable, Lab } from '../lab/lab.ts'
 import { MemoryCgroup } from '../lab/memory-cgroup.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
@@ -14,6 +14,7 @@ setDefaultTimeout(900_000)
 const cgroup = new MemoryCgroup(2 ** 30)
 let lab: Lab
 let server: Server
+let disk: SmallDisk
 let deployments = 0
 
 const as = (tenant: string, args: string[], stdin?: string): Promise<string> =>
@@ -49,7 +50,9 @@ beforeAll(async () => {
     // The lab turns eviction off for the executable that it chooses itself.
     executable: builtExecutable,
     flags: ['--audit-log-maxsize', '1'],
-    prepare: async ({ dataDirectory }) => void (await SmallDisk.mount(dataDirectory, 3000, ['-N', '20000'])),
+    async prepare({ dataDirectory }) {
+      disk = await SmallDisk.mount(dataDirectory, 3000, ['-N', '20000'])
+    },
   })
   await boot()
   await server.writeKubeconfig()
@@ -69,6 +72,8 @@ afterEach(async () => {
 })
 
 afterAll(async () => {
+  await server.powerOff()
+  await disk.detach()
   await lab.close()
   cgroup.remove()
 })
@@ -110,9 +115,19 @@ test('the memory for objects, and the node restarts', async () => {
     metadata: { generateName: 'large-' },
     data: { a: 'x'.repeat(1e6) },
   }
+  // kubectl would spend a second on each object.
+  const unix = `${server.directory}/api.sock`
+  await using _proxy = Bun.spawn(
+    server.host.command(['kubectl', '--kubeconfig', `${server.directory}/noisy`, 'proxy', '-u', unix]),
+  )
+  await until('kubectl listens', () => existsSync(unix))
+  const request = { unix, method: 'POST', body: JSON.stringify(large), headers: { 'content-type': 'application/json' } }
   let refusal = ''
-  for (let count = 0; count < 40 && !refusal; count++)
-    await create('noisy', ...Array(20).fill(large)).catch((error: Error) => (refusal = error.message))
+  for (let count = 0; count < 800 && !refusal; count++) {
+    const response = await fetch('http://localhost/api/v1/namespaces/noisy/configmaps', request)
+    const text = await response.text()
+    if (!response.ok && !response.headers.has('retry-after')) refusal = text
+  }
   expect(refusal).toContain('the namespace noisy has')
   await untilHealthSays('in the namespace noisy')
   await server.kubectl(['--as', 'alice', '-n', 'noisy', 'create', 'quota', 'all', '--hard=configmaps=10'])

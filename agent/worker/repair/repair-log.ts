@@ -45,8 +45,9 @@ export class RepairLog {
 
   async add(damage: string): Promise<void> {
     const repairs = [...this.#within(hourMs), { atMs: this.#clock.nowMs(), damage }]
-    await writeAtomically(this.#file, JSON.stringify(repairs))
     this.#repairs = repairs
+    // A full disk must not prevent the repair, which frees the containers' files.
+    await writeAtomically(this.#file, JSON.stringify(repairs)).catch(() => {})
   }
 
   /** Leaves out times far in the future, which a wrong clock has recorded. */

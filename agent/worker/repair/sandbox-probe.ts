@@ -51,7 +51,10 @@ export class SandboxProbe {
       await this.#connection.runtime.runPodSandbox({ config: { metadata, labels, linux } }, call)
     } catch (error) {
       // A CNI plugin such as Multus looks the pod up in the API, so the probe would fail forever on a healthy node.
-      if (!runtimeMessage(error).replaceAll('\\', '').includes(`"${metadata.name}" not found`)) throw error
+      // A full disk has its own condition, which evicts no pod that is not at fault.
+      const message = runtimeMessage(error).replaceAll('\\', '')
+      if (![`"${metadata.name}" not found`, 'no space left on device'].some((text) => message.includes(text)))
+        throw error
     } finally {
       // What cannot be removed now is removed after the next probe.
       await this.#removeAll().catch(() => {})

@@ -1,6 +1,14 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { PrefixMirror } from '../../../mesh/store/prefix-mirror.ts'
-import type { Listing, Precondition, Revision, Store, StoreEvent } from '../../../mesh/store/store.ts'
+import {
+  type Listing,
+  minCompressedBytes,
+  type Precondition,
+  plainLoadBytes,
+  type Revision,
+  type Store,
+  type StoreEvent,
+} from '../../../mesh/store/store.ts'
 import { memoryBudget } from '../../../mesh/thread/memory-budget.ts'
 import { isBranchRevision } from '../../object/branch-revision.ts'
 import { expired, tooLargeRevision, unavailable } from '../../object/status.ts'
@@ -266,6 +274,7 @@ export class Cache {
     const byPrefix = new Map<string, Item[]>()
     for (const prefix of this.#resources.keys()) byPrefix.set(prefix, [])
     this.#leases = new DerivedLeases(listing.entries)
+    let sizeBytes = 0
     for (const entry of listing.entries) {
       const { key } = entry
       const { value, revision } = this.#leases.served(entry)
@@ -276,7 +285,12 @@ export class Cache {
         items = []
         byPrefix.set(parsed.prefix, items)
       }
-      items.push(new Item(key, parsed.namespace, parsed.name, value, revision))
+      const item = new Item(key, parsed.namespace, parsed.name, value, revision)
+      items.push(item)
+      sizeBytes += value.length
+      const isCompressed = sizeBytes > plainLoadBytes && value.length >= minCompressedBytes
+      const compressed = isCompressed && this.#store.compress?.(key, revision)
+      if (compressed) item.readFrom(compressed)
     }
     this.#loadedAt = listing.revision
     this.plainItems.clear()

@@ -1,8 +1,6 @@
-import type { Store } from '../../../mesh/store/store.ts'
+import { minCompressedBytes, type Store } from '../../../mesh/store/store.ts'
 import type { Item } from './item.ts'
 
-/** Smaller objects would save less than compression's bookkeeping costs. */
-const minItemBytes = 1024
 /** Compressing this much takes about 2 ms. */
 const bytesPerTurn = 512 * 1024
 
@@ -49,7 +47,7 @@ export class PlainItems {
 
   add(item: Item): void {
     this.#count(item.namespace, item.sizeBytes)
-    if (item.sizeBytes < minItemBytes) return
+    if (item.sizeBytes < minCompressedBytes) return
     this.#items.add(item)
     this.#sizeBytes += item.sizeBytes
     this.#schedule()

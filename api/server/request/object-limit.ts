@@ -12,7 +12,7 @@ import { ObjectShares, smallWriteBytes } from './object-shares.ts'
 import { deleteOldEvents } from './old-events.ts'
 import { type PeerBudget, smallestPeer } from './smallest-peer.ts'
 
-/** A node that starts or opens a site's branch holds all objects uncompressed, so they may take only this share of its budget. */
+/** Objects may be incompressible, and a site's branch holds all of them uncompressed, so they may take only this share of its budget. */
 const objectsShare = 0.5
 /** Parts of the limit: the objects' size is reported from the first on, until it falls below the second. */
 const [nearPart, clearPart] = [0.8, 0.75]

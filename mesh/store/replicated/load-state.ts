@@ -1,7 +1,9 @@
 import { UpgradeNeeded } from '../../log/codec/feature-level.ts'
 import type { CommittedLog } from '../../log/committed-log.ts'
+import { CompressedEntry } from '../compressed-entry.ts'
 import { State } from '../state.ts'
-import { StoreError } from '../store.ts'
+import type { StateEntry } from '../state-entry.ts'
+import { minCompressedBytes, plainLoadBytes, StoreError } from '../store.ts'
 import { recentIdOf } from '../view/batch.ts'
 import type { ViewPosition } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
@@ -17,12 +19,19 @@ export class DamagedView extends StoreError {
 /** Reads the state at the view's position, from the view and from the blocks that it refers to. */
 export async function loadState(view: View, log: CommittedLog): Promise<{ state: State; position: ViewPosition }> {
   const position = await view.position()
-  const entries = (await Array.fromAsync(view.entries())).flat()
+  const entries: StateEntry[] = []
+  let sizeBytes = 0
+  const add = (entry: StateEntry): void => {
+    sizeBytes += entry.value.length
+    const isCompressed = sizeBytes > plainLoadBytes && entry.value.length >= minCompressedBytes
+    entries.push((isCompressed && CompressedEntry.of(entry)) || entry)
+  }
+  for await (const page of view.entries()) page.forEach(add)
   const references = (await Array.fromAsync(view.references())).flat()
   await new TransactionReader(view, log).readEach(references, ({ key, revision, created, expiresMs }, transaction) => {
     const value = transaction && valueIn(transaction, key)
     if (!value) throw new DamagedView(`the log does not have the value of ${key}`)
-    entries.push({ key, value, revision, created, expiresMs })
+    add({ key, value, revision, created, expiresMs })
   })
   const state = new State()
   state.restore({ entries, recent: (await view.recent()).map(recentIdOf), ...position })
