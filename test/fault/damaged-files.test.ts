@@ -27,8 +27,9 @@ afterAll(() => lab.close())
 const warnings = async (): Promise<string> =>
   ((await server.status())?.warnings ?? []).map(({ line }) => line).join('\n')
 
-async function cutPower(kind: DerivedKind, damage: Damage): Promise<void> {
+async function cutPower(kind: DerivedKind, damage: Damage, alsoZeroed?: DerivedKind): Promise<void> {
   await server.powerOff()
+  if (alsoZeroed) damageDerived(server.dataDirectory, alsoZeroed, 'zeroed')
   expect(damageDerived(server.dataDirectory, kind, damage)).toBeGreaterThan(0)
   await server.start()
 }
@@ -42,7 +43,7 @@ test('an emptied database is rebuilt, and the imported image survives', async ()
 })
 
 test('lost layer directories are unpacked again', async () => {
-  await cutPower('unpacked-layers', 'deleted')
+  await cutPower('unpacked-layers', 'deleted', 'container-state')
   await ledger.expectWhole()
   expect(await warnings()).toContain('were lost')
 })

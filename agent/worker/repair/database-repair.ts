@@ -8,7 +8,7 @@ import type { PodCgroups } from '../runtime/cgroup.ts'
 import type { LaunchChecks } from '../runtime/containerd.ts'
 import { readRecords, restoreDocuments } from './image-records.ts'
 import { RepairLog } from './repair-log.ts'
-import { findDatabaseDamage, reportsDamage } from './runtime-files.ts'
+import { findDatabaseDamage, removeDamagedServerId, reportsDamage } from './runtime-files.ts'
 import { stopContainers } from './stop-containers.ts'
 
 export interface DatabaseRepairOptions {
@@ -51,6 +51,7 @@ export class DatabaseRepair implements LaunchChecks {
   async beforeLaunch(): Promise<void> {
     const damage = findDatabaseDamage(this.root)
     if (damage !== undefined) return this.#setAside(damage)
+    removeDamagedServerId(this.root)
     const { log } = this.#options
     try {
       for (const image of restoreDocuments(this.root, readRecords(this.root).records))

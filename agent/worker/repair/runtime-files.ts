@@ -1,5 +1,5 @@
 /** The layout of containerd's root directory, which is not part of its API, and how to tell that its databases are damaged. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { listDirectory } from '../host/list-directory.ts'
 import { findBoltDamage } from './bolt-file.ts'
@@ -40,6 +40,13 @@ export function findDatabaseDamage(root: string): string | undefined {
     damageOf(join(root, 'io.containerd.metadata.v1.bolt', 'meta.db'), join(blobsOf(root), 'sha256')),
     ...snapshottersOf(root).map((folder) => damageOf(join(folder, 'metadata.db'), join(folder, 'snapshots'))),
   ].find(Boolean)
+}
+
+/** With a malformed ID, containerd fails every status request. It creates a missing one. */
+export function removeDamagedServerId(root: string): void {
+  const file = join(root, 'io.containerd.grpc.v1.introspection', 'uuid')
+  if (existsSync(file) && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(readFileSync(file, 'latin1')))
+    rmSync(file)
 }
 
 /** Whether containerd has exited with this output because of what its database contains. A full disk or a wrong setting is no damage. */

@@ -52,9 +52,7 @@ export class SandboxProbe {
     } catch (error) {
       // A CNI plugin such as Multus looks the pod up in the API, so the probe would fail forever on a healthy node.
       // A full disk has its own condition, which evicts no pod that is not at fault.
-      const message = runtimeMessage(error).replaceAll('\\', '')
-      if (![`"${metadata.name}" not found`, 'no space left on device'].some((text) => message.includes(text)))
-        throw error
+      if (!/"skein-probe\\?" not found|no space left on device/.test(runtimeMessage(error))) throw error
     } finally {
       // What cannot be removed now is removed after the next probe.
       await this.#removeAll().catch(() => {})
