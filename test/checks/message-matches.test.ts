@@ -42,7 +42,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/worker/image/images.ts': [2, 'containerd names a corrupt layer only in its message'],
   'agent/worker/image/pull-errors.ts': [3, "containerd gives a registry's outage and its refusal the same code"],
   'agent/worker/repair/lost-layers.ts': [1, 'containerd has no code for a missing layer'],
-  'agent/worker/repair/sandbox-probe.ts': [1, "a CNI plugin's error"],
   'agent/worker/repair/sandbox-probe.ts': [1, "the CRI has no codes for a CNI plugin's errors"],
   'agent/worker/runtime/orphaned-task.ts': [1, 'containerd names the task only in its message'],
   'agent/worker/runtime/systemd-slice.ts': [1, "systemd's error, as its command-line tools print it"],

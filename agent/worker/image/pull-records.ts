@@ -37,6 +37,8 @@ interface Saved extends Remembered {
 export class PullRecords {
   /** Called when a pull has shown that a registry has an imported image. */
   onNoLongerImported: (() => void) | undefined
+  /** The file was missing or damaged, so it is unknown which of the runtime's images were imported. */
+  readonly wasLost: boolean
   readonly #file: string
   readonly #connection: RuntimeConnection
   readonly #log: Logger
@@ -53,7 +55,9 @@ export class PullRecords {
     this.#file = file
     this.#connection = connection
     this.#log = log
-    const { salt, ...state } = read(file, log)
+    const saved = read(file, log)
+    this.wasLost = saved === undefined
+    const { salt, ...state } = { salt: randomBytes(16).toString('base64url'), images: {}, begun: [], ...saved }
     this.#salt = salt
     this.#state = state
     this.#interrupted = new Set(state.begun)
@@ -201,13 +205,12 @@ function nameOf(image: string): string {
   return reference === undefined ? image : formatReference(reference)
 }
 
-function read(file: string, log: Logger): Saved {
-  const none = { salt: randomBytes(16).toString('base64url'), images: {}, begun: [] }
+function read(file: string, log: Logger): Saved | undefined {
   try {
-    return { ...none, ...(JSON.parse(readFileSync(file, 'utf8')) as Saved) }
+    return JSON.parse(readFileSync(file, 'utf8')) as Saved
   } catch (error) {
     const isNew = (error as NodeJS.ErrnoException).code === 'ENOENT'
     if (!isNew) log.warn('image pull records cannot be read', { file, error: (error as Error).message })
-    return none
+    return undefined
   }
 }

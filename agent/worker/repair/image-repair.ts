@@ -38,6 +38,7 @@ export class ImageRepair {
   /** The names of the images that were not restored, by the directory that has their files. */
   readonly #kept = new Map<string, string[]>()
   readonly #suspects = new Set<string>()
+  #isFirstRestore = true
   #failure: string | undefined
   readonly #checker = new Reconciler({
     reconcile: async () => {
@@ -132,6 +133,7 @@ export class ImageRepair {
         if (kept) this.#kept.set(directory, kept)
       }
       await this.#adopt(known, database.root)
+      await this.#keepUnknown(known.map(({ one }) => one.id))
     } catch (error) {
       signal.throwIfAborted()
       log.error('the images were not restored', { error: runtimeMessage(error) })
@@ -153,6 +155,17 @@ export class ImageRepair {
         await images.transfers.sharing?.imported(image, true)
       }
     }
+  }
+
+  /** If nothing says any more where an image came from, it may be the only copy, and must not be collected. */
+  async #keepUnknown(recordedIds: readonly string[]): Promise<void> {
+    const { images, pullRecords } = this.#options
+    if (!this.#isFirstRestore || !pullRecords.wasLost) return
+    this.#isFirstRestore = false
+    const unknown = (await images.list()).filter(({ id, pinned }) => !pinned && !recordedIds.includes(id))
+    await pullRecords.imported(
+      unknown.flatMap(({ repoTags, repoDigests }) => (repoTags.length > 0 ? repoTags : repoDigests)),
+    )
   }
 
   /** Layers are shared, so one damaged suspect leads to a check of all images. */
