@@ -161,7 +161,7 @@ export class EvictionManager {
     if (last === undefined) return
     const leftMs = msUntilShortage(thresholds, last.observations, observations, atMs - last.atMs)
     // Writers come in bursts, so one quiet interval lengthens the pause only a little.
-    this.#nextCheckMs = Math.max(minIntervalMs, Math.min(leftMs / 2, this.#nextCheckMs * 1.5, intervalMs))
+    this.#nextCheckMs = Math.max(minIntervalMs, Math.min(leftMs / 2, this.#nextCheckMs + minIntervalMs, intervalMs))
   }
 
   #stopOversized(): void {
