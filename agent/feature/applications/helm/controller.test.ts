@@ -3,13 +3,14 @@ import { chartAuthor } from '../../../../api/admission/chart-author.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { authorAnnotation } from '../../../../api/object/user.ts'
-import { updateObject } from '../../../../api/resource/write/write.ts'
+import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
   customresourcedefinitions,
   jobs,
   namespaces,
   rolebindings,
+  roles,
   secrets,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -21,7 +22,7 @@ import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { controllers } from './controllers.ts'
-import { helmCrds, state } from './settings.ts'
+import { helmCrds } from './settings.ts'
 import {
   chartLabel,
   helmChartConfigs,
@@ -30,6 +31,7 @@ import {
   managedByAnnotation,
   readyConditionOf,
 } from './shared/kind.ts'
+import { admissionPlugins } from './values-guard.ts'
 
 const crd = 'helmcharts.helm.cattle.io'
 const merge = { type: 'merge' } as const
@@ -293,14 +295,44 @@ test.each([{ conditions: 'a' }, { conditions: [null, { type: 'Ready', message: {
   },
 )
 
-test('a HelmChart warns if editors of its namespace can start its Job through a Secret', async () => {
-  await settle()
-  const stored = cluster.api.registry.view()
-  const [, declared] = state() as unknown as { inspect(...args: unknown[]): unknown[] }[]
-  const findingsIn = (namespace: string, ignoreUpdates = false) => {
-    const valuesSecrets = [{ name: 'values', keys: ['a'], ignoreUpdates }]
-    return declared!.inspect(helmChart(namespace, 'till', { valuesSecrets }), undefined, stored)
-  }
-  expect(findingsIn('shop')).toMatchObject([{ field: 'spec.valuesSecrets', severity: 'warning' }])
-  expect([findingsIn('shop', true), findingsIn('kube-system')]).toEqual([[], []])
-})
+test.each([helmCharts, helmChartConfigs])(
+  'editors cannot change the Secret that has the values of a $kind',
+  async (ref) => {
+    const { registry } = cluster.api
+    for (const plugin of admissionPlugins(registry)) registry.admission.add(plugin)
+    const grant = async (name: string, apiGroup: string, resource: string) => {
+      await of(roles).create({
+        metadata: { name },
+        rules: [{ apiGroups: [apiGroup], resources: [resource], verbs: ['*'] }],
+      })
+      const roleRef = { apiGroup: roles.group, kind: 'Role', name }
+      await of(rolebindings).create({ metadata: { name }, roleRef, subjects: [{ kind: 'User', name }] })
+    }
+    await grant('editor', '', 'secrets')
+    await grant('owner', roles.group, 'rolebindings')
+    await grant('pipeline', helmCharts.group, 'helmcharts')
+    const spec = { valuesSecrets: [{ name: 'values', keys: ['a'], ignoreUpdates: true }] }
+    await create(ref === helmCharts ? spec : {})
+    if (ref !== helmCharts) await of(helmChartConfigs).create({ metadata: { name: 'till' }, spec })
+    const write = (name: string, stringData: object) => {
+      const context = { user: { name, groups: [] }, warn() {} }
+      const target = { definition: registry.definitionOf(secrets), namespace: 'shop', name: 'values', context }
+      const compute = (stored: object = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'values' } }) =>
+        structuredClone({ ...stored, stringData }) as never
+      const written = registry.view().get(secrets, 'shop', 'values')
+        ? updateObject(registry, target, { subresource: '', compute, verb: 'update' })
+        : createObject(registry, target, () => compute())
+      return written.then(
+        () => 'written',
+        ({ message }) => message,
+      )
+    }
+    expect(await write('editor', { a: 'a: 1' })).toContain('values of the HelmChart till')
+    expect([await write('owner', { a: 'a: 2' }), await write('pipeline', { a: 'a: 3' })]).toEqual([
+      'written',
+      'written',
+    ])
+    expect(await write('editor', { a: 'a: 4' })).toContain('values of the HelmChart till')
+    expect(await write('editor', { other: 'b' })).toBe('written')
+  },
+)

@@ -14,13 +14,6 @@ import {
 } from './shared/kind.ts'
 import { problemsOf } from './validation.ts'
 
-/** While the Job runs, everybody who can create pods in its namespace can use its ServiceAccount. */
-function valuesSecretsFindings({ metadata, spec }: HelmChart): Finding[] {
-  if (!spec?.valuesSecrets?.some((one) => !one.ignoreUpdates)) return []
-  const advice = `a user who can edit these Secrets can start Helm, and use its role admin in ${metadata.namespace}: to prevent that, move the HelmChart to a namespace that such users cannot edit`
-  return [warningAbout('spec.valuesSecrets', advice)]
-}
-
 function inspectChart(chart: HelmChart, stored: StoredObjects | undefined): Finding[] {
   const { name, namespace, annotations } = chart.metadata
   if (!isBuiltIn(stored?.get(customresourcedefinitions, '', crdNameOf(helmCharts))?.object)) return []
@@ -32,8 +25,7 @@ function inspectChart(chart: HelmChart, stored: StoredObjects | undefined): Find
   const findings = problemsOf(chart).map(
     (problem): Finding => ({ ...problem, severity: 'error', reason: 'FieldValueInvalid' }),
   )
-  if (namespace === trustedNamespace) return findings
-  if (targetNamespaceOf(chart) === namespace) return [...findings, ...valuesSecretsFindings(chart)]
+  if (namespace === trustedNamespace || targetNamespaceOf(chart) === namespace) return findings
   const advice = `this HelmChart may change only its own namespace: move it to ${trustedNamespace}, or grant more to the ServiceAccount helm-${name}`
   return [...findings, warningAbout('spec.targetNamespace', advice)]
 }

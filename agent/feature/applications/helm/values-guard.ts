@@ -1,0 +1,69 @@
+import type { Authorizer } from '../../../../api/auth/authorizer.ts'
+import { RbacAuthorizer } from '../../../../api/auth/rbac.ts'
+import { rbacSource } from '../../../../api/auth/rbac-source.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import { forbidden } from '../../../../api/object/status.ts'
+import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
+import type { Registry } from '../../../../api/resource/registry.ts'
+import { rolebindings, secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../control/object/meta.ts'
+import {
+  type HelmChart,
+  type HelmChartConfig,
+  helmChartConfigs,
+  helmCharts,
+  isManaged,
+  trustedNamespace,
+} from './shared/kind.ts'
+
+/** The names of the HelmCharts whose values this write to a Secret changes. */
+function changedCharts({ namespace, object, current, view }: AdmissionRequest): string[] {
+  const [before, after] = [current, object] as (Secret | undefined)[]
+  const isChanged = ({ name, keys = [] }: { name?: string; keys?: string[] }): boolean =>
+    name === after?.metadata?.name && keys.some((key) => before?.data?.[key] !== after?.data?.[key])
+  return (view.list(helmCharts, namespace) as HelmChart[])
+    .filter((chart) => {
+      const config = view.get(helmChartConfigs, namespace, nameOf(chart))?.object as HelmChartConfig | undefined
+      return isManaged(chart) && [chart, config].some((one) => one?.spec?.valuesSecrets?.some(isChanged))
+    })
+    .map(nameOf)
+}
+
+/** New values start a Job with the role `admin`, and can add objects to the release. The role `edit` must not suffice for that. */
+export function valuesGuard(authorizer: Authorizer): AdmissionPlugin {
+  return {
+    name: 'HelmValues',
+    validate(request) {
+      const { definition, namespace, object, context } = request
+      // Whoever writes the Secrets of kube-system can already get the token of any ServiceAccount there.
+      if (definition.resource !== 'secrets' || definition.group !== '' || namespace === trustedNamespace) return
+      if (context.isTrusted) return
+      const may = (verb: string, { group, version, resource }: ResourceRef, within: string, name = ''): boolean =>
+        authorizer.authorize({
+          user: context.user,
+          isResource: true,
+          verb,
+          group,
+          version,
+          resource,
+          subresource: '',
+          namespace: within,
+          name,
+          path: '',
+        }).allowed
+      const chart = changedCharts(request).find((name) => !may('patch', helmCharts, namespace, name))
+      // The second permission is that of operators such as External Secrets.
+      if (chart === undefined || may('create', rolebindings, namespace) || may('update', secrets, '')) return
+      throw forbidden(
+        definition,
+        object!.metadata.name!,
+        `it has values of the HelmChart ${chart}, which is installed with the role admin: changing them needs that role, or the permission to patch the HelmChart`,
+      )
+    },
+  }
+}
+
+export const admissionPlugins = (registry: Registry): AdmissionPlugin[] => [
+  valuesGuard(new RbacAuthorizer(rbacSource(registry))),
+]
