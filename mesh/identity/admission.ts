@@ -31,6 +31,8 @@ export interface Applicant {
 /** A name comes with the site and the data of the node that had it, even after that node was removed. */
 export interface NameUse {
   site?: string
+  /** The site gives its nodes secrets, so an edge node needs a token for that site. */
+  isRestricted?: boolean
 }
 
 /** Why a node cannot be a member, in words for the person who started it. Nothing was changed. */
@@ -163,7 +165,11 @@ export function placeEdge(membership: Membership, key: PeerKey, site: string): A
   return { changes, preconditions: seen(membership, changes), value: undefined }
 }
 
-function foreignName(token: TokenRecord, name: string, { site }: NameUse): AdmissionRefusal | undefined {
+function foreignName(token: TokenRecord, name: string, { site, isRestricted }: NameUse): AdmissionRefusal | undefined {
+  if (token.site === undefined && token.role === 'edge' && isRestricted) {
+    const advice = `choose another name, or create a token with skein token add --edge --site ${site}`
+    return { refused: `${name} is a node of the site ${site}, and the token is for no site: ${advice}` }
+  }
   if (token.site === undefined || token.site === site) return undefined
   const advice = 'choose another name, or create a token with skein token add --edge --site SITE'
   return { refused: `the token is for the site ${token.site}, and ${name} is not a node of that site: ${advice}` }

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../../api/object/object.ts'
-import { siteOf } from '../../../api/object/site.ts'
-import { objectKey } from '../../../api/resource/cache/key.ts'
-import { nodes } from '../../../api/schema/generated/resources.ts'
+import { boundSiteOf, siteOf } from '../../../api/object/site.ts'
+import { objectKey, resourcePrefix } from '../../../api/resource/cache/key.ts'
+import { namespaces, nodes } from '../../../api/schema/generated/resources.ts'
 import type { NameUse } from '../../../mesh/identity/admission.ts'
 import type { Membership } from '../../../mesh/identity/membership.ts'
 import type { Entry, Store } from '../../../mesh/store/store.ts'
@@ -13,5 +13,7 @@ export async function readNameUse(store: Store, membership: Membership, name: st
   const node = await store.get(objectKey(nodes, '', name))
   const member = membership.nodeNamed(name) ?? membership.awaitedNamed(name)
   if (node === undefined && member === undefined) return undefined
-  return { site: siteOf(node && objectOf(node)) ?? member?.site }
+  const site = siteOf(node && objectOf(node)) ?? member?.site
+  const { entries } = await store.list(resourcePrefix(namespaces))
+  return { site, isRestricted: site !== undefined && entries.some((entry) => boundSiteOf(objectOf(entry)) === site) }
 }

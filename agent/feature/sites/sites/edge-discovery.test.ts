@@ -57,8 +57,8 @@ test('a deleted Node gives an edge node no second choice of its site', async () 
 
   await membership.change('removed', () => removeMember(membership, 'f'))
   expect(await Promise.all(['e', 'f', 'g'].map((name) => readNameUse(lab.store, membership, name)))).toEqual([
-    { site: 'kiosk' },
-    { site: 'site-c' },
+    { site: 'kiosk', isRestricted: false },
+    { site: 'site-c', isRestricted: false },
     undefined,
   ])
 }, 30_000)
@@ -81,4 +81,10 @@ test('an edge node whose token has no site enters a bound site only when an admi
   await client.resource(nodes).patch('e', { metadata: { labels: { [siteLabel]: 'site-c' } } }, { type: 'merge' })
   await lab.until(() => membership.edge('e')!.site === 'site-c' && controller.bindingWarnings.length === 1)
   expect(JSON.stringify(controller.bindingWarnings)).toContain('kubectl label node f skein.local/site=site-c')
+  const nameUse = await readNameUse(lab.store, membership, 'e')
+  const successor = { key: 'other', name: 'e', role: 'edge', replace: true, nameUse } as const
+  const { record: unused } = await createToken(membership, '01'.repeat(32), { members: [], rendezvous: [] }, limits, 0)
+  expect(admit(membership, { ...successor, token: unused.key }, { nowMs: 9, isAlive: () => false }).value).toEqual({
+    refused: expect.stringContaining('skein token add --edge --site site-c'),
+  })
 }, 30_000)
