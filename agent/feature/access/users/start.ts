@@ -13,6 +13,7 @@ import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { UserAdmin } from './admin.ts'
+import { forwardedWriteGuard } from './forwarded-writes.ts'
 import { issueKubeconfig } from './issue.ts'
 import { Ledger } from './ledger.ts'
 import { leftoversOf } from './leftovers.ts'
@@ -68,8 +69,11 @@ export async function start(
     await ledger.hold(change, senderFirstMs)
   })
   localApi.registry.define(userReports(certificates))
+  const revocations = revocationsOf(ledger)
+  const isLeader = (): boolean => mesh.consensus.leadership.role === 'leader'
+  localApi.registry.admission.add(forwardedWriteGuard(cluster.store, revocations, isLeader))
   return {
-    gives: { revocations: revocationsOf(ledger), userCertificates: certificates },
+    gives: { revocations, userCertificates: certificates },
     stop: () => ledger.stop(),
     warnings() {
       const late = [...ledger.pending].filter(
