@@ -48,6 +48,8 @@ export class PullRecords {
   /** Pulls interrupted by an agent restart. Only a successful pull establishes who may use these images. */
   readonly #interrupted: ReadonlySet<string>
   readonly #running = new Map<string, number>()
+  /** Images that a repair has yet to restore. Without its record, a private image would be open to all pods. */
+  #awaitedIds: readonly string[] = []
   #saved: Promise<void> = Promise.resolve()
 
   constructor(file: string, connection: RuntimeConnection, log: Logger, nodeCredentials?: NodeCredentials) {
@@ -150,6 +152,11 @@ export class PullRecords {
     }
   }
 
+  /** Keeps the records of these images although the runtime lacks them. */
+  keep(ids: readonly string[]): void {
+    this.#awaitedIds = ids
+  }
+
   /** Whether an imported image is meant to have no tag. */
   isImportedByDigest(id: string): boolean {
     return this.#state.importedByDigest?.includes(id) === true
@@ -165,7 +172,7 @@ export class PullRecords {
     const { images } = await this.#connection.images.listImages({}, { timeoutMs: 30_000 })
     const id = images.find((one) => one.repoDigests.includes(ref))?.id ?? ref
     const name = nameOf(image)
-    const present = new Set([id, ...images.map((one) => one.id)])
+    const present = new Set([id, ...this.#awaitedIds, ...images.map((one) => one.id)])
     const state = withPulled(this.#state, { id, name, repository: repositoryOf(name) }, proof, present)
     await this.#set({ ...this.#state, ...state, imported: this.#state.imported?.filter((other) => present.has(other)) })
   }

@@ -39,6 +39,8 @@ export class ImageRepair {
   readonly #kept = new Map<string, string[]>()
   readonly #suspects = new Set<string>()
   #isFirstRestore = true
+  /** The runtime's directory was set aside since the last restore began. */
+  #isSetAside = false
   #failure: string | undefined
   readonly #checker = new Reconciler({
     reconcile: async () => {
@@ -60,6 +62,7 @@ export class ImageRepair {
     this.#records = new ImageRecords(options.database.root)
     options.database.onSetAside = () => {
       this.#records = new ImageRecords(options.database.root)
+      this.#isSetAside = true
       options.images.pause()
     }
   }
@@ -119,26 +122,35 @@ export class ImageRepair {
   }
 
   async #restore(): Promise<void> {
-    const { database, runtime, images, log } = this.#options
+    const { database, runtime, images, pullRecords, log } = this.#options
     const { signal } = this.#stopping
     const restoring = { images, log, signal, pauseDigest: runtime.pauseDigest }
     const saved = database.savedDirectories()
     // Read first, because restoring deletes the saved records.
     const known = [...saved, database.root].flatMap((root) => readRecords(root).records.map((one) => ({ root, one })))
+    pullRecords.keep(known.flatMap(({ root, one }) => (root === database.root ? [] : one.id)))
+    this.#isSetAside = false
     images.pause()
     try {
       this.#kept.clear()
       for (const directory of saved) {
-        const kept = await restoreImages(directory, restoring, () => this.#adopt(known, directory))
+        const kept = await restoreImages(directory, restoring, () => this.#adopt(known, directory)).catch(
+          (error: unknown) => {
+            signal.throwIfAborted()
+            log.error('the images were not restored', { directory, error: runtimeMessage(error) })
+            return known.flatMap(({ root, one }) => (root === directory && !one.isBuiltIn ? nameOfRecord(one) : []))
+          },
+        )
         if (kept) this.#kept.set(directory, kept)
       }
       await this.#adopt(known, database.root)
       await this.#keepUnknown(known.map(({ one }) => one.id))
     } catch (error) {
       signal.throwIfAborted()
-      log.error('the images were not restored', { error: runtimeMessage(error) })
+      log.error('the imported images were not marked as such', { error: runtimeMessage(error) })
     } finally {
-      images.resume()
+      // The pause makes containerd's next start restore the images again.
+      if (!this.#isSetAside) images.resume()
     }
     await this.#record()
   }

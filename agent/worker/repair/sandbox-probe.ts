@@ -21,6 +21,7 @@ export class SandboxProbe {
   readonly #clock: Clock
   #nextMs = 0
   #isRunning = false
+  #isFirstUpdate = true
 
   constructor(connection: RuntimeConnection, cgroups: PodCgroups, clock: Clock) {
     this.#connection = connection
@@ -31,6 +32,9 @@ export class SandboxProbe {
   /** Begins a probe if one is due. Probing continues until it succeeds, even if the failing pods have left. */
   update(hasFailingPod: boolean): void {
     if (this.#isRunning || this.#clock.monotonicMs() < this.#nextMs) return
+    // The agent may have been killed during a probe.
+    if (this.#isFirstUpdate && !hasFailingPod) void this.#removeAll().catch(() => {})
+    this.#isFirstUpdate = false
     if (!hasFailingPod && this.error === undefined) return
     this.#isRunning = true
     void this.#probe()

@@ -66,6 +66,18 @@ describe('a container that ends', () => {
     expect(model.pod.status!.phase).toBe(phase)
   })
 
+  test('does not run again after a repair has removed it, if its policy is Never', () => {
+    const model = new PodModel(testPod({ restartPolicy: 'Never', containers: [container('a'), container('b')] }))
+    model.settle()
+    model.end('a', 0)
+    model.settle()
+    model.runtime.containers = model.runtime.containers.filter(({ name }) => name !== 'a')
+    expect(model.settle()).toEqual([])
+    model.end('b', 0)
+    expect(model.settle()).toEqual(['stop s0', 'release'])
+    expect(model.pod.status!.phase).toBe('Succeeded')
+  })
+
   test('is restarted at once, then after 10 s, 20 s, 40 s, at most 5 minutes', () => {
     const model = new PodModel(testPod({}))
     model.settle()

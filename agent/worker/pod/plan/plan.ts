@@ -12,7 +12,7 @@ import {
 import type { Action, Plan, PlanInput } from './action.ts'
 import { runningOldImages } from './image-change.ts'
 import { computeResizeActions } from './resize.ts'
-import { backOffOf, isOutdated, restartAtMs, restartsAllContainers, shouldRestart } from './restart.ts'
+import { backOffOf, hasReportedEnd, isOutdated, restartAtMs, restartsAllContainers, shouldRestart } from './restart.ts'
 import { planSuspension, planTermination } from './termination.ts'
 
 /** Computes the next actions for a pod. Pure: the same input gives the same plan. */
@@ -42,7 +42,7 @@ export function hasCompleted(pod: Pod, { containers }: PodRuntimeState): boolean
     return isOutdated(pod, containers, state) ? undefined : state
   }
   if (pod.spec!.initContainers?.some((init) => !isSidecar(init) && (ended(init)?.exitCode ?? 0) !== 0)) return true
-  return pod.spec!.containers.every((container) => ended(container))
+  return pod.spec!.containers.every((one) => (latest(containers, one.name) ? ended(one) : hasReportedEnd(pod, one)))
 }
 
 class LivePlan {
@@ -262,7 +262,7 @@ class LivePlan {
       return
     }
     if (!state) {
-      this.#start(container, 0, sandboxId)
+      if (!hasReportedEnd(pod, container)) this.#start(container, 0, sandboxId)
       return
     }
     const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)

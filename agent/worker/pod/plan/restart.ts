@@ -94,3 +94,9 @@ export function lostRunFailure(
   const message = 'The container runtime has lost the containers of this pod, whose restart policy is Never'
   return all.some(({ state }) => state?.running) ? { reason: 'ContainerStatusUnknown', message } : undefined
 }
+
+/** Whether a container that may run only once has finished according to the pod's status. A repair may have removed it from the runtime. */
+export function hasReportedEnd(pod: Pod, container: Container): boolean {
+  const ended = pod.status?.containerStatuses?.find(({ name }) => name === container.name)?.state?.terminated
+  return pod.spec!.restartPolicy === 'Never' && ended !== undefined && !shouldRestart(pod, container, ended.exitCode)
+}

@@ -1,15 +1,11 @@
 import { persistentvolumes, pods, storageclasses } from '../../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
+import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
 import type { VolumeSummary } from '../../../volumes/index.ts'
 import type { Facts, Finding } from './facts.ts'
 import { ifMissing, lastEvent, missing } from './finding.ts'
 import { isSilent, silentServer } from './server.ts'
-
-export const claimNamesOf = ({ metadata, spec }: Pod): string[] =>
-  (spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
-    ephemeral ? `${metadata!.name}-${name}` : (persistentVolumeClaim?.claimName ?? []),
-  )
 
 /** @param explainUser absent if the explanation has come from the PVC's pod */
 export function explainClaim(facts: Facts, claim: PersistentVolumeClaim, explainUser?: (pod: Pod) => Finding): Finding {

@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { isReady } from '../../../../../control/object/pod.ts'
-import { claimNamesOf } from './claim.ts'
+import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
 import type { Facts, Finding } from './facts.ts'
 import { ageText, lastEvent } from './finding.ts'
 import { placementObstacles, unmetNeeds } from './pod-needs.ts'
