@@ -40,7 +40,7 @@ export function withWrite(stored: Stored, { hardState, truncateFrom, entries = [
 
 /** Records that the disk has gone back in time, so that the next start does not use its log. */
 export async function markOutdated(disk: BranchDisk): Promise<void> {
-  if ((await disk.list()).includes(fileName)) await disk.replace(outdatedName, [])
+  if (await LogFile.exists(disk)) await disk.replace(outdatedName, [])
 }
 
 /** One call at a time. After a failure the file must be opened again. */
@@ -53,6 +53,10 @@ export class LogFile {
     this.#disk = disk
     this.stored = stored
     this.#bytes = bytes
+  }
+
+  static async exists(disk: BranchDisk): Promise<boolean> {
+    return (await disk.list()).includes(fileName)
   }
 
   /** Undefined if the file is missing, damaged or outdated. */

@@ -244,8 +244,12 @@ export class SiteLog {
 
 const newId = (name: string): NodeId => `${name}/${randomSuffix()}`
 
-async function openFile({ disk, site, self }: SiteLogOptions): Promise<LogFile> {
+async function openFile({ disk, site, self, log }: SiteLogOptions): Promise<LogFile> {
   const file = await LogFile.open(disk)
+  if (!file && (await LogFile.exists(disk)))
+    log.error(
+      "the file site-log/log is damaged or outdated, so it is fetched from the site's other servers: check the disk",
+    )
   if (file?.stored.site === site && nameOf(file.stored.id) === self) return file
   return LogFile.create(disk, emptyLog({ site, id: newId(self), generation: 0, fork: 0 }))
 }

@@ -43,6 +43,7 @@ export class AuditFiles implements AuditLog {
   readonly #room: AuditRetention
   readonly #log: Logger
   readonly #grown = new Signal()
+  readonly #damagedPaths = new Set<string>()
   #file: FileHandle | undefined
   #sizeBytes = 0
   #waiting: string[] = []
@@ -72,6 +73,15 @@ export class AuditFiles implements AuditLog {
   get warnings(): Warning[] {
     const flood = this.#flood && Date.now() - this.#flood.atMs < hourMs ? [auditLogFlooded(this.#flood.tenant)] : []
     return this.#failure ? [auditEventsLost(this.#failure, this.directory), ...flood] : flood
+  }
+
+  /** Logs each file once. */
+  reportDamage(path: string): void {
+    if (this.#damagedPaths.has(path)) return
+    this.#damagedPaths.add(path)
+    this.#log.error('the audit log has damaged lines, whose events are lost: check the disk unless the power failed', {
+      path,
+    })
   }
 
   /** Oldest first. */

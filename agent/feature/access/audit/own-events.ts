@@ -33,6 +33,7 @@ export async function* ownEvents(
       const isLast = !read || (await isCurrent(files, read))
       for await (const line of read ? linesOf(read) : []) {
         const event = parseEvent(line)
+        if (!event && line !== '') files.reportDamage(read!.path)
         if (event && matchesQuery(event, query)) yield { time: event.stageTimestamp, line }
       }
       const next: OpenFile | undefined = read && isLast ? undefined : await nextFile(files, read, query.since)
@@ -53,6 +54,7 @@ export async function* ownEvents(
 
 interface OpenFile {
   file: FileHandle
+  path: string
   inode: number
   /** The bytes of an incomplete last line. */
   rest: Buffer
@@ -84,7 +86,7 @@ async function nextFile(
   while (!last && at < paths.length - 1 && (found[at]?.mtimeMs ?? 0) < sinceMs) at++
   for (; at < paths.length; at++) {
     const file = await open(paths[at]!).catch(() => undefined)
-    if (file) return { file, inode: (await file.stat()).ino, rest: Buffer.alloc(0) }
+    if (file) return { file, path: paths[at]!, inode: (await file.stat()).ino, rest: Buffer.alloc(0) }
   }
   return undefined
 }

@@ -147,7 +147,8 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     if (obstacle !== undefined) return [siteLogWaiting(obstacle)]
     if (!status || status.leader || performance.now() - workedMs < warnAfterMs || !boundSites(node).has(status.site))
       return []
-    if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site, own!.hasOnlyCopy)]
+    const copies = !status.hasLog ? 'not-here' : own!.hasOnlyCopy ? 'only-here' : 'several'
+    if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site, copies)]
     return [
       siteLogWaiting(
         `the log of site ${status.site} begins once ${serversOf(node, status.site).join(', ')} are all connected`,

@@ -1,5 +1,13 @@
 import { defineWarning } from '../../../framework/warning.ts'
 
+/** By the servers that have a copy of the log. */
+const noQuorumRemedies = {
+  several: "start the site's other servers; if they are certainly off, run skein site takeover",
+  'only-here': "only this server still has the site's log, so run skein site takeover on it",
+  'not-here':
+    "this server's file site-log/log is new or was lost, so start the site's other servers, or restore the site's connection if none has the log",
+}
+
 export const siteLogNoQuorum = defineWarning(
   {
     code: 'site-log-no-quorum',
@@ -12,11 +20,9 @@ export const siteLogNoQuorum = defineWarning(
     remedy:
       "Start the site's other servers, or restore its connection. If they are certainly off, run skein site takeover.",
   },
-  (site: string, hasOnlyCopy: boolean = false) => ({
+  (site: string, copies: keyof typeof noQuorumRemedies = 'several') => ({
     text: `site ${site} has no quorum of its own, so its databases cannot fail over`,
-    remedy: hasOnlyCopy
-      ? "only this server still has the site's log, so run skein site takeover on it"
-      : "start the site's other servers; if they are certainly off, run skein site takeover",
+    remedy: noQuorumRemedies[copies],
   }),
 )
 
