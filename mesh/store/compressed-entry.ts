@@ -1,4 +1,5 @@
 import { copyOf } from '../log/codec/copy-of.ts'
+import { noteGarbage } from '../thread/large-garbage.ts'
 import type { StateEntry } from './state-entry.ts'
 import type { Revision } from './store.ts'
 
@@ -40,6 +41,7 @@ export class CompressedEntry implements StateEntry {
   static of(entry: StateEntry): CompressedEntry | undefined {
     if (entry instanceof CompressedEntry) return entry
     const compressed = Bun.zstdCompressSync(entry.value, { level: 1 })
+    noteGarbage(compressed.length)
     // The compressor's result has an ArrayBuffer, and room to spare.
     return compressed.length <= entry.value.length * maxShare
       ? new CompressedEntry(entry, copyOf(compressed, 0))

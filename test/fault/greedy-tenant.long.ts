@@ -1,7 +1,9 @@
 /** One tenant fills each shared pool of a server with 1 GB in turn, while another tenant deploys and serves. */
 import '../lab/needs-root.ts'
 import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { existsSync, statfsSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, statfsSync, writeFileSync } from 'node:fs'
+import { output } from '../lab/command.ts'
 import { builtExecutable, Lab } from '../lab/lab.ts'
 import { MemoryCgroup } from '../lab/memory-cgroup.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
@@ -11,6 +13,7 @@ import { until } from '../lab/until.ts'
 
 setDefaultTimeout(900_000)
 
+const podLogs = '/var/log/pods'
 const cgroup = new MemoryCgroup(2 ** 30)
 let lab: Lab
 let server: Server
@@ -45,6 +48,9 @@ const expectServed = async (): Promise<void> =>
 
 beforeAll(async () => {
   lab = await Lab.forTest('greedy')
+  // As on many single-board computers. Each test file has its own mount namespace.
+  mkdirSync(podLogs, { recursive: true })
+  await output(['mount', '-t', 'tmpfs', '-o', 'size=40m', 'none', podLogs])
   server = await lab.publicServer('s1', 1, {
     images: ['busybox'],
     // The lab turns eviction off for the executable that it chooses itself.
@@ -75,6 +81,7 @@ afterAll(async () => {
   await server.powerOff()
   await disk.detach()
   await lab.close()
+  await output(['umount', '--lazy', podLogs])
   cgroup.remove()
 })
 
@@ -98,6 +105,19 @@ test('disk space', () =>
 test('inodes', () =>
   fillVolume('pictures', 'for n in $(seq 0 200 99999); do seq $n $((n + 199)) | xargs touch; sleep 1; done'))
 
+test('container logs', async () => {
+  await create('quiet', scriptPod('ticker', 'echo first; while sleep 1; do date; done', { mounts: [] }))
+  await create(
+    'noisy',
+    scriptPod('talker', 'while :; do yes $(printf %0900d 1) | head -c 3000000; sleep 1; done', { mounts: [] }),
+  )
+  await untilHealthSays('older logs of the pod noisy/talker were deleted')
+  const before = await as('quiet', ['logs', 'ticker'])
+  await until('the other tenant still logs', async () => (await as('quiet', ['logs', 'ticker'])).length > before.length)
+  expect(before).toStartWith('first')
+  await as('noisy', ['delete', '--now', 'pod/talker'])
+})
+
 test('the audit log', async () => {
   await server.token()
   const url = `/api/v1/namespaces/noisy/configmaps?dryRun=All&x=${'x'.repeat(60_000)}`
@@ -108,25 +128,22 @@ test('the audit log', async () => {
   expect(await server.ask('audit', '--user', 'quiet')).toContain('web-0')
 })
 
-test('the memory for objects, and the node restarts', async () => {
-  const large = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { generateName: 'large-' },
-    data: { a: 'x'.repeat(1e6) },
-  }
+const texts = { compressible: () => 'x'.repeat(1e6), random: () => randomBytes(750_000).toString('base64') }
+
+test.each(Object.entries(texts))('the memory for objects, with %s text, and the node restarts', async (kind, text) => {
   // kubectl would spend a second on each object.
-  const unix = `${server.directory}/api.sock`
+  const unix = `${server.directory}/${kind}.sock`
   await using _proxy = Bun.spawn(
     server.host.command(['kubectl', '--kubeconfig', `${server.directory}/noisy`, 'proxy', '-u', unix]),
   )
   await until('kubectl listens', () => existsSync(unix))
-  const request = { unix, method: 'POST', body: JSON.stringify(large), headers: { 'content-type': 'application/json' } }
+  const request = { unix, method: 'POST', headers: { 'content-type': 'application/json' } }
   let refusal = ''
   for (let count = 0; count < 800 && !refusal; count++) {
-    const response = await fetch('http://localhost/api/v1/namespaces/noisy/configmaps', request)
-    const text = await response.text()
-    if (!response.ok && !response.headers.has('retry-after')) refusal = text
+    const body = JSON.stringify({ metadata: { generateName: 'large-', labels: { kind } }, data: { a: text() } })
+    const response = await fetch('http://localhost/api/v1/namespaces/noisy/configmaps', { ...request, body })
+    const answer = await response.text()
+    if (!response.ok && !response.headers.has('retry-after')) refusal = answer
   }
   expect(refusal).toContain('the namespace noisy has')
   await untilHealthSays('in the namespace noisy')
@@ -135,5 +152,8 @@ test('the memory for objects, and the node restarts', async () => {
   await deploy()
   await server.end('SIGKILL')
   await boot()
+  await deploy()
+  await server.kubectl(['--as', 'alice', '-n', 'noisy', 'delete', 'quota', 'all'])
+  await as('noisy', ['delete', '--raw', `/api/v1/namespaces/noisy/configmaps?labelSelector=kind%3D${kind}`])
   expect(cgroup.kills).toBe(0)
 })

@@ -1,4 +1,5 @@
 import type { Entry, Revision } from '../../../mesh/store/store.ts'
+import { noteGarbage } from '../../../mesh/thread/large-garbage.ts'
 import { parseExactJson } from '../../object/long-number.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { FieldsText } from '../../patch/created-fields.ts'
@@ -91,6 +92,7 @@ export class Item {
 
   /** A fresh copy for the caller to change. */
   parse(): ApiObject {
+    noteGarbage(this.sizeBytes)
     const object = parseExactJson(decoder.decode(this.value)) as ApiObject
     object.metadata.resourceVersion = String(this.revision)
     return object

@@ -21,6 +21,8 @@ export interface Evaluator {
   /** Whether they count towards a limit of this name. */
   tracks(limit: string): boolean
   usageOf(object: ApiObject, nowMs: number, around?: EvaluatorContext): Amounts
+  /** Each object counts as one, whatever it contains. */
+  onlyCounts?: boolean
   /** Whether an object's usage depends on other objects. */
   dependsOnOthers?: boolean
   /** Whether a write can change the object's usage. Other writes are not checked. */

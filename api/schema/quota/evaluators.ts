@@ -34,6 +34,7 @@ export function isCounted(limit: string): boolean {
 function countOf(name: string): Evaluator {
   const limits = named.has(name) ? [`count/${name}`, name] : [`count/${name}`]
   return {
+    onlyCounts: true,
     tracks: (limit) => limits.includes(limit),
     handles: ({ subresource, current }) => current === undefined && subresource === '',
     usageOf: () => new Map(limits.map((limit) => [limit, count(1)])),

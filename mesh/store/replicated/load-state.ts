@@ -1,5 +1,6 @@
 import { UpgradeNeeded } from '../../log/codec/feature-level.ts'
 import type { CommittedLog } from '../../log/committed-log.ts'
+import { noteGarbage } from '../../thread/large-garbage.ts'
 import { CompressedEntry } from '../compressed-entry.ts'
 import { State } from '../state.ts'
 import type { StateEntry } from '../state-entry.ts'
@@ -23,6 +24,7 @@ export async function loadState(view: View, log: CommittedLog): Promise<{ state:
   let sizeBytes = 0
   const add = (entry: StateEntry): void => {
     sizeBytes += entry.value.length
+    noteGarbage(entry.value.length)
     const isCompressed = sizeBytes > plainLoadBytes && entry.value.length >= minCompressedBytes
     entries.push((isCompressed && CompressedEntry.of(entry)) || entry)
   }

@@ -139,7 +139,9 @@ export class QuotaUsage implements Runnable {
       if (tracked.length === 0) continue
       for (const limit of tracked) if (!sum.has(limit)) sum.set(limit, count(0))
       const { resourceVersion } = quota.metadata!
-      const listed = client.resource(ref, namespaceOf(quota)).list({ resourceVersion })
+      const listed = client
+        .resource(ref, namespaceOf(quota))
+        .list({ resourceVersion, metadataOnly: evaluator.onlyCounts })
       const { items, metadata } = await listed.catch(noneIfUnserved)
       revision = Math.min(revision, Number(metadata?.resourceVersion ?? revision))
       for (const object of items as ApiObject[]) {
