@@ -3,6 +3,7 @@ import { chartAuthor } from '../../../../api/admission/chart-author.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { authorAnnotation } from '../../../../api/object/user.ts'
+import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
@@ -334,5 +335,12 @@ test.each([helmCharts, helmChartConfigs])(
     ])
     expect(await write('editor', { a: 'a: 4' })).toContain('values of the HelmChart till')
     expect(await write('editor', { other: 'b' })).toBe('written')
+    const context = { user: { name: 'editor', groups: [] }, warn() {} }
+    const deletion = deleteObject(
+      registry,
+      { definition: registry.definitionOf(secrets), namespace: 'shop', name: 'values', context },
+      {},
+    )
+    expect(await deletion.catch(String)).toContain('values of the HelmChart till')
   },
 )

@@ -17,11 +17,11 @@ import {
   trustedNamespace,
 } from './shared/kind.ts'
 
-/** The names of the HelmCharts whose values this write to a Secret changes. */
+/** The names of the HelmCharts whose values this write or deletion of a Secret changes. */
 function changedCharts({ namespace, object, current, view }: AdmissionRequest): string[] {
   const [before, after] = [current, object] as (Secret | undefined)[]
   const isChanged = ({ name, keys = [] }: { name?: string; keys?: string[] }): boolean =>
-    name === after?.metadata?.name && keys.some((key) => before?.data?.[key] !== after?.data?.[key])
+    name === (after ?? before)?.metadata?.name && keys.some((key) => before?.data?.[key] !== after?.data?.[key])
   return (view.list(helmCharts, namespace) as HelmChart[])
     .filter((chart) => {
       const config = view.get(helmChartConfigs, namespace, nameOf(chart))?.object as HelmChartConfig | undefined
@@ -35,7 +35,7 @@ export function valuesGuard(authorizer: Authorizer): AdmissionPlugin {
   return {
     name: 'HelmValues',
     validate(request) {
-      const { definition, namespace, object, context } = request
+      const { definition, namespace, object, current, context } = request
       // Whoever writes the Secrets of kube-system can already get the token of any ServiceAccount there.
       if (definition.resource !== 'secrets' || definition.group !== '' || namespace === trustedNamespace) return
       if (context.isTrusted) return
@@ -57,7 +57,7 @@ export function valuesGuard(authorizer: Authorizer): AdmissionPlugin {
       if (chart === undefined || may('create', rolebindings, namespace) || may('update', secrets, '')) return
       throw forbidden(
         definition,
-        object!.metadata.name!,
+        nameOf((object ?? current)!),
         `it has values of the HelmChart ${chart}, which is installed with the role admin: changing them needs that role, or the permission to patch the HelmChart`,
       )
     },
