@@ -4,7 +4,7 @@
  */
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   type DerivedKind,
@@ -28,14 +28,17 @@ setDefaultTimeout(600_000)
 let shop: Shop
 let server: Server
 let ledger: Ledger
+let context: string[] = []
 
 beforeAll(async () => {
   shop = await Shop.open(await Lab.forTest('sweep'), { ...smallShop, nodes: 2, perSite: 1, images: [] })
   await shop.start()
   server = shop.servers[0]!
-  let context: string[] = []
   ledger = new Ledger(server, (args, stdin) => server.kubectl([...context, '-n', 'retail', ...args], { stdin }))
   await ledger.install()
+  const metadata = { name: 'bound', labels: { 'skein.local/site': 'shop' } }
+  await shop.create({ apiVersion: 'v1', kind: 'Namespace', metadata })
+  await shop.until('the site has a log', async () => (await server.status())?.siteLog?.leader !== undefined)
   await server.writeKubeconfig()
   await shop.cutLine()
   await shop.untilState(server, 'branch')
@@ -81,4 +84,46 @@ test.each(casesOf(requiredFiles))('%s %s: the node names the file and a remedy',
   writeFileSync(path, bytes, { mode: 0o600 })
   console.log(last)
   expect([status > 0, last.includes(name), /restore|put the files back|skein /.test(last)]).toEqual([true, true, true])
+})
+
+/** The cluster's state comes last, because it returns only with the line. */
+const logs = {
+  audit: { files: 'audit/audit.log', says: /audit\.log.*damaged lines.*check the disk/ },
+  branch: { files: 'branch/*.journal', says: /\.journal is damaged.*check the disk/ },
+  'site-log': { files: 'site-log/log', says: /site-log\/log is damaged.*other servers/ },
+  view: { files: 'view/view.sqlite', says: /view\.sqlite.*damaged: its file is set aside/ },
+  operations: { files: 'operations/db/*.segment', says: /\.segment is damaged.*skein recover/ },
+}
+
+test.each(Object.entries(logs).filter(([name]) => pattern.test(`${name} overwritten`)))(
+  '%s overwritten: the node names the file and a remedy',
+  async (_, { files, says }) => {
+    await server.powerOff()
+    const paths = filesOf(server.dataDirectory, files).map((path) => join(server.dataDirectory, path))
+    expect(paths).not.toBeEmpty()
+    // Damage at the end of a log looks like an interrupted write.
+    for (const path of paths) writeFileSync(path, readFileSync(path).fill(0xa5, 0, 64), { flush: true })
+    const logFile = join(server.directory, 'agent.log')
+    const { size } = statSync(logFile)
+    await server.start()
+    const message = () =>
+      readFileSync(logFile)
+        .subarray(size)
+        .toString()
+        .split('\n')
+        .find((line) => says.test(line))
+    await until('the node reports the damage', async () => {
+      await server.skein(['audit', '--data-dir', server.dataDirectory])
+      return message() !== undefined
+    })
+    console.log(message())
+  },
+)
+
+test('with its line, the node recovers from all of this', async () => {
+  await shop.restoreLine()
+  await server.powerOff()
+  await server.up()
+  context = []
+  await ledger.expectWhole()
 })

@@ -21,7 +21,7 @@ export function startArguments(given: string[] = process.argv.slice(2)): string[
 /** The reason with which a node ends in order to start again in the same process. */
 export class RestartRequested extends Error {
   override readonly name = 'RestartRequested'
-  override readonly message = 'the node stopped for an upgrade, which continues at its next start'
+  override readonly message = 'the node stopped for an upgrade or a repair, which continues at its next start'
 }
 
 /** Keeps the pid, so it works with and without a service manager. */
