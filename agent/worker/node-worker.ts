@@ -130,7 +130,11 @@ export class NodeWorker implements Worker {
     await this.#podWorkers.start()
     // A node that is cut off serves its pods all the same.
     await Promise.race([registration.start(), Bun.sleep(registrationPatienceMs)])
-    await pauseLoaded
+    await pauseLoaded.catch(async (error: unknown) => {
+      // After a pull on a full disk, containerd keeps the download's lock until it exits.
+      if (!signal.aborted) await runtime.containerd?.restart()
+      throw error
+    })
     signal.throwIfAborted()
   }
 

@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statfsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
@@ -11,11 +12,14 @@ import { loadPauseImage, type OpenRuntime } from '../runtime/open-runtime.ts'
 import type { DatabaseRepair } from './database-repair.ts'
 import { type ImageRecord, ImageRecords, nameOfRecord, readRecords } from './image-records.ts'
 import { hasLostLayers, isInUse, mendPause, removeWithContainers } from './lost-layers.ts'
-import { hasPackedLayers, restoreImages, saveImages, servedImages } from './saved-images.ts'
+import { packedLayers, restoreImages, saveImages, servedImages } from './saved-images.ts'
 import { imagesNotRestored, runtimeRepaired, runtimeRepairFailed } from './warnings.ts'
 
 /** Pods that keep failing cause a check this often at most. */
 const checkPauseMs = 20_000
+
+/** Images that were not restored are tried again once this much more of the disk is free. */
+const retryBytes = 10 * 2 ** 20
 
 export interface ImageRepairOptions {
   database: DatabaseRepair
@@ -57,6 +61,19 @@ export class ImageRepair {
     cooldownMs: () => checkPauseMs,
   })
 
+  #freeBytesAtRestore = 0
+  readonly #retrier = new Reconciler({
+    reconcile: async () => {
+      if (![...this.#kept.keys()].some((directory) => existsSync(directory))) return undefined
+      if (this.#freeBytes() < this.#freeBytesAtRestore + retryBytes) return checkPauseMs
+      await this.restore()
+      this.#options.repaired()
+      return undefined
+    },
+    failed: (error) => this.#options.log.warn('the images were not restored', { error: runtimeMessage(error) }),
+    retry: checkPauseMs,
+  })
+
   constructor(options: ImageRepairOptions) {
     this.#options = options
     this.#records = new ImageRecords(options.database.root)
@@ -79,7 +96,7 @@ export class ImageRepair {
 
   async stop(): Promise<void> {
     this.#stopping.abort(new Error('the worker was stopped'))
-    await this.#checker.stop()
+    await Promise.all([this.#checker.stop(), this.#retrier.stop()])
   }
 
   /** To be called after each start of containerd, before anything else uses its images. Rejects only after `stop`. */
@@ -124,7 +141,7 @@ export class ImageRepair {
   async #restore(): Promise<void> {
     const { database, runtime, images, pullRecords, log } = this.#options
     const { signal } = this.#stopping
-    const restoring = { images, log, signal, pauseDigest: runtime.pauseDigest }
+    const restoring = { root: database.root, images, log, signal, pauseDigest: runtime.pauseDigest }
     const saved = database.savedDirectories()
     // Read first, because restoring deletes the saved records.
     const known = [...saved, database.root].flatMap((root) => readRecords(root).records.map((one) => ({ root, one })))
@@ -153,6 +170,14 @@ export class ImageRepair {
       if (!this.#isSetAside) images.resume()
     }
     await this.#record()
+    if (this.#kept.size === 0) return
+    this.#freeBytesAtRestore = this.#freeBytes()
+    this.#retrier.wakeAfter(checkPauseMs)
+  }
+
+  #freeBytes(): number {
+    const { bavail, bsize } = statfsSync(dirname(this.#options.database.root))
+    return bavail * bsize
   }
 
   /** Marks imported images as such again, in case the lists of pulled and of shared images have lost them. */
@@ -188,7 +213,7 @@ export class ImageRepair {
     const isDamaged = async (record: ImageRecord): Promise<boolean> =>
       (await hasLostLayers(runtime, record.id)) ||
       // Without packed layers, removing the image would be worse than its damage.
-      (integrity?.isDamaged(record.id) === true && (await hasPackedLayers(database.root, record)))
+      (integrity?.isDamaged(record.id) === true && (await packedLayers(database.root, record)) !== undefined)
     const damagedOf = async (all: ImageRecord[]): Promise<ImageRecord[]> => {
       const damaged: ImageRecord[] = []
       for (const record of all) if (await isDamaged(record)) damaged.push(record)

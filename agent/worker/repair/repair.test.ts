@@ -56,7 +56,7 @@ async function restore(root: string, { present = false, fails = false } = {}) {
   }
   const kept = await restoreImages(
     root,
-    { images, log: silentLogger, signal: new AbortController().signal },
+    { root: `${root}-live`, images, log: silentLogger, signal: new AbortController().signal },
     async () => {},
   )
   return { restored, kept, exists: existsSync(root) }

@@ -58,8 +58,11 @@ export function servedImages(root: string, { tags, digests }: ImageRecord): Serv
   })
 }
 
-/** Reads and verifies all packed layers of the image. */
-export async function hasPackedLayers(root: string, { digests: [name = ''] }: ImageRecord): Promise<boolean> {
+/** Reads and verifies all packed layers of the image. Undefined unless all are intact. */
+export async function packedLayers(
+  root: string,
+  { digests: [name = ''] }: ImageRecord,
+): Promise<{ digest: string; size: number }[] | undefined> {
   try {
     const manifest = { mediaType: '', digest: digestOfName(name), size: 0 }
     const { layers } = await resolveImage(manifest, async ({ digest }) => readDocument(root, digest))
@@ -67,12 +70,22 @@ export async function hasPackedLayers(root: string, { digests: [name = ''] }: Im
       const [algorithm = '', hex] = digest.split(':')
       const hash = createHash(algorithm)
       for await (const chunk of createReadStream(blobFile(root, digest))) hash.update(chunk)
-      if (hash.digest('hex') !== hex) return false
+      if (hash.digest('hex') !== hex) return undefined
     }
-    return true
+    return layers
   } catch {
     // A blob is missing or unreadable.
-    return false
+    return undefined
+  }
+}
+
+async function linkBlobs(root: string, target: string, digests: readonly string[]): Promise<void> {
+  for (const digest of digests) {
+    const link = blobFile(target, digest)
+    if (existsSync(link)) continue
+    mkdirSync(dirname(link), { recursive: true })
+    linkSync(blobFile(root, digest), link)
+    await syncDirectory(dirname(link))
   }
 }
 
@@ -80,18 +93,18 @@ export async function hasPackedLayers(root: string, { digests: [name = ''] }: Im
 export async function saveImages(root: string, target: string, records: readonly ImageRecord[]): Promise<void> {
   mkdirSync(recordsOf(target), { recursive: true, mode: 0o700 })
   for (const record of records) {
-    for (const digest of servedImages(root, record).flatMap(({ blobs }) => [...blobs.keys()])) {
-      const link = blobFile(target, digest)
-      if (existsSync(link)) continue
-      mkdirSync(dirname(link), { recursive: true })
-      linkSync(blobFile(root, digest), link)
-      await syncDirectory(dirname(link))
-    }
+    await linkBlobs(
+      root,
+      target,
+      servedImages(root, record).flatMap(({ blobs }) => [...blobs.keys()]),
+    )
     await writeAtomically(recordFile(target, record.id), JSON.stringify(record))
   }
 }
 
 export interface Restoring {
+  /** The runtime's directory. */
+  root: string
   images: Pick<Images, 'find' | 'has' | 'restore'>
   /** The manifest of the pause image, which the runtime may have pulled after the last update of the records. */
   pauseDigest?: string
@@ -144,8 +157,11 @@ export async function restoreImages(
     const isPresent = (await Promise.all(names.map((name) => images.has(name)))).every(Boolean)
     if (!isPresent) missing.push(record)
   }
-  const packed: ImageRecord[] = []
-  for (const record of missing) if (await hasPackedLayers(saved, record)) packed.push(record)
+  const layers = new Map<ImageRecord, Awaited<ReturnType<typeof packedLayers>>>()
+  for (const record of missing) layers.set(record, await packedLayers(saved, record))
+  const bytesOf = (record: ImageRecord): number => layers.get(record)!.reduce((sum, { size }) => sum + size, 0)
+  // Small images first, so that one large image does not take the room of many.
+  const packed = missing.filter((record) => layers.get(record)).sort((a, b) => bytesOf(a) - bytesOf(b))
   const directory = new OwnDirectory(dirname(saved))
   // The unpacked layers are about to be written again, and the disk may not have room for both.
   if (isComplete && missing.every((record) => !record.isImported || packed.includes(record)))
@@ -154,6 +170,12 @@ export async function restoreImages(
   for (const record of packed) {
     signal.throwIfAborted()
     try {
+      // containerd adopts a blob that is already in its store, so the disk needs no room for a copy.
+      await linkBlobs(
+        saved,
+        restoring.root,
+        layers.get(record)!.map(({ digest }) => digest),
+      )
       // A tag that has moved to another image meanwhile stays there.
       for (const image of servedImages(saved, record)) if (!(await images.has(image.name))) await images.restore(image)
     } catch (error) {
@@ -162,7 +184,7 @@ export async function restoreImages(
     }
   }
   await beforeDeletion()
-  // Packed layers that could not be unpacked now, for example on a full disk, are tried again at the next start.
+  // Packed layers that could not be unpacked now, for example on a full disk, are tried again later.
   const kept = failed.filter((record) => record.isImported || packed.includes(record))
   for (const { id } of records.filter((record) => !kept.includes(record)))
     rmSync(recordFile(saved, id), { force: true })

@@ -15,7 +15,7 @@ export interface ContainerdPaths {
   cniPlugins: string
   runc: string
   handlers: readonly RuntimeHandler[]
-  /** Packed layers are kept, so that other nodes can fetch them. */
+  /** Packed layers are kept, so that other nodes can fetch them, and a repair can unpack them again. */
   sharesImages?: boolean
 }
 

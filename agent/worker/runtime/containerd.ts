@@ -164,13 +164,18 @@ export class Containerd {
     this.#restartListeners.add(listener)
   }
 
+  /** Resolves when it has exited. Containers keep running. */
+  async restart(): Promise<void> {
+    await this.#end(this.#pid)
+    this.#wake?.()
+  }
+
   /** Restarts containerd with an HTTP proxy, unless it already uses that one. Containers keep running. */
   async useProxy(url: string): Promise<void> {
     this.#proxyUrl = url
     if (pacingProxyOf(this.#pid) === url) return
     this.#options.log.info("restarting containerd to apply the site's download limit")
-    await this.#end(this.#pid)
-    this.#wake?.()
+    await this.restart()
     for (let ms = 0; ms < startTimeoutMs && !this.#stopped && !(await this.#answers(1000)); ms += 100)
       await Bun.sleep(100)
   }

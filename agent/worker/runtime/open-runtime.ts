@@ -27,7 +27,7 @@ export interface RuntimeOptions {
   cniConfiguration: string
   runtimeHandlers?: readonly RuntimeHandler[]
   /** Present if images are shared with other nodes. */
-  imagePeers?: { onlyReceives?: boolean }
+  imagePeers?: object
   clock: Clock
   /** Ends the wait for the runtime's first answer. */
   signal?: AbortSignal
@@ -101,7 +101,7 @@ export async function openRuntime(
     log,
     cniConfiguration: options.cniConfiguration,
     handlers: options.runtimeHandlers,
-    sharesImages: options.imagePeers !== undefined && !options.imagePeers.onlyReceives,
+    sharesImages: options.imagePeers !== undefined,
     pauseImage: pauseImageName,
   }).catch(async (error: unknown) => {
     await registry.stop()

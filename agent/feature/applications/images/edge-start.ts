@@ -21,7 +21,6 @@ interface Needs {
 
 /** The full peers, as an edge node's sources of images. */
 class FullPeers extends MeshPeers {
-  readonly onlyReceives = true
   protected override readonly calls = edgeCalls
   readonly #mesh: Needs['mesh']
 

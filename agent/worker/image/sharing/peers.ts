@@ -59,8 +59,6 @@ export interface BlobRequest {
 
 /** The other nodes, by name. */
 export interface ImagePeers {
-  /** No node asks this one, so it need not keep packed layers. */
-  readonly onlyReceives?: boolean
   /** The reachable nodes of this site. */
   neighbours(): Promise<string[]>
   /** A few nodes of other sites that probably have the image. `version` changes when their lists of images do. */

@@ -131,6 +131,7 @@ export class StatusWriter implements PodRecord {
   }
 
   async #run(): Promise<void> {
+    let hasWarned = false
     while (this.#wanted && !this.#stopped) {
       const wanted = withKnownTimes(this.#pod.status, this.#wanted)
       this.#wanted = undefined
@@ -145,7 +146,8 @@ export class StatusWriter implements PodRecord {
           this.#log.debug('pod status not written', { pod: name, error: String(error) })
           return
         }
-        this.#log.warn('pod status not written, trying again', { pod: name, error: String(error) })
+        if (!hasWarned) this.#log.warn('pod status not written, trying again', { pod: name, error: String(error) })
+        hasWarned = true
         this.#wanted ??= wanted
         await Bun.sleep(retryDelayMs)
       }
