@@ -32,6 +32,7 @@ export class SmallDisk {
 
   /** Takes all the room that is left, to the last block. Called again, it takes what was freed since. */
   async fill(): Promise<void> {
+    this.#assertMounted()
     const { bavail, bsize } = await statfs(this.#directory)
     await run(['fallocate', '--length', String(bavail * bsize), `${this.#ballast}-allocated`])
     for (const block of ['1M', '4k']) {
@@ -56,8 +57,7 @@ export class SmallDisk {
     const libc = dlopen('libc.so.6', { ioctl: { args: ['int', 'u64', 'ptr'], returns: 'int' } })
     const descriptor = openSync(this.#directory, 'r')
     try {
-      // Otherwise this would stop the machine's own file system.
-      if (fstatSync(descriptor).dev === statSync(this.#image).dev) throw new Error(`${this.#directory} is not mounted`)
+      this.#assertMounted(fstatSync(descriptor).dev)
       if (libc.symbols.ioctl(descriptor, shutdownRequest, Uint32Array.of(withoutFlush)) !== 0)
         throw new Error('the shutdown failed')
     } finally {
@@ -85,6 +85,11 @@ export class SmallDisk {
   async unmount(): Promise<void> {
     await output(['umount', this.#directory])
     await rm(this.#image, { force: true })
+  }
+
+  /** Otherwise the machine's own file system would be filled or stopped. A lab's power cut unmounts everything below a data directory. */
+  #assertMounted(device = statSync(this.#directory).dev): void {
+    if (device === statSync(this.#image).dev) throw new Error(`${this.#directory} is not mounted`)
   }
 
   get #ballast(): string {
