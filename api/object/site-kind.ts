@@ -2,6 +2,8 @@
 import type { KubernetesObject } from './object.ts'
 import type { ResourceRef } from './resource-ref.ts'
 
+export type SiteValue = string | number | boolean
+
 export interface SiteSpec {
   /** The site gets as many voters as it can hold. */
   home?: boolean
@@ -17,8 +19,8 @@ export interface SiteSpec {
   tieBreaker?: 'router'
   /** `KEY@HOST:PORT` of the witness that decides which of two servers continues alone. It overrides `tieBreaker`. */
   witness?: string
-  /** Per-site values for SiteDeployments. */
-  values?: Record<string, string>
+  /** Per-site values for SiteDeployments and SiteStacks. */
+  values?: Record<string, SiteValue>
 }
 
 export type SitePhase = 'Ready' | 'Degraded' | 'CutOff' | 'Lost' | 'Empty'

@@ -48,7 +48,7 @@ test('a bad chart version stops at the first of 20 sites', async () => {
   const good = await push('1.0.0', 'good')
   // Moving the tag does not change the pinned chart.
   await push('1.0.0', 'bad')
-  await t.create({ chart: good, progressDeadlineSeconds: 30 })
+  await t.create({ chart: good, progressDeadlineSeconds: 20 })
   await t.untilSites(firstAndRest('Ready'))
   const places = (await t.of(pods).list({ labelSelector: 'app=till' })).items
   expect(places.filter(({ metadata, spec }) => metadata!.namespace === `shop-${spec!.nodeName}`)).toHaveLength(20)

@@ -2,10 +2,11 @@ import '../lab/needs-root.ts'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { admissionPlugins } from '../../agent/feature/sites/site-deployment/admission.ts'
-import { StackCluster } from '../../agent/feature/sites/site-deployment/test/stack-cluster.ts'
+import { fates } from '../../agent/feature/sites/site-deployment/test/objects.ts'
+import { anyLevel, StackCluster } from '../../agent/feature/sites/site-deployment/test/stack-cluster.ts'
 import { openClients, requireClients } from '../../agent/payload/client-programs.ts'
 import { isReason } from '../../api/object/api-error.ts'
-import { pods, secrets } from '../../api/schema/generated/resources.ts'
+import { configmaps, pods, secrets } from '../../api/schema/generated/resources.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { startTestServer } from './test-server.ts'
 
@@ -13,16 +14,20 @@ import { startTestServer } from './test-server.ts'
 export async function startStackScene(siteCount: number) {
   const runs = new Map<string, Promise<void>>()
   const names = Array.from({ length: siteCount }, (_, at) => `s${String(at + 1).padStart(2, '0')}`)
-  const t = await StackCluster.start(names, {
+  const t: StackCluster = await StackCluster.start(names, {
     fateOf(pod) {
       const { name, image } = pod.spec!.containers[0]!
       if (name === 'helm' && !runs.has(pod.metadata!.uid!))
         runs.set(pod.metadata!.uid!, runHelm(pod).catch(ignoreDeleted))
-      return name === 'helm' || image === 'bad' ? 'pend' : 'run'
+      const read = (ref: typeof configmaps | typeof secrets) =>
+        t.cluster.api.registry.view().get(ref, pod.metadata!.namespace!, 'settings')?.object.data
+      // The application does not start with the setting `bad`.
+      const isMisconfigured = /"(bad|YmFk)"/.test(JSON.stringify([read(configmaps), read(secrets)]))
+      return name === 'helm' || isMisconfigured ? 'pend' : (fates[image!] ?? 'run')
     },
   })
   const server = await startTestServer({}, t.cluster.store)
-  for (const plugin of admissionPlugins(server.api.registry)) server.api.registry.admission.add(plugin)
+  for (const plugin of admissionPlugins(server.api.registry, anyLevel)) server.api.registry.admission.add(plugin)
   const programs = await openClients(requireClients(), [join(server.directory, 'programs')])
 
   async function runHelm(pod: Pod): Promise<void> {

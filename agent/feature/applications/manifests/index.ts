@@ -1,1 +1,1 @@
-export { digestOf, isMapping, objectText, parseManifest } from './parse.ts'
+export { digestOf, isMapping, type ManifestObject, objectText, parseManifest } from './parse.ts'

@@ -8,7 +8,10 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
-import { controlNamespace, siteStacks, stackOf } from './shared/stack.ts'
+import type { LevelCheck } from '../../../framework/feature.ts'
+import { changeChecks } from './release/change-checks.ts'
+import { helmWrites, isHelmOf } from './release/helm-writes.ts'
+import { siteStacks, stackOf } from './shared/stack.ts'
 
 /** The stack in whose namespace this resource is written. Deleting the namespace ends the protection. */
 function guardingStack(
@@ -38,7 +41,7 @@ const stackDataGuard: AdmissionPlugin = {
     const stack = operation === 'DELETE' && guardingStack(request, '', 'persistentvolumeclaims')
     if (!stack) return
     // Helm ignores the annotation on a hook.
-    const isHelm = context.user.name.startsWith(`system:serviceaccount:${controlNamespace(stack)}:`)
+    const isHelm = isHelmOf(stack, request)
     // A PVC that belongs to a pod is an ephemeral volume.
     const isCollected = context.isTrusted && current?.metadata.ownerReferences?.some(({ kind }) => kind !== 'Pod')
     if (isHelm || isCollected)
@@ -69,7 +72,9 @@ const stackMembership = (authorizer: Authorizer): AdmissionPlugin => ({
   },
 })
 
-export const admissionPlugins = (registry: Registry): AdmissionPlugin[] => [
+export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
   stackDataGuard,
+  helmWrites(registry),
+  changeChecks(levels),
   stackMembership(new RbacAuthorizer(rbacSource(registry))),
 ]

@@ -1,5 +1,6 @@
 /** The Deployment that a SiteDeployment asks for in one site. Pure. */
 import { siteLabel } from '../../../../api/object/site.ts'
+import type { SiteValue } from '../../../../api/object/site-kind.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Container, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import { templateHash } from '../../../control/object/hash.ts'
@@ -22,11 +23,15 @@ const references = new Map([
   ['persistentVolumeClaim', ['claimName']],
 ])
 
+export type Variables = Readonly<Record<string, SiteValue>>
+
 export function variablesOf(
-  { spec: { values = {}, overrides = [] } }: { spec: Pick<SiteDeployment['spec'], 'values' | 'overrides'> },
+  {
+    spec: { values = {}, overrides = [] },
+  }: { spec: { values?: Variables; overrides?: { site: string; values?: Variables }[] } },
   site: string,
-  siteValues: Readonly<Record<string, string>> = {},
-): Record<string, string> {
+  siteValues: Variables = {},
+): Variables {
   // Only declared names are taken from the Site, so that a value for one application does not restart the others.
   const declared = Object.keys(values).map((name) => [
     name,
@@ -39,11 +44,7 @@ export function variablesOf(
   }
 }
 
-export function renderDeployment(
-  owner: SiteDeployment,
-  site: string,
-  siteValues: Readonly<Record<string, string>> = {},
-): Deployment {
+export function renderDeployment(owner: SiteDeployment, site: string, siteValues: Variables = {}): Deployment {
   const { template, strategy, minReadySeconds, progressDeadlineSeconds, overrides = [] } = owner.spec
   const override = overrides.find((one) => one.site === site)
   const variables = variablesOf(owner, site, siteValues)
@@ -76,13 +77,13 @@ export function renderDeployment(
 }
 
 /** The variables come first, so that the container's own can refer to them. Its own of the same name win. */
-function withVariables(container: Container, variables: Record<string, string>): Container {
+function withVariables(container: Container, variables: Variables): Container {
   const own = container.env ?? []
   const added = Object.keys(variables)
     .sort()
     .filter((name) => !own.some((variable) => variable.name === name))
     // Kubernetes expands `$(NAME)` in a value, and reads `$$` as `$`.
-    .map((name) => ({ name, value: variables[name]!.replaceAll('$', () => '$$') }))
+    .map((name) => ({ name, value: String(variables[name]).replaceAll('$', () => '$$') }))
   return { ...container, env: [...added, ...own] }
 }
 

@@ -41,7 +41,8 @@ export function planRollout<T extends SiteTarget>(spec: RolloutSpec, unordered: 
   const urgent = waiting.filter(({ isUnproven }) => isUnproven)
   const isBlocked = failure !== undefined || sites.some(({ phase }) => phase === 'Updating')
   const readySites = sites.filter(({ phase }) => phase === 'Ready').length
-  const writes = spec.paused ? [] : urgent.length > 0 || isBlocked ? urgent : nextWave(spec, waiting, readySites)
+  const provenSites = readySites + sites.filter(({ phase }) => phase === 'Drifted').length
+  const writes = spec.paused ? [] : urgent.length > 0 || isBlocked ? urgent : nextWave(spec, waiting, provenSites)
   const summary: Summary = failure ? { phase: 'Failed', message: failure } : summaryOf(spec, sites)
   return { writes, status: { ...summary, selectedSites: sites.length, readySites, sites } }
 }
@@ -64,10 +65,11 @@ function nextWave<T extends SiteTarget>(
 function progressOf({ site, namespace, isOnline, updated, health, obstacle, reported }: SiteTarget): SiteProgress {
   // Switching a failed site off must not send the same version to the next site.
   if (!isOnline && updated && reported?.updated && reported.phase === 'Failed') return reported
+  const { phase, message } = health
   const entry = { site, updated, ...(namespace && { namespace }) }
   if (!isOnline) return { ...entry, phase: 'Offline' }
   if (obstacle !== undefined) return { ...entry, phase: 'Failed', message: obstacle }
-  return updated ? { ...entry, ...health } : { ...entry, phase: 'Waiting' }
+  return updated ? { ...entry, phase, ...(message && { message }) } : { ...entry, phase: 'Waiting' }
 }
 
 /** The entry of a site that a SiteStack no longer selects. */
@@ -89,11 +91,12 @@ function failureOf(targets: readonly SiteTarget[], sites: readonly SiteProgress[
 }
 
 function summaryOf({ paused }: RolloutSpec, sites: readonly SiteProgress[]): Summary {
-  const { Updating = [], Waiting = [], Offline = [] } = Object.groupBy(sites, ({ phase }) => phase)
+  const { Updating = [], Waiting = [], Offline = [], Drifted = [] } = Object.groupBy(sites, ({ phase }) => phase)
   if (paused) return { phase: 'Paused', message: 'spec.paused is set' }
   if (sites.length === 0) return { phase: 'WaitingForSites', message: 'no site matches spec.siteSelector' }
   const [busy] = [...Updating, ...Waiting]
   if (busy) return { phase: 'Progressing', message: `waiting for the pods in site ${busy.site}` }
+  if (Drifted.length > 0) return { phase: 'Drifted', message: `site ${Drifted[0]!.site}: ${Drifted[0]!.message}` }
   if (Offline.length > 0) return { phase: 'WaitingForSites', message: `offline: ${namesOf(Offline)}` }
   return { phase: 'Complete', message: 'all sites are ready' }
 }

@@ -1,11 +1,12 @@
 /** How large a SiteDeployment's Deployments would be, without rendering them. Pure. */
 import { bytesPerValue, type SetAside, WorkBudget, weightOf } from '../../../framework/object-work/budget.ts'
+import type { Variables } from './render.ts'
 import type { SiteDeployment } from './shared/kind.ts'
 
 const advice = 'use fewer containers, or move large values into a ConfigMap'
 
 /** Every container gets its own copy of the variables. */
-export function deploymentBytes({ spec: { template } }: SiteDeployment, variables: Record<string, string>): number {
+export function deploymentBytes({ spec: { template } }: SiteDeployment, variables: Variables): number {
   const { containers, initContainers } = template.spec ?? {}
   const copies = (containers?.length ?? 0) + (initContainers?.length ?? 0)
   return weightOf(template) + copies * (weightOf(variables) + 2 * bytesPerValue * Object.keys(variables).length)

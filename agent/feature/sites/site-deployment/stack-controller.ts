@@ -1,4 +1,5 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { boundSiteOf } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import {
@@ -9,18 +10,19 @@ import {
   nodes,
   pods,
   rolebindings,
-  secrets,
 } from '../../../../api/schema/generated/resources.ts'
 import { readiness } from '../../../control/controller/node/lifecycle.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import {
   type ControllerDefinition,
   reads,
+  type Watch,
   watch,
   watchMetadata,
 } from '../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
 import {
+  type ApiObject,
   byCreation,
   controllerOf,
   isControlledBy,
@@ -34,13 +36,14 @@ import { SetAside } from '../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../framework/object-work/quarantine.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { StackCrds } from './crds/install.ts'
+import { DriftCache, watchedKinds } from './release/drift.ts'
+import { stopInWaves } from './release/removal.ts'
 import { heldStatus, report, retryMs, watchNodePlaces } from './rollout-control.ts'
 import { controlNamespace, type SiteStack, StackError, siteStacks, stackLabel, stackOf } from './shared/stack.ts'
 import { StackRenderer } from './stack-render.ts'
 import { obstacleOf, StackRollout, type StackSources } from './stack-rollout.ts'
 import { StackSite } from './stack-site.ts'
 import { stackErrors } from './stack-validation.ts'
-import { workloadKinds } from './stack-workloads.ts'
 
 const stackKeys = (object: KubernetesObject | undefined): string[] => [stackOf(object) ?? []].flat()
 
@@ -51,6 +54,19 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
   const spaces = informers.indexed(namespaces, stackLabel, stackKeys)
   const all = (): string[] => stacks.list().map(keyOf)
   const byNamespace = (object: KubernetesObject): string[] => stackKeys(spaces.get(namespaceOf(object)))
+  const drifts = new DriftCache(context)
+  const watchRelease = (ref: ResourceRef): Watch => {
+    const changed = (object: KubernetesObject): string[] => {
+      drifts.changed(ref, object)
+      return byNamespace(object)
+    }
+    const isOfStatus = ({ metadata: was }: ApiObject, { metadata: is }: ApiObject): boolean =>
+      is?.generation !== undefined && is.generation === was?.generation && is.uid === was?.uid && !is.deletionTimestamp
+    return {
+      ...watchMetadata(ref, changed),
+      updated: (was, is) => (isOfStatus(was, is) ? byNamespace(is) : [...new Set([...changed(was), ...changed(is)])]),
+    }
+  }
   const sources = new Map<string, StackSources>()
 
   function sourcesOf(stack: SiteStack): StackSources {
@@ -75,9 +91,8 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
       watchMetadata(customresourcedefinitions, all),
       watch(clusterroles, stackKeys),
       reads(rolebindings),
-      ...[helmCharts, secrets, pods, ...workloadKinds.map(({ ref }) => ref)].map((ref) =>
-        watchMetadata(ref, byNamespace),
-      ),
+      ...[helmCharts, pods].map((ref) => watchMetadata(ref, byNamespace)),
+      ...watchedKinds.map(watchRelease),
     ],
     async reconcile(name, writer) {
       const stack = stacks.get(name)
@@ -88,11 +103,14 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
         .map((one) => new StackSite(context, writer, name, boundSiteOf(one)!, nameOf(one)))
       if (!stack || isDeleting(stack)) {
         sources.delete(name)
-        for (const site of installed) await site.stop()
-        return undefined
+        const { nextAtMs } = await stopInWaves(installed, {}, clock.nowMs())
+        return nextAtMs && nextAtMs - clock.nowMs()
       }
       await restartStrandedJobs(context, writer, controlNamespace(name))
-      const advance = async () => new StackRollout(context, writer, stack, sourcesOf(stack), installed).advance()
+      const advance = async () => {
+        for (const site of installed) site.drift = await drifts.of(site.namespace, name)
+        return new StackRollout(context, writer, stack, sourcesOf(stack), installed).advance()
+      }
       const { status, recheckMs } = await advance().catch((error: unknown) => ({
         status: heldStatus(stack.status, obstacleOf(error)),
         recheckMs: retryMs,

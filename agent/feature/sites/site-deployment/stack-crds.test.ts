@@ -153,6 +153,6 @@ test("only an approved stack gets a credential provider's login, which is renewe
   expect(await write('admin', { chart, maxWaveSize: 2 })).toContain('no credential provider for ecr.test')
   expect(await storedPassword()).toBe('second')
   const message = await write('ann', { chart, secrets: [{ name: 'copy', from: chart.pullSecret }] })
-  expect((await t.of(secrets, 'shop-a').list()).items).toEqual([])
+  expect((await t.of(secrets, 'shop-a').list({ labelSelector: 'owner!=helm' })).items).toEqual([])
   expect(message).toContain('is not copied')
 })

@@ -11,9 +11,21 @@ import {
   text,
   values,
 } from './definition.ts'
-import { type SiteStackSpec, type StackChart, siteStacks } from './shared/stack.ts'
+import {
+  defaultDeadlineSeconds,
+  defaultWaveSize,
+  type SiteStackSpec,
+  type StackChart,
+  siteStacks,
+} from './shared/stack.ts'
 
 const { siteSelector, firstSites, overrides } = deploymentSpec.properties!
+
+/** Admission checks the types. */
+const typedValues = (description: string): JsonSchema => ({
+  ...values(description),
+  additionalProperties: { 'x-kubernetes-preserve-unknown-fields': true },
+})
 
 const chart: Record<keyof StackChart, JsonSchema> = {
   ref: text('The chart in a registry, as oci://HOST/PATH@sha256:DIGEST.'),
@@ -29,7 +41,7 @@ const properties: Record<keyof SiteStackSpec, JsonSchema> = {
   firstSites: firstSites!,
   chart: { type: 'object', description: 'The Helm chart to install.', properties: chart },
   manifests: text('YAML documents, instead of a chart. $(NAME) in a string stands for an entry of spec.values.'),
-  values: values("Text for $(NAME). A Site's value of the same name replaces the one here."),
+  values: typedValues("Text, numbers or booleans for $(NAME). A Site's value of the same name replaces the one here."),
   overrides: {
     ...overrides,
     items: {
@@ -37,7 +49,7 @@ const properties: Record<keyof SiteStackSpec, JsonSchema> = {
       required: ['site'],
       properties: {
         site: text('The name of the Site.'),
-        values: values('Text for $(NAME) in this site.'),
+        values: typedValues('Values for $(NAME) in this site.'),
         chartValues: open('Merged over spec.chart.values in this site.'),
       },
     },
@@ -57,18 +69,21 @@ const properties: Record<keyof SiteStackSpec, JsonSchema> = {
       },
     },
   },
-  maxWaveSize: { ...count('The most sites that are updated together.'), minimum: 1, default: 5 },
+  maxWaveSize: { ...count('The most sites that are updated together.'), minimum: 1, default: defaultWaveSize },
   progressDeadlineSeconds: {
-    ...count('A site that is not ready after this time has failed.'),
+    ...count('A site that is not ready after this time has failed. Also the pause between two waves of a removal.'),
     minimum: 1,
-    default: 600,
+    default: defaultDeadlineSeconds,
   },
+  revision: count(
+    'Change this number to install the stack again in all sites, which undoes changes that were made there.',
+  ),
   paused: { type: 'boolean', description: 'No further site is installed, updated or stopped while this is set.' },
 }
 
 const sites = typed.listOf(typed.fieldsOf<Record<string, unknown>>({ ...progressFields, namespace: typed.text }))
 
-export const revision = 1
+export const revision = 2
 export const crds: CustomResourceDefinition[] = [
   rolloutCrd(siteStacks, {
     description: 'Installs a Helm chart or manifests in each selected site, and rolls changes out in waves.',

@@ -1,4 +1,6 @@
 import { expect, test } from 'bun:test'
+import { firstDifference } from './release/difference.ts'
+import { valueUseFindings } from './release/values.ts'
 import type { SiteStackSpec } from './shared/stack.ts'
 import { fitName, StackRenderer } from './stack-render.ts'
 import { stackErrors } from './stack-validation.ts'
@@ -11,6 +13,48 @@ test.each(['007', 'true', '"\nkind: Pod', '{{ fail }}', '$(SKEIN_SITE)', '$&'])(
   const manifests = manifest('ConfigMap', 'data:\n  a: $(A)\n  b: $$(A) $(B) $(constructor) $(SKEIN_SITE)')
   const { spec } = new StackRenderer(stack({ manifests, values: { A: '' } })).render('lyon', { A, B: 'undeclared' })
   expect(JSON.parse(spec.valuesContent!).objects[0].data).toEqual({ a: A, b: '$(A) $(B) $(constructor) lyon' })
+})
+
+test('a value keeps its type if it stands alone, except in the text fields of a manifest', () => {
+  const values = { N: 2, ON: false, QUOTED: '2' }
+  const fields = { n: '$(N)', on: '$(ON)', quoted: '$(QUOTED)', within: 'x$(N)', env: ['$(N)'] }
+  const render = (spec: SiteStackSpec) =>
+    JSON.parse(new StackRenderer(stack({ values, ...spec })).render('lyon').spec.valuesContent!)
+  const typed = { n: 2, on: false, quoted: '2', within: 'x2', env: [2] }
+  expect(render({ chart: { ...chart, values: fields } })).toEqual(typed)
+  expect(render({ manifests: manifest('A', `spec: ${JSON.stringify(fields)}`) }).objects[0].spec).toEqual({
+    ...typed,
+    env: ['2'],
+  })
+})
+
+test.each([
+  ['$(CURENCY) is not in spec.values', { chart: { ...chart, values: { a: '$(CURENCY)' } } }],
+  ['nothing uses it', { chart, values: { A: '' } }],
+  ['remove the quotes', { chart: { ...chart, values: { a: '$(A)' } }, values: { A: 'false' } }],
+  ['trailing zeros', { chart: { ...chart, values: { a: 'app:$(A)' } }, values: { A: 1.1 } }],
+  ['without quotes', { manifests: manifest('ReplicationController', 'spec: {replicas: $(A)}'), values: { A: '2' } }],
+  ['', { chart: { ...chart, values: { env: [{ name: 'POD_IP' }], args: ['$(POD_IP) $(date) $(SKEIN_SITE)'] } } }],
+])('the use of values is reported with %p', (message, spec) => {
+  expect(valueUseFindings(stack(spec))).toMatchObject(message ? [{ message: expect.stringContaining(message) }] : [])
+})
+
+test("the API's defaults and formats are no drift", () => {
+  const a = { name: 'a', cpu: 0.5, on: false, policy: '' }
+  const declared = { spec: { containers: [a, { name: 'b', image: 'b:1' }] } }
+  const live = (image: string) => ({
+    spec: {
+      more: 1,
+      containers: [
+        { name: 'b', image },
+        { name: 'a', cpu: '500m', policy: 'Always' },
+      ],
+    },
+  })
+  expect([firstDifference(declared, live('b:1')), firstDifference(declared, live('b:2'))]).toEqual([
+    undefined,
+    'spec.containers[1].image',
+  ])
 })
 
 test('long names stay distinct', () => {

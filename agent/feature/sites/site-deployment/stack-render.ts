@@ -4,7 +4,7 @@ import { writeTar } from '../../../payload/tar.ts'
 import type { HelmChartSpec } from '../../applications/helm/index.ts'
 import { digestOf, isMapping, parseManifest } from '../../applications/manifests/index.ts'
 import { isCrd } from './crds/read.ts'
-import { variablesOf } from './render.ts'
+import { type Variables, variablesOf } from './render.ts'
 import { type SiteStack, StackError } from './shared/stack.ts'
 
 export interface Release {
@@ -33,28 +33,52 @@ function manifestsChart(): string {
   return Buffer.from(Bun.gzipSync(Buffer.from(writeTar(entries)))).toString('base64')
 }
 
-/** Replaces `$(NAME)` after parsing and in one pass, so a site's value can add neither structure nor further references. */
-function substitute(value: unknown, variables: Record<string, string>, charge: (bytes: number) => void): unknown {
-  if (Array.isArray(value)) return value.map((item) => substitute(item, variables, charge))
-  if (isMapping(value))
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, substitute(item, variables, charge)]))
+export const referencePattern = /(\$?)\$\(([\w.-]+)\)/g
+
+/** In a manifest, everything below these fields is text. */
+const textFields = /^(data|labels|annotations|matchLabels|nodeSelector|selector|env|command|args)$/
+
+interface Substitution {
+  variables: Variables
+  /** Undefined for a chart, whose values have no known types. */
+  textFields?: RegExp
+  charge(bytes: number): void
+}
+
+/**
+ * Replaces `$(NAME)` after parsing and in one pass, so a site's value can add neither structure nor further references. A string that
+ * consists of one reference gets the type of the value.
+ */
+function substitute(value: unknown, rules: Substitution, isText = false): unknown {
+  if (Array.isArray(value)) return value.map((item) => substitute(item, rules, isText))
+  if (isMapping(value)) {
+    const entries = Object.entries(value).map(([key, item]) => [
+      key,
+      substitute(item, rules, isText || rules.textFields?.test(key)),
+    ])
+    return Object.fromEntries(entries)
+  }
   if (typeof value !== 'string') return value
-  return value.replace(/(\$?)\$\(([\w.-]+)\)/g, (found, escaped: string, name: string) => {
+  const { variables, charge } = rules
+  const text = value.replace(referencePattern, (found, escaped: string, name: string) => {
     if (!Object.hasOwn(variables, name)) return found
-    charge(variables[name]!.length)
-    return escaped ? found.slice(1) : variables[name]!
+    charge(String(variables[name]).length)
+    return escaped ? found.slice(1) : String(variables[name])
   })
+  const only = /^\$\(([\w.-]+)\)$/.exec(value)?.[1]
+  return only !== undefined && !isText && Object.hasOwn(variables, only) ? variables[only] : text
 }
 
 /** Renders one version of a stack, and remembers the result for each site. */
 export class StackRenderer {
-  readonly #values: object
+  /** Before the substitution. */
+  readonly values: object
   readonly #releases = new Map<string, { inputs: string; release: Release }>()
 
   /** Throws if the manifests are malformed. */
   constructor(readonly stack: SiteStack) {
     const { chart, manifests = '' } = stack.spec
-    this.#values = chart
+    this.values = chart
       ? (chart.values ?? {})
       : {
           objects: parseManifest(Buffer.from(manifests))
@@ -64,7 +88,7 @@ export class StackRenderer {
   }
 
   /** Throws StackError if the release is too large. */
-  render(site: string, siteValues?: Record<string, string>): Release {
+  render(site: string, siteValues?: Variables): Release {
     const variables = variablesOf(this.stack, site, siteValues)
     const inputs = digestOf(variables)
     if (this.#releases.get(site)?.inputs !== inputs)
@@ -72,17 +96,17 @@ export class StackRenderer {
     return this.#releases.get(site)!.release
   }
 
-  #render(site: string, variables: Record<string, string>): Release {
+  #render(site: string, variables: Variables): Release {
     const { chart, overrides } = this.stack.spec
     const { ref, content, ca, plainHTTP, pullSecret } = chart ?? {}
-    const layers = [this.#values, overrides?.find((one) => one.site === site)?.chartValues]
+    const layers = [this.values, overrides?.find((one) => one.site === site)?.chartValues]
     let sizeBytes = 0
     const charge = (bytes: number): void => {
       sizeBytes += bytes
       if (sizeBytes > maxSiteBytes) throw new StackError(`a site needs more than ${maxSiteBytes} bytes: ${sizeAdvice}`)
     }
     charge(weightOf([layers, ref, content, ca]))
-    const [common, values] = substitute(layers, variables, charge) as object[]
+    const [common, values] = substitute(layers, { variables, charge, ...(!chart && { textFields }) }) as object[]
     const source = {
       chart: ref,
       chartContent: content,

@@ -11,6 +11,8 @@ import { authorRefusal } from '../../applications/helm/index.ts'
 import { digestOf } from '../../applications/manifests/index.ts'
 import type { StackCrds } from './crds/install.ts'
 import { providerSecretName } from './crds/provider-secret.ts'
+import type { Health } from './release/health.ts'
+import { stopInWaves } from './release/removal.ts'
 import { siteVariable } from './render.ts'
 import { planRollout, type SiteTarget } from './rollout.ts'
 import { refusalOf, retryMs } from './rollout-control.ts'
@@ -28,11 +30,15 @@ export interface StackSources {
 
 interface StackTarget extends SiteTarget {
   place: StackSite
+  health: Health
   /** Absent if there is an obstacle. */
   version?: SiteVersion
   /** The time until its update counts as failed. */
   remainingMs: number
 }
+
+/** A version counts as working once its pods have stayed up for this long. */
+const maxProvingSeconds = 30
 
 /** Throws errors again that a retry may overcome. */
 export const obstacleOf = (error: unknown): string => (error instanceof StackError ? error.message : refusalOf(error))
@@ -61,10 +67,15 @@ export class StackRollout {
   /** Throws StackError if no site can be changed. */
   async advance(): Promise<{ status: SiteDeploymentStatus; recheckMs?: number }> {
     const { spec } = this.stack
-    const targets = this.#targets()
+    const [targets, nowMs] = [this.#targets(), this.context.clock.nowMs()]
     await this.#prepare()
     const crds = spec.paused || targets.length === 0 ? {} : await this.sources.crds.install(this.stack, this.writer)
-    for (const { place, isOnline, updated } of targets) if (isOnline && updated) await place.followUpdate()
+    for (const target of targets) {
+      const refusal = await target.place.maintain().catch(obstacleOf)
+      // It is no obstacle, so that another version can still be installed.
+      if (refusal) target.health = { phase: 'Failed', message: refusal, recheckAtMs: nowMs + retryMs }
+      if (target.isOnline && target.updated) await target.place.followUpdate(target.health)
+    }
     for (const target of crds.isWaiting ? [] : planRollout(spec, targets).writes) {
       target.obstacle = await this.#install(target).catch(obstacleOf)
       if (target.obstacle) break
@@ -72,9 +83,14 @@ export class StackRollout {
     const { status } = planRollout(spec, targets)
     if (crds.note) status.message += `; ${crds.note}`
     const deselected = this.installed.filter((one) => !targets.some(({ place }) => place === one))
-    for (const place of spec.paused ? [] : deselected) await place.stop()
-    status.sites.push(...deselected.map((place) => place.stopProgress()))
+    const removal = await stopInWaves(deselected, spec, nowMs)
+    status.sites.push(...removal.sites)
+    const timesMs = [
+      removal.nextAtMs,
+      ...targets.flatMap(({ health, place }) => [health.recheckAtMs, place.drift.expiresMs]),
+    ]
     const waitMs = Math.min(
+      ...timesMs.map((atMs = Infinity) => Math.max(0, atMs - nowMs)),
       ...targets.map(({ obstacle, remainingMs }) => Math.min(obstacle || crds.note ? retryMs : Infinity, remainingMs)),
     )
     return { status, recheckMs: Number.isFinite(waitMs) ? waitMs : undefined }
@@ -100,7 +116,7 @@ export class StackRollout {
   }
 
   async #install(target: StackTarget): Promise<undefined> {
-    if (target.place.isClearing) return
+    if (target.place.isClearing || target.place.isDeletingJob) return
     const refusal = await authorRefusal(this.context, this.stack)
     if (refusal) throw new StackError(refusal)
     await target.place.install(target.version!)
@@ -133,7 +149,7 @@ export class StackRollout {
     const seconds = stack.spec.progressDeadlineSeconds!
     // The time starts again when a site returns from a cut.
     const remainingMs = Math.max(place.startedMs ?? Infinity, onlineMs) + seconds * 1000 - context.clock.nowMs()
-    const health = place.health()
+    const health = place.health(Math.min(maxProvingSeconds, Math.floor(seconds / 2)) * 1000)
     const isLate = health.phase === 'Updating' && remainingMs <= 0
     return {
       site,
@@ -144,14 +160,14 @@ export class StackRollout {
       isOnline: Number.isFinite(onlineMs),
       updated: version !== undefined && place.has(version),
       isUnproven: place.startedMs !== undefined,
-      health: isLate ? { phase: 'Failed', message: `${health.message} after ${seconds} s` } : health,
+      health: isLate ? { ...health, phase: 'Failed', message: `${health.message} after ${seconds} s` } : health,
       remainingMs: remainingMs > 0 ? remainingMs : Infinity,
       reported: stack.status?.sites?.find((one) => one.site === site),
     }
   }
 
   #versionFor(site: Site): Pick<StackTarget, 'version' | 'obstacle'> {
-    const { secrets: wanted = [], progressDeadlineSeconds } = this.stack.spec
+    const { secrets: wanted = [], progressDeadlineSeconds, revision } = this.stack.spec
     try {
       const { spec, digest, sizeBytes } = this.sources.renderer.render(nameOf(site), site.spec?.values)
       this.#sizeBytes += sizeBytes
@@ -163,7 +179,7 @@ export class StackRollout {
       return {
         version: {
           spec: { ...spec, timeout },
-          digest: digestOf([digest, contents, timeout]),
+          digest: digestOf([digest, contents, timeout, ...(revision ? [revision] : [])]),
           secrets: new Map(originals),
         },
       }

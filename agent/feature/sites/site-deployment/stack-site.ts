@@ -3,24 +3,18 @@ import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
 import {
   clusterroles,
+  jobs,
   namespaces,
+  persistentvolumeclaims,
   pods,
   rolebindings,
   secrets,
   statefulsets,
 } from '../../../../api/schema/generated/resources.ts'
-import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Namespace, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
-import {
-  controllerReference,
-  isControlledBy,
-  isDeleting,
-  keyFor,
-  keyOf,
-  nameOf,
-  withMetadata,
-} from '../../../control/object/meta.ts'
+import { controllerReference, isControlledBy, isDeleting, keyFor, keyOf } from '../../../control/object/meta.ts'
 import {
   accountName,
   type HelmChart,
@@ -30,6 +24,17 @@ import {
   stackChartAnnotations,
 } from '../../applications/helm/index.ts'
 import { withAdvice } from './helm-advice.ts'
+import { type Drift, noDrift } from './release/drift.ts'
+import { failureOf, type Health, isOutdated, releaseHealth } from './release/health.ts'
+import {
+  annotate,
+  annotationOf,
+  finishedJobsAnnotation,
+  knownClaimsAnnotation,
+  restoredAtAnnotation,
+  stoppedAtAnnotation,
+} from './release/marks.ts'
+import { finishedJobs, grownClaims, isLeftOver, knownClaims } from './release/upkeep.ts'
 import { stopProgress } from './rollout.ts'
 import type { SiteProgress } from './shared/kind.ts'
 import { controlNamespace, crdRole, StackError, stackLabel, stackOf } from './shared/stack.ts'
@@ -39,6 +44,8 @@ import { blocksUpdate, resumed, stopped, workloadKinds } from './stack-workloads
 const versionAnnotation = 'skein.local/site-stack-version'
 /** Removed once the version has been ready. */
 const startedAnnotation = 'skein.local/site-stack-started'
+/** Helm must run again, once the outdated Jobs are gone. */
+const replacingAnnotation = 'skein.local/site-stack-replacing'
 const bindingName = 'skein:site-stack'
 
 export interface SiteVersion {
@@ -48,9 +55,18 @@ export interface SiteVersion {
   secrets: Map<string, Secret>
 }
 
+/** Helm runs only when its inputs change, so each run gets a comment in the values. */
+const withRun = (spec: HelmChartSpec, comment: string): HelmChartSpec => ({
+  ...spec,
+  valuesContent: `${spec.valuesContent}\n# ${comment}`,
+})
+
 /** Reads and changes one site of a stack, during one reconcile. */
 export class StackSite {
+  drift: Drift = noDrift
   readonly #chartName: string
+  /** The informer does not show it yet. */
+  #written: Namespace | undefined
 
   constructor(
     private readonly context: ControlContext,
@@ -71,11 +87,24 @@ export class StackSite {
     return Date.parse(this.#chart?.metadata.annotations?.[startedAnnotation] ?? '') || undefined
   }
 
+  get stoppedMs(): number | undefined {
+    return Date.parse(annotationOf(this.#get(namespaces, '', this.namespace), stoppedAtAnnotation) ?? '') || undefined
+  }
+
+  get isRunning(): boolean {
+    return this.stoppedMs === undefined && this.#chart !== undefined && !isDeleting(this.#chart)
+  }
+
   /** The HelmChart of an earlier installation must go first, because its status says that the release exists. */
   get isClearing(): boolean {
     const [chart, namespace] = [this.#chart, this.#get(namespaces, '', this.namespace)]
     if (namespace && isDeleting(namespace)) return true
     return chart !== undefined && (isDeleting(chart) || !namespace || !isControlledBy(chart, namespace))
+  }
+
+  /** Helm would take such a Job for the new one. */
+  get isDeletingJob(): boolean {
+    return this.#list(jobs).some((job) => isOutdated(job) && isDeleting(job))
   }
 
   has({ digest, secrets: copies }: SiteVersion): boolean {
@@ -84,18 +113,23 @@ export class StackSite {
   }
 
   /** Of the version that the site has. */
-  health(): Pick<SiteProgress, 'phase' | 'message'> {
+  health(provingMs: number): Health {
     const chart = this.#chart
     const isObserved = chart && chart.status?.observedGeneration === chart.metadata.generation
     const { reason, message } = (isObserved && readyConditionOf(chart)) || {}
     const retry = `kubectl -n ${controlNamespace(this.stack)} delete job ${chart?.status?.jobName}`
     if (reason === 'Failed') return { phase: 'Failed', message: message && withAdvice(message, this.stack, retry) }
-    if (reason !== 'Deployed') return { phase: 'Updating', message: 'Helm has not finished' }
-    for (const { ref, isReady } of workloadKinds) {
-      const unready = this.#list(ref).find((one) => !isReady(one))
-      if (unready) return { phase: 'Updating', message: `${ref.kind} ${nameOf(unready)} is not ready` }
-    }
-    return { phase: 'Ready' }
+    if (reason !== 'Deployed' || annotationOf(chart, replacingAnnotation))
+      return { phase: 'Updating', message: 'Helm has not finished' }
+    const [isProven, nowMs] = [this.startedMs === undefined, this.context.clock.nowMs()]
+    return releaseHealth({
+      list: (ref) => this.#list(ref),
+      drift: this.drift,
+      installedInputs: chart?.status?.installedInputs,
+      isProven,
+      provingMs,
+      nowMs,
+    })
   }
 
   /** The HelmChart is written last, so an interrupted installation is repeated. */
@@ -113,34 +147,73 @@ export class StackSite {
       )
     for (const [name, { type, data }] of version.secrets)
       await this.#put(secrets, { metadata: { namespace, name, labels }, type, data })
+    // Only a copy was missing.
+    if (annotationOf(this.#chart, versionAnnotation) === version.digest) return
     await this.#bind(bindingName, 'admin')
     await this.#bindCrdRole()
     await this.#changeWorkloads(resumed)
+    // The new version may have corrected their configuration.
+    for (const job of this.#list(jobs).filter(failureOf))
+      await this.writer.delete(jobs, job, { propagationPolicy: 'Background' })
+    const now = new Date(this.context.clock.nowMs()).toISOString()
+    // Pods may have started with the changed configuration, so they must restart when Helm restores it.
+    if (this.drift.changed.some((text) => /^(ConfigMap|Secret) /.test(text)))
+      await this.#annotateNamespace({ [restoredAtAnnotation]: now })
     const annotations = {
       ...stackChartAnnotations(stack),
       [versionAnnotation]: version.digest,
-      [startedAnnotation]: new Date(this.context.clock.nowMs()).toISOString(),
+      [startedAnnotation]: now,
     }
     const ownerReferences = [controllerReference(namespaces, owner)]
     await this.#put(helmCharts, {
       apiVersion: 'helm.cattle.io/v1',
       kind: 'HelmChart',
       metadata: { namespace: controlNamespace(stack), name: this.#chartName, labels, annotations, ownerReferences },
-      spec: { ...version.spec, targetNamespace: namespace, forceConflicts: true },
+      spec: withRun({ ...version.spec, targetNamespace: namespace, forceConflicts: true }, `${version.digest} ${now}`),
     })
   }
 
-  /** Records that an update has succeeded, or removes the pods of an earlier version that block it. */
-  async followUpdate(): Promise<void> {
+  /** For a selected site: records its finished Jobs and its PVCs, and grows the PVCs of StatefulSets. */
+  async maintain(): Promise<void> {
+    const namespace = this.#get(namespaces, '', this.namespace)
+    await this.#annotateNamespace({
+      [finishedJobsAnnotation]: finishedJobs(namespace, this.#list(jobs)),
+      [knownClaimsAnnotation]: knownClaims(namespace, this.#list(persistentvolumeclaims), this.drift),
+      [stoppedAtAnnotation]: '',
+    })
+    for (const set of this.#list(statefulsets))
+      for (const claim of grownClaims(set, this.#list(persistentvolumeclaims)))
+        await this.writer.update(persistentvolumeclaims, claim)
+  }
+
+  /** Records that an update has succeeded, or removes the Jobs and pods of an earlier version that block it. */
+  async followUpdate({ phase }: Health): Promise<void> {
     const { startedMs, writer } = this
     if (startedMs === undefined) return
     // The CRDs may have been approved after Helm first failed.
     await this.#bindCrdRole()
-    if (this.health().phase === 'Ready') {
-      const { [startedAnnotation]: _, ...annotations } = this.#chart!.metadata.annotations!
-      await writer.update(helmCharts, withMetadata(this.#chart!, { annotations }))
-      return
+    const chart = structuredClone(this.#chart!)
+    const isHelmDone =
+      chart.status?.observedGeneration === chart.metadata.generation && readyConditionOf(chart)?.reason === 'Deployed'
+    for (const { ref } of isHelmDone && this.drift.inputs === chart.status?.installedInputs ? workloadKinds : [])
+      for (const one of this.#list(ref))
+        if (isLeftOver(ref.kind, one, this.stack, this.drift))
+          await writer.delete(ref, one, { propagationPolicy: 'Background' })
+    if (phase === 'Ready') {
+      annotate(chart, startedAnnotation, undefined)
+      return void (await writer.update(helmCharts, chart))
     }
+    const outdated = this.#list(jobs).filter(isOutdated)
+    const isReplacing = annotationOf(chart, replacingAnnotation) !== undefined
+    // Jobs whose templates are random could otherwise replace each other forever.
+    const mayRepeat = !chart.spec!.valuesContent!.endsWith('# again\n# again')
+    if (isHelmDone && mayRepeat && isReplacing !== outdated.length > 0) {
+      annotate(chart, replacingAnnotation, isReplacing ? undefined : 'true')
+      await writer.update(helmCharts, isReplacing ? { ...chart, spec: withRun(chart.spec!, 'again') } : chart)
+    }
+    // In the foreground, so that the old and the new Job never run together.
+    for (const job of isReplacing ? outdated : [])
+      if (!isDeleting(job)) await writer.delete(jobs, job, { propagationPolicy: 'Foreground' })
     const earlier = this.#list(pods).filter(({ metadata }) => Date.parse(metadata!.creationTimestamp!) < startedMs)
     for (const pod of earlier)
       if (this.#list(statefulsets).some((set) => blocksUpdate(set, pod))) await writer.delete(pods, pod)
@@ -148,6 +221,8 @@ export class StackSite {
 
   /** The release stays installed: a database is useless without the password that its chart generated. */
   async stop(): Promise<void> {
+    if (this.isRunning)
+      await this.#annotateNamespace({ [stoppedAtAnnotation]: new Date(this.context.clock.nowMs()).toISOString() })
     if (this.#chart && !isDeleting(this.#chart)) await this.writer.delete(helmCharts, this.#chart)
     for (const name of [bindingName, crdRole(this.stack)]) {
       const binding = this.#get(rolebindings, this.namespace, name)
@@ -158,6 +233,15 @@ export class StackSite {
 
   stopProgress(): SiteProgress {
     return stopProgress(this.site, this.namespace, this.#list(pods))
+  }
+
+  /** An empty value removes the annotation. */
+  async #annotateNamespace(values: Record<string, string>): Promise<void> {
+    const stored = this.#written ?? this.#get(namespaces, '', this.namespace)
+    if (!stored || Object.entries(values).every(([name, value]) => (annotationOf(stored, name) ?? '') === value)) return
+    const next = structuredClone(stored)
+    for (const [name, value] of Object.entries(values)) annotate(next, name, value)
+    this.#written = await this.writer.update(namespaces, next)
   }
 
   async #bindCrdRole(): Promise<void> {

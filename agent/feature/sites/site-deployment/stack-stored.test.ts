@@ -26,6 +26,9 @@ test('a stored SiteStack is not installed again, and its stopped site can resume
     preconditions: [],
     changes: Object.entries(stored).map(([key, text]) => ({ key, value: Buffer.from(text) })),
   })
+  // The simulated Helm of that commit recorded no release.
+  const { status } = await t.of(helmCharts, 'skein-stack-shop').get('shop-a')
+  await t.recordRelease('shop-a', status!.installedInputs ?? 'any')
   await t.cluster.changeLeader()
   await t.change({ siteSelector: null })
   await t.untilSites('Ready Ready')

@@ -7,6 +7,7 @@ import { apiVersionOf, nameOf } from '../../../control/object/meta.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { objectText, parseManifest } from '../../applications/manifests/index.ts'
 import { isCrd } from './crds/read.ts'
+import { valueUseFindings } from './release/values.ts'
 import type { SiteStack } from './shared/stack.ts'
 import { maxSiteBytes, StackRenderer, sizeAdvice } from './stack-render.ts'
 import { error, selectorFindings, unknownSites, valueFindings } from './validation.ts'
@@ -21,7 +22,8 @@ export const needsHelm = 'a SiteStack needs the Helm controller: remove helm-con
 
 export function inspectStack(stack: SiteStack, exists: ObjectExists): Finding[] {
   if (!exists(builtIn.customresourcedefinitions, crdNameOf(helmCharts))) return [error('spec', needsHelm)]
-  return [...stackErrors(stack), ...unknownSites(stack.spec, exists)]
+  const errors = stackErrors(stack)
+  return [...(errors.length > 0 ? errors : valueUseFindings(stack)), ...unknownSites(stack.spec, exists)]
 }
 
 /** Admission refuses these. The controller checks again, because the API does not check this process's own writes. */

@@ -9,6 +9,7 @@ import { isComplete } from '../../../control/controller/deployment/status.ts'
 import { type ApiObject, isControlledBy, isDeleting } from '../../../control/object/meta.ts'
 import { isReady } from '../../../control/object/pod.ts'
 import { isObserved } from './deployment-target.ts'
+import { isOfRelease } from './release/marks.ts'
 
 /** On a stopped workload: the number that resuming restores. Also a node label that no node has. */
 const stoppedKey = 'skein.local/stopped'
@@ -54,12 +55,16 @@ function isDaemonSetReady(set: DaemonSet): boolean {
 }
 
 /** Only the release's own Jobs count. Helm waits for its hooks. */
-function isJobDone({ metadata, spec, status }: Job): boolean {
-  return (
-    !metadata?.annotations?.['meta.helm.sh/release-name'] ||
-    spec?.suspend === true ||
-    status?.completionTime !== undefined
-  )
+function isJobDone(job: Job): boolean {
+  return !isOfRelease(job) || job.spec?.suspend === true || job.status?.completionTime !== undefined
+}
+
+/** With the strategy `OnDelete`, a workload is ready although its pods have an earlier template. */
+export function awaitsPodDeletion(workload: KubernetesObject): boolean {
+  const { spec, status } = workload as StatefulSet & DaemonSet
+  const { replicas, updatedReplicas, currentNumberScheduled, updatedNumberScheduled } = status ?? {}
+  const isOutdated = (updatedReplicas ?? updatedNumberScheduled ?? 0) < (replicas ?? currentNumberScheduled ?? 0)
+  return spec?.updateStrategy?.type === 'OnDelete' && isOutdated
 }
 
 export const workloadKinds: readonly WorkloadKind[] = [

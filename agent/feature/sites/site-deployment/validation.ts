@@ -41,7 +41,7 @@ export function inspectSiteDeployment({ metadata, spec }: SiteDeployment, exists
 }
 
 export function unknownSites(
-  { firstSites = [], overrides = [] }: Pick<SiteDeploymentSpec, 'firstSites' | 'overrides'>,
+  { firstSites = [], overrides = [] }: { firstSites?: string[]; overrides?: { site: string }[] },
   exists: ObjectExists,
 ): Finding[] {
   const check = (field: string, site: string): Finding[] =>
@@ -52,7 +52,7 @@ export function unknownSites(
   ]
 }
 
-export function valueFindings(field: string, values: Record<string, string> = {}): Finding[] {
+export function valueFindings(field: string, values: object = {}): Finding[] {
   return Object.keys(values)
     .filter((name) => name === siteVariable || !/^[A-Za-z_][\w.-]*$/.test(name))
     .map((name) => invalidValue(field, name, `expected the name of an environment variable other than ${siteVariable}`))

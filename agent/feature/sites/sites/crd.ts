@@ -31,7 +31,11 @@ const spec = {
     description:
       'KEY@HOST:PORT of the witness that lets one of two servers continue alone. Set it with skein witness set. Overrides tieBreaker.',
   },
-  values: { type: 'object', additionalProperties: { type: 'string' }, description: 'Values for SiteDeployments.' },
+  values: {
+    type: 'object',
+    additionalProperties: { 'x-kubernetes-preserve-unknown-fields': true },
+    description: 'Text, numbers or booleans for SiteDeployments and SiteStacks.',
+  },
 }
 
 const status = {
@@ -77,5 +81,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 4
+export const revision = 5
 export const crds = [siteCrd]

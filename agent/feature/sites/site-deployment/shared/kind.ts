@@ -17,7 +17,7 @@ export interface SiteDeploymentSpec
   paused?: boolean
 }
 
-export type SitePhase = 'Ready' | 'Updating' | 'Waiting' | 'Offline' | 'Failed' | 'Stopping' | 'Stopped'
+export type SitePhase = 'Ready' | 'Updating' | 'Waiting' | 'Offline' | 'Failed' | 'Drifted' | 'Stopping' | 'Stopped'
 
 export interface SiteProgress {
   site: string
@@ -29,7 +29,7 @@ export interface SiteProgress {
   message?: string
 }
 
-export type RolloutPhase = 'Complete' | 'Progressing' | 'WaitingForSites' | 'Paused' | 'Failed' | 'Deleted'
+export type RolloutPhase = 'Complete' | 'Progressing' | 'WaitingForSites' | 'Paused' | 'Failed' | 'Drifted' | 'Deleted'
 
 export interface SiteDeploymentStatus {
   observedGeneration?: number

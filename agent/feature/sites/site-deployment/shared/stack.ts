@@ -1,5 +1,6 @@
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import type { SiteValue } from '../../../../../api/object/site-kind.ts'
 import type { SiteDeployment, SiteDeploymentSpec } from './kind.ts'
 
 /** stack-definition.ts describes the fields. */
@@ -13,13 +14,18 @@ export interface StackChart {
 }
 
 export interface SiteStackSpec
-  extends Pick<SiteDeploymentSpec, 'siteSelector' | 'values' | 'firstSites' | 'paused' | 'progressDeadlineSeconds'> {
+  extends Pick<SiteDeploymentSpec, 'siteSelector' | 'firstSites' | 'paused' | 'progressDeadlineSeconds'> {
   chart?: StackChart
   manifests?: string
-  overrides?: { site: string; values?: Record<string, string>; chartValues?: object }[]
+  values?: Record<string, SiteValue>
+  overrides?: { site: string; values?: Record<string, SiteValue>; chartValues?: object }[]
   secrets?: { name: string; from?: string }[]
   maxWaveSize?: number
+  revision?: number
 }
+
+export const defaultWaveSize = 5
+export const defaultDeadlineSeconds = 600
 
 /** Installs a chart or manifests in each selected site, through one bound namespace and one HelmChart for each site. */
 export interface SiteStack extends Omit<SiteDeployment, 'spec'> {

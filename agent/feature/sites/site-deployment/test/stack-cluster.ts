@@ -2,11 +2,12 @@ import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { siteLabel } from '../../../../../api/object/site.ts'
 import { sites } from '../../../../../api/object/site-kind.ts'
-import { customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
+import { customresourcedefinitions, secrets } from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, ControllerFactory } from '../../../../control/controller-runtime/context.ts'
 import { crdInstaller } from '../../../../control/controller-runtime/crd-installer.ts'
 import { SimulatedCluster, type SimulationOptions } from '../../../../control/test/cluster.ts'
-import { addNodes, fakeNode } from '../../../../control/test/fake-worker.ts'
+import { addNodes, type Fate, fakeNode } from '../../../../control/test/fake-worker.ts'
 import { controllers as helmControllers } from '../../../applications/helm/controllers.ts'
 import { helmCrds } from '../../../applications/helm/settings.ts'
 import { helmNodeLabel } from '../../../applications/helm/shared/kind.ts'
@@ -16,6 +17,8 @@ import { controllers } from '../controllers.ts'
 import { siteStackCrds } from '../settings.ts'
 import type { SiteDeploymentStatus } from '../shared/kind.ts'
 import { type SiteStackSpec, siteStacks } from '../shared/stack.ts'
+
+export const anyLevel = { async assertPossible() {} }
 
 /** The SiteStack `shop` in simulated sites of one node each. As with edge nodes, only a node elsewhere can run Helm. */
 export class StackCluster {
@@ -31,8 +34,20 @@ export class StackCluster {
         (context) =>
           factory({ ...context, ...more }),
     )
-    const t = new StackCluster(await SimulatedCluster.start({ ...options, nodes: 0, featureControllers }))
-    for (const plugin of admissionPlugins(t.cluster.api.registry)) t.cluster.api.registry.admission.add(plugin)
+    const seen = new Set<string | undefined>()
+    const fateOf = (pod: Pod): Fate => {
+      const fate = options.fateOf?.(pod) ?? 'run'
+      if (fate !== 'succeed' || pod.spec!.containers[0]!.name !== 'helm') return fate
+      // Its Job may be deleted meanwhile.
+      if (!seen.has(pod.metadata!.uid)) t.finishHelm(pod).catch(() => {})
+      seen.add(pod.metadata!.uid)
+      return 'pend'
+    }
+    const t: StackCluster = new StackCluster(
+      await SimulatedCluster.start({ ...options, fateOf, nodes: 0, featureControllers }),
+    )
+    for (const plugin of admissionPlugins(t.cluster.api.registry, anyLevel))
+      t.cluster.api.registry.admission.add(plugin)
     await t.of(customresourcedefinitions).create(siteCrd)
     await t.until(async () => (await t.of(sites).list()) && t.of(siteStacks).list())
     await t.#addNode('office', { [helmNodeLabel]: 'true' })
@@ -45,6 +60,22 @@ export class StackCluster {
 
   of<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string) {
     return this.cluster.client.resource(ref, namespace)
+  }
+
+  /** Records a release with these objects as Helm does, and lets Helm's pod succeed. */
+  async finishHelm(pod: Pod, objects: object[] = []): Promise<void> {
+    const inputs = await this.of(secrets, pod.metadata!.namespace).get(pod.spec!.volumes![0]!.secret!.secretName!)
+    const { namespace, hash } = JSON.parse(atob(inputs.data!['request.json']!))
+    await this.recordRelease(namespace, hash, objects)
+    await this.cluster.workers.finish(pod, 'Succeeded')
+  }
+
+  async recordRelease(namespace: string, hash: string, objects: object[] = []): Promise<void> {
+    const manifest = objects.map((body) => JSON.stringify(body)).join('\n---\n')
+    const release = btoa(Buffer.from(Bun.gzipSync(JSON.stringify({ manifest }))).toString('base64'))
+    const labels = { owner: 'helm', name: 'shop', status: 'deployed', 'skein.local/helm-inputs': hash }
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'release', labels }, data: { release } }
+    await this.of(secrets, namespace).patch('release', secret, { type: 'apply', fieldManager: 'helm' })
   }
 
   async create(spec: SiteStackSpec, annotations = {}): Promise<void> {

@@ -16,6 +16,7 @@ const tones = {
   Waiting: 'quiet',
   Offline: 'warn',
   Failed: 'bad',
+  Drifted: 'warn',
   Stopping: 'moving',
   Stopped: 'quiet',
 } as const

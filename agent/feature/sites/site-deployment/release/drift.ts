@@ -1,0 +1,143 @@
+/** Compares a site's objects with the release that Helm has recorded in its namespace. */
+import { gunzipSync } from 'node:zlib'
+import { isReason } from '../../../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import {
+  configmaps,
+  ingresses,
+  persistentvolumeclaims,
+  secrets,
+  serviceaccounts,
+  services,
+} from '../../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { parseApiVersion, resourcesServed } from '../../../../../api/schema/resource.ts'
+import type { ControlContext } from '../../../../control/controller-runtime/context.ts'
+import { isDeleting, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { SetAside } from '../../../../framework/object-work/budget.ts'
+import { quarantine } from '../../../../framework/object-work/quarantine.ts'
+import { type ManifestObject, parseManifest } from '../../../applications/manifests/index.ts'
+import { workloadKinds } from '../stack-workloads.ts'
+import { firstDifference } from './difference.ts'
+import { isOfRelease } from './marks.ts'
+
+export interface Drift {
+  /** The hash of the HelmChart's inputs that the release has. Absent if there is no release. */
+  inputs?: string
+  /** Such as `Deployment till`. Absent unless the whole release was read. */
+  declared?: Set<string>
+  missing: { kind: string; name: string }[]
+  /** Such as `Deployment till (spec.replicas)`. It never has a value, which may be a secret. */
+  changed: string[]
+  /** When to compare again, if the release has kinds whose changes cause no event. */
+  expiresMs?: number
+}
+
+export const noDrift: Drift = { missing: [], changed: [] }
+
+export const watchedKinds: readonly ResourceRef[] = [
+  configmaps,
+  secrets,
+  services,
+  serviceaccounts,
+  ingresses,
+  persistentvolumeclaims,
+  ...workloadKinds.map(({ ref }) => ref),
+]
+
+const unwatchedMs = 600_000
+/** The namespace's editors can write the release's Secret. */
+const maxReleaseBytes = 16 * 2 ** 20
+const maxObjects = 2000
+const releaseIndex = 'deployed-release'
+
+function deployedRelease(secret: KubernetesObject): string[] {
+  const { owner, status, name } = secret.metadata?.labels ?? {}
+  return owner === 'helm' && status === 'deployed' ? [`${namespaceOf(secret)}/${name}`] : []
+}
+
+/** Undefined stands for a document that Helm accepts, but this reader does not. */
+function objectsOf({ data }: Secret): (ManifestObject | undefined)[] {
+  const packed = Buffer.from(Buffer.from(data?.release ?? '', 'base64').toString(), 'base64')
+  const { manifest = '' } = JSON.parse(gunzipSync(packed, { maxOutputLength: maxReleaseBytes }).toString())
+  const objects = (manifest as string).split(/^---$/m, maxObjects).flatMap((text): (ManifestObject | undefined)[] => {
+    try {
+      return parseManifest(Buffer.from(text)).objects
+    } catch {
+      // Its objects are not compared.
+      return [undefined]
+    }
+  })
+  return objects.length < maxObjects - 1 ? objects : [...objects.slice(0, maxObjects), undefined]
+}
+
+/** Keeps each site's result until one of its release's objects changes. */
+export class DriftCache {
+  readonly #context: ControlContext
+  readonly #results = new Map<string, { known?: Drift }>()
+
+  constructor(context: ControlContext) {
+    this.#context = context
+    context.informers.of(secrets).addIndex(releaseIndex, deployedRelease, { metadataOnly: true })
+  }
+
+  /** To be called for each event of `watchedKinds`. An object that was restored by hand lacks Helm's annotation. */
+  changed(ref: ResourceRef, object: KubernetesObject): void {
+    const result = this.#results.get(namespaceOf(object))
+    const isDeclared = result?.known?.declared?.has(`${ref.kind} ${nameOf(object)}`)
+    if (!result?.known || isDeclared || isOfRelease(object) || deployedRelease(object).length > 0)
+      this.#results.delete(namespaceOf(object))
+  }
+
+  async of(namespace: string, release: string): Promise<Drift> {
+    const known = this.#results.get(namespace)?.known
+    if (known && this.#context.clock.nowMs() < (known.expiresMs ?? Infinity)) return known
+    // An event during the comparison removes this entry.
+    const result: { known?: Drift } = {}
+    this.#results.set(namespace, result)
+    result.known = await this.#compare(namespace, release)
+    return result.known
+  }
+
+  async #compare(namespace: string, release: string): Promise<Drift> {
+    const { informers, clock } = this.#context
+    const secret = informers.of(secrets).byIndex(releaseIndex, `${namespace}/${release}`).at(-1)
+    if (!secret) return noDrift
+    const objects = quarantine.run(secret, () => objectsOf(secret))
+    if (objects instanceof SetAside) return noDrift
+    const drift: Drift = { inputs: secret.metadata!.labels!['skein.local/helm-inputs'], missing: [], changed: [] }
+    const read = objects.filter((one) => one !== undefined)
+    if (read.length === objects.length) drift.declared = new Set(read.map(({ kind, name }) => `${kind} ${name}`))
+    for (const { apiVersion, kind, name, body, namespace: own = namespace } of read) {
+      const ref = this.#resourceOf(apiVersion, kind)
+      if (own !== namespace || ref?.namespaced === false) continue
+      if (!watchedKinds.some((one) => one.kind === kind && one.group === ref?.group))
+        drift.expiresMs = clock.nowMs() + unwatchedMs
+      const live = ref && (await this.#read(ref, namespace, name))
+      const path = live && firstDifference(body, live)
+      if (!live || isDeleting(live)) drift.missing.push({ kind, name })
+      else if (path) drift.changed.push(`${kind} ${name} (${path})`)
+    }
+    return drift
+  }
+
+  #resourceOf(apiVersion: string, kind: string): ResourceRef | undefined {
+    const { group, version } = parseApiVersion(apiVersion)
+    const builtIn = resourcesServed().find((one) => one.group === group && one.version === version && one.kind === kind)
+    if (builtIn) return builtIn
+    const crd = this.#context.informers
+      .crdOutlines()
+      .find(({ spec }) => spec.group === group && spec.names.kind === kind)
+    return crd && { group, version, kind, resource: crd.spec.names.plural, namespaced: crd.spec.scope === 'Namespaced' }
+  }
+
+  async #read(ref: ResourceRef, namespace: string, name: string): Promise<KubernetesObject | undefined> {
+    try {
+      return await this.#context.client.resource(ref, namespace).get(name, { resourceVersion: '0' })
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return undefined
+      throw error
+    }
+  }
+}

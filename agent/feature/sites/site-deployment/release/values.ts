@@ -1,0 +1,70 @@
+/** Checks how a stack uses its values, at admission. */
+import { conformValue } from '../../../../../api/codec/body.ts'
+import type { Finding } from '../../../../../api/object/object-check.ts'
+import { parseApiVersion, resourcesServed } from '../../../../../api/schema/resource.ts'
+import { messageOf } from '../../../../control/controller-runtime/writer.ts'
+import { warningAbout } from '../../../../framework/settings-checks.ts'
+import { siteVariable } from '../render.ts'
+import type { SiteStack } from '../shared/stack.ts'
+import { referencePattern, StackRenderer } from '../stack-render.ts'
+import { error } from '../validation.ts'
+
+/** All keys and strings. */
+function textsOf(value: unknown): string[] {
+  if (typeof value !== 'object' || value === null) return typeof value === 'string' ? [value] : []
+  return Object.entries(value).flatMap(([key, item]) => [key, ...textsOf(item)])
+}
+
+/** A manifest that the API would refuse in every site, typically because a quoted value stands for a number. */
+function typeErrors(renderer: StackRenderer): Finding[] {
+  const { objects } = JSON.parse(renderer.render('site').spec.valuesContent!)
+  return (objects as { apiVersion: string; kind: string; metadata: { name: string } }[]).flatMap((object) => {
+    const { group, version } = parseApiVersion(object.apiVersion)
+    const ref = resourcesServed().find(
+      (one) => one.group === group && one.version === version && one.kind === object.kind,
+    )
+    try {
+      if (ref) conformValue(object, ref)
+      return []
+    } catch (thrown) {
+      const cause = /cannot unmarshal .*/.exec(messageOf(thrown))?.[0]
+      const advice = `in spec.values, write ${cause?.includes('unmarshal string') ? 'numbers and booleans without' : 'text in'} quotes`
+      return cause ? error('spec.manifests', `${object.kind} ${object.metadata.name}: ${cause}; ${advice}`) : []
+    }
+  })
+}
+
+/** @param stack has no errors */
+export function valueUseFindings(stack: SiteStack): Finding[] {
+  const { chart, values = {}, overrides = [] } = stack.spec
+  const renderer = new StackRenderer(stack)
+  const texts = new Set(textsOf([renderer.values, overrides.map(({ chartValues }) => chartValues)]))
+  const references = [...texts].flatMap((text) => [...text.matchAll(referencePattern)])
+  const used = new Set(references.flatMap(([, escaped, name]) => (escaped ? [] : name!)))
+  const field = chart ? 'spec.chart.values' : 'spec.manifests'
+  // A container's own variables and a shell's commands are written in the same way.
+  const undeclared = [...used].filter(
+    (name) =>
+      /^[A-Z][A-Z0-9_]*$/.test(name) && name !== siteVariable && !Object.hasOwn(values, name) && !texts.has(name),
+  )
+  const findings = undeclared.map((name) =>
+    warningAbout(field, `$(${name}) is not in spec.values, so it stays as it is`),
+  )
+  for (const [name, value] of Object.entries(values)) {
+    const all = [value, ...overrides.flatMap((one) => one.values?.[name] ?? [])]
+    const rules: [isBroken: unknown, message: string][] = [
+      [!used.has(name), `nothing uses it: write $(${name}) in ${field}`],
+      [
+        chart && texts.has(`$(${name})`) && all.includes('false'),
+        'a chart treats the quoted text "false" as true: remove the quotes',
+      ],
+      [all.some((one) => typeof one !== typeof value), `an override is not a ${typeof value}, as this default is`],
+      [
+        all.some((one) => typeof one === 'number' && !Number.isInteger(one)),
+        'a number loses its trailing zeros: if it is a version, put it in quotes',
+      ],
+    ]
+    findings.push(...rules.flatMap(([isBroken, text]) => (isBroken ? warningAbout(`spec.values.${name}`, text) : [])))
+  }
+  return [...(chart ? [] : typeErrors(renderer)), ...findings.slice(0, 20)]
+}
