@@ -1,7 +1,8 @@
 import { existsSync, lstatSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { readPrivateFile, UnsafeFileError } from '../../mesh/identity/private-file.ts'
+import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
+import { readPrivateText } from '../config/secret-file.ts'
 import { packedToken } from '../payload/packed-token.ts'
 
 /** A token has some hundred bytes. */
@@ -77,7 +78,7 @@ async function readTokenFile(path: string): Promise<string | undefined> {
       `${path} is ${what}, where a join token is expected: remove it, or specify a token with --join`,
     )
   }
-  return (await readPrivateFile(path))?.trim()
+  return (await readPrivateText(path))?.trim()
 }
 
 export function isToken(text: string | undefined): text is string {

@@ -11,6 +11,10 @@ export class UnsafeFileError extends Error {
 
 /** Reads a secret; undefined when there is no such file. Throws UnsafeFileError when others could have read or changed it. */
 export async function readPrivateFile(path: string): Promise<string | undefined> {
+  return (await readPrivateBytes(path))?.toString()
+}
+
+export async function readPrivateBytes(path: string): Promise<Buffer | undefined> {
   let handle: FileHandle
   try {
     handle = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW)
@@ -19,7 +23,7 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
     throw error
   }
   try {
-    if (isWindows) return await handle.readFile('utf8')
+    if (isWindows) return await handle.readFile()
     const { uid, mode } = await handle.stat()
     if (uid !== process.getuid!()) {
       throw new UnsafeFileError(
@@ -30,7 +34,7 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
       const shown = (mode & 0o777).toString(8).padStart(3, '0')
       throw new UnsafeFileError(`${path} is readable or writable by other users (mode ${shown}): run chmod 600 ${path}`)
     }
-    return await handle.readFile('utf8')
+    return await handle.readFile()
   } finally {
     await handle.close()
   }

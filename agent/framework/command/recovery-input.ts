@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import { parseRecoveryKey, type RecoveryKey } from '../../../mesh/identity/recovery-key.ts'
+import { readSecretText } from '../../config/secret-file.ts'
 import { CommandError, usageStatus } from '../command.ts'
 
 export interface RecoveryFlags {
@@ -16,7 +16,8 @@ export function declareRecoveryKey(command: Command): void {
 }
 
 export async function readRecoveryKey({ recoveryKeyFile }: RecoveryFlags): Promise<RecoveryKey> {
-  if (recoveryKeyFile !== undefined) return parseRecoveryKey(await readFile(recoveryKeyFile, 'utf8'))
+  if (recoveryKeyFile !== undefined)
+    return parseRecoveryKey(await readSecretText(recoveryKeyFile, '--recovery-key-file'))
   const text = process.stdin.isTTY ? await promptWithoutEcho() : await Bun.stdin.text()
   if (text.trim() === '')
     throw new CommandError(

@@ -1,8 +1,9 @@
+import { readSecretText } from '../../../config/secret-file.ts'
 import { viewpoint } from '../../../framework/command/long-command.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
-import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
+import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { checkCall, type OidcStatus, statusCall } from './rpc.ts'
 
 const status: Subcommand<RunningNodeFlags> = {
@@ -26,13 +27,7 @@ const check: Subcommand<RunningNodeFlags> = {
     command.argument('<file>', 'the file with the token, or - for standard input')
   },
   async run(flags, [path = ''], context) {
-    let token: string
-    try {
-      token = await (path === '-' ? Bun.stdin : Bun.file(path)).text()
-    } catch {
-      // The argument may be the token itself, so it is not repeated.
-      throw new CommandError('cannot read the file: give a file that contains the token, or - for standard input')
-    }
+    const token = await readSecretText(path, 'the token')
     const user = await askNode(flags, checkCall, { token: tokenIn(token) })
     const text = `User: ${user.name}\nGroups: ${user.groups.join(', ')}`
     return printResult(context, user, text)

@@ -1,11 +1,11 @@
 import { existsSync, statSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { sizeText } from '../../../../api/schema/size-text.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
+import { readSecretText } from '../../../config/secret-file.ts'
 import { outputFile } from '../../../framework/command/output-file.ts'
 import {
   askNode,
@@ -263,7 +263,8 @@ async function listIn(where: string, flags: DestinationFlags): Promise<Listing> 
 
 async function restoreCluster(source: string, flags: RestoreFlags, context: CommandContext): Promise<void> {
   if (flags.practice && flags.takeOver) throw new CommandError('give either --take-over or --practice')
-  const key = flags.recoveryKeyFile === undefined ? undefined : await readFile(resolve(flags.recoveryKeyFile), 'utf8')
+  const key =
+    flags.recoveryKeyFile === undefined ? undefined : await readSecretText(flags.recoveryKeyFile, '--recovery-key-file')
   const dataDirectory = resolve(flags.dataDir)
   const restored = await restoreFrom(source, flags, {
     dataDirectory,

@@ -1,3 +1,4 @@
+import { readSecretLine } from '../../../config/secret-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
@@ -53,7 +54,8 @@ const add: Subcommand<AddFlags> = {
       importRoutes,
       asn: asNumber('--asn', flags.asn),
       peerAsn: asNumber('--peer-asn', flags.peerAsn),
-      password: flags.passwordFile === undefined ? undefined : await passwordIn(flags.passwordFile),
+      password:
+        flags.passwordFile === undefined ? undefined : await readSecretLine(flags.passwordFile, '--password-file'),
       nodeLabels: flags.nodeSelector && Object.fromEntries(flags.nodeSelector.map(labelOf)),
       pools: flags.pool,
       communities: flags.community,
@@ -71,14 +73,6 @@ function asNumber(flag: string, text: string): number {
 function labelOf(text: string): string[] {
   if (/^[\w./-]+=[\w.-]*$/.test(text)) return text.split('=')
   throw new CommandError('--node-selector takes labels such as topology.kubernetes.io/zone=shop')
-}
-
-async function passwordIn(file: string): Promise<string> {
-  try {
-    return (await Bun.file(file).text()).replace(/\r?\n$/, '')
-  } catch (error) {
-    throw new CommandError(`--password-file cannot be read: ${(error as Error).message}`)
-  }
 }
 
 const list: Subcommand<RunningNodeFlags> = {

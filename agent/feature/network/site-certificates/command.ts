@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises'
 import { printableName } from '../../../../mesh/logger/printable.ts'
+import { readSecretLine, readSecretText } from '../../../config/secret-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import {
@@ -187,12 +187,7 @@ async function issuerOf(
     throw new CommandError('DNS-01 requires --dns, --dns-key-file, --domains and --namespaces', usageStatus)
   if (namespaces?.trim() === '')
     throw new CommandError("--namespaces is empty: list namespaces, or give '*'", usageStatus)
-  // The error leaves out the path, which may be a key that was given by mistake.
-  const read = (flag: string, file: string) =>
-    readFile(file, 'utf8').then(
-      (text) => text.trim(),
-      ({ code }) => Promise.reject(new CommandError(`the file of ${flag} cannot be read (${code})`)),
-    )
+  const read = async (flag: string, file: string): Promise<string> => (await readSecretText(file, flag)).trim()
   return {
     name,
     email,
@@ -209,7 +204,8 @@ async function issuerOf(
         }
       : undefined,
     caPem: caFile === undefined ? undefined : await read('--ca-file', caFile),
-    binding: eabId && eabKeyFile ? { id: eabId, key: await read('--eab-key-file', eabKeyFile) } : undefined,
+    binding:
+      eabId && eabKeyFile ? { id: eabId, key: (await readSecretLine(eabKeyFile, '--eab-key-file')).trim() } : undefined,
   }
 }
 

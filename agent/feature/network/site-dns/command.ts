@@ -1,3 +1,4 @@
+import { readSecretText } from '../../../config/secret-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -6,7 +7,6 @@ import { addCall, listCall, removeCall, type ZonePlace } from './rpc.ts'
 import { type ZoneReport, zoneState } from './shared/report.ts'
 
 const zoneHelp = 'name of the DNS zone, or local for mDNS'
-const maxKeyFileBytes = 65_536
 const placeText = ({ zone, site }: ZonePlace) => `the zone ${zone} in ${site === '*' ? 'all sites' : `site ${site}`}`
 
 function listingText(zones: ZoneReport[]): string {
@@ -26,18 +26,6 @@ function listingText(zones: ZoneReport[]): string {
       ? tableText(['NAME', 'SITE', 'OBJECT', 'TARGETS', 'STATE'], nameRows.sort())
       : 'no names are reported'
   return `${tableText(['ZONE', 'SITE', 'SERVER', 'NODE', 'STATE'], zoneRows)}\n\n${names}`
-}
-
-/** The error leaves out the path, in case somebody gave the key itself. */
-async function readKeyFile(path: string): Promise<string> {
-  const bytes = await (path === '-' ? Bun.stdin : Bun.file(path).slice(0, maxKeyFileBytes + 1))
-    .bytes()
-    .catch(({ code }) => Promise.reject(new CommandError(`the file of --key-file cannot be read (${code})`)))
-  if (bytes.length > maxKeyFileBytes) throw new CommandError('the file of --key-file is too large for a TSIG key')
-  // Windows PowerShell redirects output as UTF-16.
-  return Buffer.from(bytes)
-    .toString(bytes[0] === 0xff ? 'utf16le' : 'utf8')
-    .trim()
 }
 
 const list: Subcommand<RunningNodeFlags> = {
@@ -86,7 +74,7 @@ const add: Subcommand<RunningNodeFlags & AddFlags & { check: boolean }> = {
       server,
       namespaces,
       addresses,
-      key: keyFile === undefined ? undefined : await readKeyFile(keyFile),
+      key: keyFile === undefined ? undefined : (await readSecretText(keyFile, '--key-file')).trim(),
       'owner-id': flags.ownerId,
       'txt-prefix': flags.txtPrefix,
       'allow-names': flags.allowNames,

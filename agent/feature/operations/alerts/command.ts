@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readSecretLine, readSecretText } from '../../../config/secret-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../framework/command.ts'
@@ -114,9 +114,8 @@ async function settingsOf(flags: ReceiverFlags): Promise<Record<string, string>>
     const file = flags[flag as keyof typeof fileFlags]
     if (file === undefined) continue
     if (key in settings) throw new CommandError(`give --${key} or --${key}-file, not both`, usageStatus)
-    settings[key] = await readFile(file, 'utf8').catch(({ code }) => {
-      throw new CommandError(`the file with the ${key} cannot be read (${code})`)
-    })
+    const read = key === 'template' || key === 'ca.crt' ? readSecretText : readSecretLine
+    settings[key] = await read(file, key === 'ca.crt' ? '--ca-file' : `--${key}-file`)
   }
   return settings
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { Client, type ConnectConfig, type FileEntryWithStats, type SFTPWrapper, type Stats } from 'ssh2'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { connectTo } from '../../../../../mesh/outbound/connect.ts'
+import { readSecretText } from '../../../../config/secret-file.ts'
 import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
 import { type Destination, destinationTimeoutMs, parentsOf, partialName } from './destination.ts'
@@ -19,7 +19,9 @@ export async function sftpAt(address: SftpAddress, credentials: Credentials): Pr
   const client = new Client()
   if (!credentials.SFTP_KEY_FILE && !credentials.SFTP_KEY && !credentials.SFTP_PASSWORD)
     throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
-  const privateKey = credentials.SFTP_KEY_FILE ? await readFile(credentials.SFTP_KEY_FILE) : credentials.SFTP_KEY
+  const privateKey = credentials.SFTP_KEY_FILE
+    ? await readSecretText(credentials.SFTP_KEY_FILE, 'SFTP_KEY_FILE')
+    : credentials.SFTP_KEY
   const sock = await connectTo(address.host, address.port, AbortSignal.timeout(connectMs))
   try {
     await logIn(client, { sock, privateKey }, address, credentials)

@@ -1,7 +1,8 @@
 /** The subcommands of `skein backup` that show and change the cluster's destinations. */
-import { readFile } from 'node:fs/promises'
+
 import { resolve } from 'node:path'
 import { stringify } from 'yaml'
+import { readSecretText } from '../../../../config/secret-file.ts'
 import { printResult } from '../../../../framework/command/print-result.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../../framework/command.ts'
@@ -54,7 +55,7 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
 async function credentialsIn(file: string): Promise<Record<string, string>> {
   try {
     const { SFTP_KEY_FILE: keyFile, ...credentials } = await readCredentials(file)
-    if (keyFile) credentials.SFTP_KEY = await readFile(keyFile, 'utf8')
+    if (keyFile) credentials.SFTP_KEY = await readSecretText(keyFile, 'SFTP_KEY_FILE')
     return credentials
   } catch (error) {
     throw new CommandError((error as Error).message)

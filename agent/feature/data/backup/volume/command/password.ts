@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { readSecretText } from '../../../../../config/secret-file.ts'
 import { askNode, type RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
 import { CommandError } from '../../../../../framework/command.ts'
 import { type DecryptionKey, decryptSnapshot } from '../../archive/encryption.ts'
@@ -20,7 +20,7 @@ export async function readPassword(
 ): Promise<{ password: string; folder: string }> {
   if (keyId !== undefined && !/^[0-9a-f]{8}$/.test(keyId))
     throw new CommandError("--key-id: expected the 8 characters after the underscore in the repository's name")
-  const key = decryptionKeyOf(await readFile(resolve(keyFile), 'utf8'))
+  const key = decryptionKeyOf(await readSecretText(keyFile, '--recovery-key-file'))
   const address = parseAddress(where.includes('://') ? where : resolve(where))
   const folder = volumesFolder(clusterFingerprint(key))
   const file = `${folder}/${withKeyId(passwordFile, keyId)}`
@@ -36,7 +36,7 @@ export async function readPassword(
 
 /** Lets the node open the backups from after a key rotation that a restored cluster lacks. */
 export async function unlockBackups(flags: RunningNodeFlags, keyFile: string): Promise<void> {
-  const key = decryptionKeyOf(await readFile(resolve(keyFile), 'utf8'))
+  const key = decryptionKeyOf(await readSecretText(keyFile, '--recovery-key-file'))
   const files = await askNode(flags, passwordFilesCall, { fingerprint: clusterFingerprint(key) })
   if (Object.keys(files).length === 0)
     throw new CommandError('this key opens no further backups: give the newest recovery key, or leave it out')
