@@ -2,7 +2,7 @@ import { existsSync, lstatSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
-import { readPrivateText } from '../config/secret-file.ts'
+import { readPrivateText } from '../framework/command/secret-file.ts'
 import { packedToken } from '../payload/packed-token.ts'
 
 /** A token has some hundred bytes. */

@@ -1,8 +1,8 @@
 import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import { parseRecoveryKey, type RecoveryKey } from '../../../mesh/identity/recovery-key.ts'
-import { readSecretText } from '../../config/secret-file.ts'
 import { CommandError, usageStatus } from '../command.ts'
+import { readSecretText } from './secret-file.ts'
 
 export interface RecoveryFlags {
   recoveryKeyFile?: string

@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
-import { claimNameOf } from '../../control/object/pod-pvcs.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { type StarvedResource, signals, type Threshold, thresholdQuantity } from '../model/eviction-thresholds.ts'
 import { bytesOf, diskUsage, inodesOf } from '../volume/filesystem/disk-usage.ts'
@@ -30,10 +29,10 @@ interface Measurement {
   done: Promise<Oversized[]>
 }
 
-function writesTo(pod: Pod, { namespace, claim }: ClaimedFolder): boolean {
-  if (pod.metadata!.namespace !== namespace) return false
-  return (pod.spec!.volumes ?? []).some(
-    (one) => claimNameOf(pod, one) === claim && !one.persistentVolumeClaim?.readOnly,
+function writesTo({ metadata, spec }: Pod, { namespace, claim }: ClaimedFolder): boolean {
+  if (metadata!.namespace !== namespace) return false
+  return (spec!.volumes ?? []).some(({ name, ephemeral, persistentVolumeClaim: source }) =>
+    ephemeral ? `${metadata!.name}-${name}` === claim : source?.claimName === claim && !source.readOnly,
   )
 }
 

@@ -1,7 +1,7 @@
-import { readSecretText } from '../../../config/secret-file.ts'
 import { viewpoint } from '../../../framework/command/long-command.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { checkCall, type OidcStatus, statusCall } from './rpc.ts'

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { readYaml } from '../../../../api/codec/yaml/read.ts'
 import { YamlError } from '../../../../api/codec/yaml/source.ts'
 import { tryJson } from '../../../../api/codec/yaml/yaml.ts'
-import { decodeText } from '../../../config/config-text.ts'
+import { decodeText } from '../../../../mesh/file/decode-text.ts'
 
 const maxObjects = 1000
 /** An object that was exported from a cluster has these fields, which would make the API refuse it. */

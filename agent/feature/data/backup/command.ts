@@ -5,7 +5,6 @@ import { sizeText } from '../../../../api/schema/size-text.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
-import { readSecretText } from '../../../config/secret-file.ts'
 import { outputFile } from '../../../framework/command/output-file.ts'
 import {
   askNode,
@@ -13,6 +12,7 @@ import {
   nodeBytes,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
+import { readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'

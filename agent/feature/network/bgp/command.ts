@@ -1,6 +1,6 @@
-import { readSecretLine } from '../../../config/secret-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { readSecretLine } from '../../../framework/command/secret-file.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { addPeerCall, enableBgpCall, listSessionsCall, type NewPeer, removePeerCall } from './rpc.ts'
 import { sessionsText } from './text.ts'

@@ -1,6 +1,6 @@
 import { printableName } from '../../../../mesh/logger/printable.ts'
-import { readSecretLine, readSecretText } from '../../../config/secret-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { readSecretLine, readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import {
   type CommandContext,

@@ -1,6 +1,6 @@
-import { readSecretText } from '../../../config/secret-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../framework/command.ts'
 import { addCall, listCall, removeCall, type ZonePlace } from './rpc.ts'

@@ -1,5 +1,5 @@
-import { readSecretLine, readSecretText } from '../../../config/secret-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
+import { readSecretLine, readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../../framework/command.ts'
 import { addReceiverCall, listReceiversCall, removeReceiverCall, testReceiverCall } from './rpc.ts'

@@ -1,16 +1,12 @@
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import { conditionOf, isComplete } from '../../../control/controller/deployment/status.ts'
-import type { ApiObject } from '../../../control/object/meta.ts'
+import { isObserved } from './release/workloads.ts'
 import { hashAnnotation } from './render.ts'
 import type { SiteTarget } from './rollout.ts'
 
 export interface DeploymentTarget extends SiteTarget {
   wanted: Deployment
   current?: Deployment
-}
-
-export function isObserved({ metadata, status }: ApiObject & { status?: { observedGeneration?: number } }): boolean {
-  return (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0)
 }
 
 /** What a site's Deployment means for the rollout. */

@@ -1,10 +1,10 @@
 import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
-import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Use } from '../../../framework/feature.ts'
-import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
+import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
 import type { SiteReference } from '../../../framework/state/site-reference.ts'
+import { typedValuesUse } from './release/level.ts'
 import { rolloutsCall } from './rpc.ts'
 import { type SiteDeployment, siteDeployments } from './shared/kind.ts'
 import { type SiteStack, siteStacks, stackOf } from './shared/stack.ts'
@@ -20,9 +20,6 @@ export const siteStackCrds: DeclaredCrds = {
   resources: [siteStacks],
   load: () => import('./stack-definition.ts'),
 }
-
-/** A leader of release 0.4.0 would turn such values into text, and ignore the revision. */
-export const typedValuesUse = levelUse(guardGrantsLevel, "a SiteStack's revision, or a number or boolean as a value")
 
 const inAll = (resource: ResourceRef): Pick<SiteReference, 'kind' | 'resource' | 'find'> => ({
   kind: 'sites',

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
 import { firstDifference } from './release/difference.ts'
-import { valueUseFindings } from './release/values.ts'
 import type { SiteStackSpec } from './shared/stack.ts'
 import { fitName, StackRenderer } from './stack-render.ts'
 import { stackErrors } from './stack-validation.ts'
+import { valueUseFindings } from './stack-values.ts'
 
 const stack = (spec: SiteStackSpec, name = 'shop') => ({ metadata: { name }, spec })
 const manifest = (kind: string, more = '') => `apiVersion: v1\nkind: ${kind}\nmetadata:\n  name: a\n${more}`

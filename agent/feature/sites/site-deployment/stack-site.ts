@@ -35,11 +35,11 @@ import {
   stoppedAtAnnotation,
 } from './release/marks.ts'
 import { finishedJobs, grownClaims, isLeftOver, knownClaims } from './release/upkeep.ts'
+import { blocksUpdate, resumed, stopped, workloadKinds } from './release/workloads.ts'
 import { stopProgress } from './rollout.ts'
 import type { SiteProgress } from './shared/kind.ts'
 import { controlNamespace, crdRole, StackError, stackLabel, stackOf } from './shared/stack.ts'
 import { fitName } from './stack-render.ts'
-import { blocksUpdate, resumed, stopped, workloadKinds } from './stack-workloads.ts'
 
 const versionAnnotation = 'skein.local/site-stack-version'
 /** Removed once the version has been ready. */
@@ -157,8 +157,7 @@ export class StackSite {
       await this.writer.delete(jobs, job, { propagationPolicy: 'Background' })
     const now = new Date(this.context.clock.nowMs()).toISOString()
     // Pods may have started with the changed configuration, so they must restart when Helm restores it.
-    if (this.drift.changed.some((text) => /^(ConfigMap|Secret) /.test(text)))
-      await this.#annotateNamespace({ [restoredAtAnnotation]: now })
+    if (this.drift.hasChangedConfiguration) await this.#annotateNamespace({ [restoredAtAnnotation]: now })
     const annotations = {
       ...stackChartAnnotations(stack),
       [versionAnnotation]: version.digest,

@@ -7,9 +7,9 @@ import { apiVersionOf, nameOf } from '../../../control/object/meta.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { objectText, parseManifest } from '../../applications/manifests/index.ts'
 import { isCrd } from './crds/read.ts'
-import { valueUseFindings } from './release/values.ts'
 import type { SiteStack } from './shared/stack.ts'
 import { maxSiteBytes, StackRenderer, sizeAdvice } from './stack-render.ts'
+import { valueUseFindings } from './stack-values.ts'
 import { error, selectorFindings, unknownSites, valueFindings } from './validation.ts'
 
 const clusterScoped = new Set(

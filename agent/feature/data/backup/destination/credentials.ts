@@ -1,5 +1,5 @@
 import { realpath } from 'node:fs/promises'
-import { readPrivateText } from '../../../../config/secret-file.ts'
+import { readPrivateText } from '../../../../framework/command/secret-file.ts'
 
 export const credentialNames = [
   ...(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_REGION', 'AWS_ENDPOINT_URL'] as const),

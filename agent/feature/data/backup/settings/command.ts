@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path'
 import { stringify } from 'yaml'
-import { readSecretText } from '../../../../config/secret-file.ts'
 import { printResult } from '../../../../framework/command/print-result.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { readSecretText } from '../../../../framework/command/secret-file.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../../framework/command.ts'
 import { backupConfigMap, settingsNamespace } from '../../../../framework/settings.ts'
 import { readCredentials } from '../destination/credentials.ts'

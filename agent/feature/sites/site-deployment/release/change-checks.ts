@@ -9,9 +9,9 @@ import { nameOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { LevelCheck } from '../../../../framework/feature.ts'
-import { typedValuesUse } from '../settings.ts'
 import { type SiteDeployment, siteDeployments } from '../shared/kind.ts'
 import { defaultDeadlineSeconds, type SiteStack, siteStacks, stackOf } from '../shared/stack.ts'
+import { typedValuesUse } from './level.ts'
 
 const maxValueLength = 4096
 

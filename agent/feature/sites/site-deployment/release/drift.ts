@@ -18,9 +18,9 @@ import { isDeleting, nameOf, namespaceOf } from '../../../../control/object/meta
 import { SetAside } from '../../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../../framework/object-work/quarantine.ts'
 import { type ManifestObject, parseManifest } from '../../../applications/manifests/index.ts'
-import { workloadKinds } from '../stack-workloads.ts'
 import { firstDifference } from './difference.ts'
 import { isOfRelease } from './marks.ts'
+import { workloadKinds } from './workloads.ts'
 
 export interface Drift {
   /** The hash of the HelmChart's inputs that the release has. Absent if there is no release. */
@@ -30,6 +30,7 @@ export interface Drift {
   missing: { kind: string; name: string }[]
   /** Such as `Deployment till (spec.replicas)`. It never has a value, which may be a secret. */
   changed: string[]
+  hasChangedConfiguration?: boolean
   /** When to compare again, if the release has kinds whose changes cause no event. */
   expiresMs?: number
 }
@@ -118,6 +119,7 @@ export class DriftCache {
       const path = live && firstDifference(body, live)
       if (!live || isDeleting(live)) drift.missing.push({ kind, name })
       else if (path) drift.changed.push(`${kind} ${name} (${path})`)
+      if (path && (kind === configmaps.kind || kind === secrets.kind)) drift.hasChangedConfiguration = true
     }
     return drift
   }

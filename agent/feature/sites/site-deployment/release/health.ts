@@ -7,9 +7,9 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, nameOf } from '../../../../control/object/meta.ts'
 import { isActive, isReady, podCondition } from '../../../../control/object/pod.ts'
 import type { SiteProgress } from '../shared/kind.ts'
-import { awaitsPodDeletion, workloadKinds } from '../stack-workloads.ts'
 import type { Drift } from './drift.ts'
 import { annotationOf, isOfRelease, jobStateAnnotation } from './marks.ts'
+import { awaitsPodDeletion, workloadKinds } from './workloads.ts'
 
 export interface Health extends Pick<SiteProgress, 'phase' | 'message'> {
   /** When it may change without an event. */

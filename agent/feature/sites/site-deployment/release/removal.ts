@@ -1,9 +1,16 @@
 /** Stops the sites that a stack no longer selects in waves, so that a mistake closes one site and can be taken back. */
 import type { SiteProgress } from '../shared/kind.ts'
 import { defaultDeadlineSeconds, defaultWaveSize, type SiteStackSpec } from '../shared/stack.ts'
-import type { StackSite } from '../stack-site.ts'
 
 type RemovalSpec = Pick<SiteStackSpec, 'firstSites' | 'maxWaveSize' | 'progressDeadlineSeconds' | 'paused'>
+
+interface InstalledSite {
+  readonly site: string
+  readonly isRunning: boolean
+  readonly stoppedMs: number | undefined
+  stop(): Promise<void>
+  stopProgress(): SiteProgress
+}
 
 interface Removal {
   sites: SiteProgress[]
@@ -20,10 +27,14 @@ export function waveSize(stopTimesMs: number[], pauseMs: number, maxSize: number
 }
 
 /** @param spec empty for a deleted stack */
-export async function stopInWaves(places: readonly StackSite[], spec: RemovalSpec, nowMs: number): Promise<Removal> {
+export async function stopInWaves(
+  places: readonly InstalledSite[],
+  spec: RemovalSpec,
+  nowMs: number,
+): Promise<Removal> {
   const { firstSites = [], maxWaveSize = defaultWaveSize, progressDeadlineSeconds = defaultDeadlineSeconds } = spec
   const pauseMs = progressDeadlineSeconds * 1000
-  const rank = ({ site }: StackSite): number =>
+  const rank = ({ site }: InstalledSite): number =>
     firstSites.includes(site) ? firstSites.indexOf(site) : firstSites.length
   const running = places
     .filter(({ isRunning }) => isRunning)

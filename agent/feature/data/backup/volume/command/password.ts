@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
-import { readSecretText } from '../../../../../config/secret-file.ts'
 import { askNode, type RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
+import { readSecretText } from '../../../../../framework/command/secret-file.ts'
 import { CommandError } from '../../../../../framework/command.ts'
 import { type DecryptionKey, decryptSnapshot } from '../../archive/encryption.ts'
 import { decryptionKeyOf } from '../../archive/snapshot.ts'

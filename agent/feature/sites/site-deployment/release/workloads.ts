@@ -1,15 +1,14 @@
 /** How the workloads in a stack's namespace are judged, stopped and resumed. Pure. */
-import type { KubernetesObject } from '../../../../api/object/object.ts'
-import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { cronjobs, daemonsets, deployments, jobs, statefulsets } from '../../../../api/schema/generated/resources.ts'
-import type { DaemonSet, StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
-import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
-import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { isComplete } from '../../../control/controller/deployment/status.ts'
-import { type ApiObject, isControlledBy, isDeleting } from '../../../control/object/meta.ts'
-import { isReady } from '../../../control/object/pod.ts'
-import { isObserved } from './deployment-target.ts'
-import { isOfRelease } from './release/marks.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { cronjobs, daemonsets, deployments, jobs, statefulsets } from '../../../../../api/schema/generated/resources.ts'
+import type { DaemonSet, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { isComplete } from '../../../../control/controller/deployment/status.ts'
+import { type ApiObject, isControlledBy, isDeleting } from '../../../../control/object/meta.ts'
+import { isReady } from '../../../../control/object/pod.ts'
+import { isOfRelease } from './marks.ts'
 
 /** On a stopped workload: the number that resuming restores. Also a node label that no node has. */
 const stoppedKey = 'skein.local/stopped'
@@ -35,6 +34,10 @@ const replicated = {
 const suspendable = {
   scaleOf: ({ spec }: { spec?: { suspend?: boolean } }): number => (spec?.suspend ? 0 : 1),
   setScale: ({ spec }: { spec?: object }, scale: number) => Object.assign(spec!, { suspend: scale === 0 }),
+}
+
+export function isObserved({ metadata, status }: ApiObject & { status?: { observedGeneration?: number } }): boolean {
+  return (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0)
 }
 
 /** How many of its pods a StatefulSet replaces automatically. */

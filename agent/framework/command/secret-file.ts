@@ -1,8 +1,8 @@
 /** Reads passwords, tokens and keys from files, however an editor saved them. Errors quote no content, and no path that may be the secret itself. */
 import { createReadStream } from 'node:fs'
-import { readPrivateBytes } from '../../mesh/identity/private-file.ts'
-import { CommandError } from '../framework/command.ts'
-import { decodeText } from './config-text.ts'
+import { decodeText } from '../../../mesh/file/decode-text.ts'
+import { readPrivateBytes } from '../../../mesh/identity/private-file.ts'
+import { CommandError } from '../command.ts'
 
 /** More than a bundle of all public CAs. */
 const maxBytes = 2 ** 20

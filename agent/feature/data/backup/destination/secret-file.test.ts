@@ -2,9 +2,9 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { tokenOfFlag } from '../cluster/token-source.ts'
-import { readCredentials } from '../feature/data/backup/destination/credentials.ts'
-import { readSecretLine } from './secret-file.ts'
+import { tokenOfFlag } from '../../../../cluster/token-source.ts'
+import { readSecretLine } from '../../../../framework/command/secret-file.ts'
+import { readCredentials } from './credentials.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'skein-secret-'))
 afterAll(() => rmSync(directory, { recursive: true }))

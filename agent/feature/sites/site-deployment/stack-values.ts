@@ -1,13 +1,14 @@
 /** Checks how a stack uses its values, at admission. */
-import { conformValue } from '../../../../../api/codec/body.ts'
-import type { Finding } from '../../../../../api/object/object-check.ts'
-import { parseApiVersion, resourcesServed } from '../../../../../api/schema/resource.ts'
-import { messageOf } from '../../../../control/controller-runtime/writer.ts'
-import { warningAbout } from '../../../../framework/settings-checks.ts'
-import { siteVariable } from '../render.ts'
-import type { SiteStack } from '../shared/stack.ts'
-import { referencePattern, StackRenderer } from '../stack-render.ts'
-import { error } from '../validation.ts'
+import { conformValue } from '../../../../api/codec/body.ts'
+import type { Finding } from '../../../../api/object/object-check.ts'
+import type { SiteValue } from '../../../../api/object/site-kind.ts'
+import { parseApiVersion, resourcesServed } from '../../../../api/schema/resource.ts'
+import { messageOf } from '../../../control/controller-runtime/writer.ts'
+import { warningAbout } from '../../../framework/settings-checks.ts'
+import { siteVariable, type Variables } from './render.ts'
+import type { SiteStack } from './shared/stack.ts'
+import { referencePattern, StackRenderer } from './stack-render.ts'
+import { error } from './validation.ts'
 
 /** All keys and strings. */
 function textsOf(value: unknown): string[] {
@@ -15,22 +16,41 @@ function textsOf(value: unknown): string[] {
   return Object.entries(value).flatMap(([key, item]) => [key, ...textsOf(item)])
 }
 
-/** A manifest that the API would refuse in every site, typically because a quoted value stands for a number. */
-function typeErrors(renderer: StackRenderer): Finding[] {
-  const { objects } = JSON.parse(renderer.render('site').spec.valuesContent!)
-  return (objects as { apiVersion: string; kind: string; metadata: { name: string } }[]).flatMap((object) => {
+/** For each object of the manifests, why its fields do not have the API's types. */
+function typeProblems(renderer: StackRenderer, values?: Variables): (string | undefined)[] {
+  const { objects } = JSON.parse(renderer.render('site', values).spec.valuesContent!)
+  return (objects as { apiVersion: string; kind: string; metadata: { name: string } }[]).map((object) => {
     const { group, version } = parseApiVersion(object.apiVersion)
     const ref = resourcesServed().find(
       (one) => one.group === group && one.version === version && one.kind === object.kind,
     )
     try {
       if (ref) conformValue(object, ref)
-      return []
+      return undefined
     } catch (thrown) {
-      const cause = /cannot unmarshal .*/.exec(messageOf(thrown))?.[0]
-      const advice = `in spec.values, write ${cause?.includes('unmarshal string') ? 'numbers and booleans without' : 'text in'} quotes`
-      return cause ? error('spec.manifests', `${object.kind} ${object.metadata.name}: ${cause}; ${advice}`) : []
+      return `${object.kind} ${object.metadata.name}: ${messageOf(thrown)}`
     }
+  })
+}
+
+const unquoted = (value: SiteValue): SiteValue =>
+  typeof value === 'string' && /^(true|false|0|-?[1-9]\d{0,14})$/.test(value) ? JSON.parse(value) : value
+
+/** Only errors that other quotes would correct count. A default may be invalid on purpose, if every site replaces it. */
+function quotingErrors(renderer: StackRenderer, values: Variables): Finding[] {
+  const problems = typeProblems(renderer)
+  if (!problems.some(Boolean)) return []
+  const corrections = [
+    [unquoted, 'numbers and booleans without quotes'],
+    [String, 'text in quotes'],
+  ] as const
+  return corrections.flatMap(([correct, advice]) => {
+    const left = typeProblems(
+      renderer,
+      Object.fromEntries(Object.entries(values).map(([name, one]) => [name, correct(one)])),
+    )
+    const corrected = problems.find((problem, index) => problem && !left[index])
+    return corrected ? error('spec.manifests', `${corrected}; in spec.values, write ${advice}`) : []
   })
 }
 
@@ -66,5 +86,5 @@ export function valueUseFindings(stack: SiteStack): Finding[] {
     ]
     findings.push(...rules.flatMap(([isBroken, text]) => (isBroken ? warningAbout(`spec.values.${name}`, text) : [])))
   }
-  return [...(chart ? [] : typeErrors(renderer)), ...findings.slice(0, 20)]
+  return [...(chart ? [] : quotingErrors(renderer, values)), ...findings.slice(0, 20)]
 }
