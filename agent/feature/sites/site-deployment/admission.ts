@@ -3,15 +3,14 @@ import type { Authorizer } from '../../../../api/auth/authorizer.ts'
 import { RbacAuthorizer } from '../../../../api/auth/rbac.ts'
 import { rbacSource } from '../../../../api/auth/rbac-source.ts'
 import { boundSiteOf } from '../../../../api/object/site.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
-import { changeChecks } from './release/change-checks.ts'
-import { helmWrites, isHelmOf } from './release/helm-writes.ts'
-import { siteStacks, stackOf } from './shared/stack.ts'
+import { controlNamespace, siteStacks, stackOf } from './shared/stack.ts'
 
 /** The stack in whose namespace this resource is written. Deleting the namespace ends the protection. */
 function guardingStack(
@@ -23,6 +22,9 @@ function guardingStack(
   const object = view.get(namespaces, '', namespace)?.object
   return object?.metadata.deletionTimestamp ? undefined : stackOf(object)
 }
+
+const isHelmOf = (stack: string, { context }: AdmissionRequest): boolean =>
+  context.user.name.startsWith(`system:serviceaccount:${controlNamespace(stack)}:`)
 
 /** Keeps the PVCs of a SiteStack when a new version drops them or their owner, and when a site is stopped. */
 const stackDataGuard: AdmissionPlugin = {
@@ -72,9 +74,27 @@ const stackMembership = (authorizer: Authorizer): AdmissionPlugin => ({
   },
 })
 
+/** A cluster without stacks does not load these parts. */
+const stackRelease = (registry: Registry, levels: LevelCheck): AdmissionPlugin => ({
+  name: 'SiteStackRelease',
+  mutate(request) {
+    const { context, view, namespace, subresource } = request
+    if (subresource !== '' || !context.user.name.startsWith(`system:serviceaccount:${controlNamespace('')}`)) return
+    const stack = stackOf(view.get(namespaces, '', namespace)?.object)
+    if (!stack || !isHelmOf(stack, request)) return
+    return import('./release/helm-writes.ts').then(({ adjustHelmWrite }) => adjustHelmWrite(request, registry))
+  },
+  validate(request) {
+    const { definition, subresource, object } = request
+    if (definition.group !== siteStacks.group || subresource !== '') return
+    const hasValues = definition.resource === sites.resource && (object as Site | undefined)?.spec?.values
+    if (definition.resource !== siteStacks.resource && !hasValues) return
+    return import('./release/change-checks.ts').then(({ checkChange }) => checkChange(request, levels))
+  },
+})
+
 export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
   stackDataGuard,
-  helmWrites(registry),
-  changeChecks(levels),
+  stackRelease(registry, levels),
   stackMembership(new RbacAuthorizer(rbacSource(registry))),
 ]

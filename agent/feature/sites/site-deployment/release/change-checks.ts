@@ -3,7 +3,7 @@
 import { boundSiteOf, siteLabel } from '../../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../../api/object/site-kind.ts'
 import { forbidden } from '../../../../../api/object/status.ts'
-import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
+import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
@@ -74,14 +74,9 @@ async function checkValueTypes({ definition, object, current }: AdmissionRequest
   })
 }
 
-export const changeChecks = (levels: LevelCheck): AdmissionPlugin => ({
-  name: 'SiteStackChange',
-  validate(request) {
-    const { definition, subresource, object } = request
-    if (definition.group !== siteStacks.group || subresource !== '') return
-    if (definition.resource === siteStacks.resource) warnOfRemoval(request)
-    else if (definition.resource === sites.resource) warnOfSiteValues(request)
-    else return
-    return object && checkValueTypes(request, levels)
-  },
-})
+/** For a write of a SiteStack or a Site. */
+export async function checkChange(request: AdmissionRequest, levels: LevelCheck): Promise<void> {
+  if (request.definition.resource === siteStacks.resource) warnOfRemoval(request)
+  else warnOfSiteValues(request)
+  if (request.object) await checkValueTypes(request, levels)
+}

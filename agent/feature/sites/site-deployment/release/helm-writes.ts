@@ -2,7 +2,7 @@
 import { podReferences } from '../../../../../api/auth/node/references.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { forbidden } from '../../../../../api/object/status.ts'
-import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
+import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../../api/resource/registry.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { Deployment, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
@@ -10,7 +10,7 @@ import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import { compareQuantities } from '../../../../../api/schema/quantity.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { digestOf } from '../../../applications/manifests/index.ts'
-import { controlNamespace, stackOf } from '../shared/stack.ts'
+import { stackOf } from '../shared/stack.ts'
 import {
   annotate,
   annotationOf,
@@ -24,9 +24,6 @@ import {
   sizesAnnotation,
 } from './marks.ts'
 import { jobDigest } from './upkeep.ts'
-
-export const isHelmOf = (stack: string, { context }: AdmissionRequest): boolean =>
-  context.user.name.startsWith(`system:serviceaccount:${controlNamespace(stack)}:`)
 
 /** The pods then restart if, and only if, their configuration has changed. Helm applies ConfigMaps and Secrets before workloads. */
 function stampConfiguration({ object, view, namespace }: AdmissionRequest): void {
@@ -84,20 +81,17 @@ function refuseEmptyClaim({ definition, object }: AdmissionRequest, namespace: K
   )
 }
 
-export const helmWrites = (registry: Pick<Registry, 'refresh' | 'view'>): AdmissionPlugin => ({
-  name: 'SiteStackRelease',
-  mutate(request) {
-    const { object, current, definition, subresource, view } = request
-    if (subresource !== '' || !isOfRelease(object)) return
-    const namespace = view.get(namespaces, '', request.namespace)?.object
-    const stack = stackOf(namespace)
-    if (!namespace || !stack || !isHelmOf(stack, request)) return
-    const resource = `${definition.group}/${definition.resource}`
-    if (resource === 'batch/jobs') prepareJob(object as Job, current as Job | undefined, namespace)
-    if (resource === '/persistentvolumeclaims' && !current) refuseEmptyClaim(request, namespace)
-    if (resource === 'apps/statefulsets') recordLargerVolumes(object as StatefulSet, current as StatefulSet | undefined)
-    if (!/^apps\/(deployments|statefulsets|daemonsets)$/.test(resource)) return
-    // Helm may have written the configuration through another node.
-    return registry.refresh().then(() => stampConfiguration({ ...request, view: registry.view() }))
-  },
-})
+/** For a request by the Helm of the stack that has this namespace. */
+export async function adjustHelmWrite(request: AdmissionRequest, registry: Registry): Promise<void> {
+  const { object, current, definition, view } = request
+  const namespace = view.get(namespaces, '', request.namespace)?.object
+  if (!namespace || !isOfRelease(object)) return
+  const resource = `${definition.group}/${definition.resource}`
+  if (resource === 'batch/jobs') prepareJob(object as Job, current as Job | undefined, namespace)
+  if (resource === '/persistentvolumeclaims' && !current) refuseEmptyClaim(request, namespace)
+  if (resource === 'apps/statefulsets') recordLargerVolumes(object as StatefulSet, current as StatefulSet | undefined)
+  if (!/^apps\/(deployments|statefulsets|daemonsets)$/.test(resource)) return
+  // Helm may have written the configuration through another node.
+  await registry.refresh()
+  stampConfiguration({ ...request, view: registry.view() })
+}
