@@ -44,6 +44,7 @@ const exceptions: Record<string, string> = {
   'mesh/clock/backoff.ts': 'the implementation',
   'mesh/swarm/dht/request-timeout.ts': 'derives a timeout from measured response times, not from failures',
   'agent/control/controller/cronjob/cronjob.ts': 'widens the window in which the last scheduled time is searched',
+  'agent/feature/sites/site-deployment/release/removal.ts': 'doubles the number of sites in a wave',
   'api/admission/quota/quota-queues.ts': 'pauses in proportion to the work just done, not to failures',
   'api/server/fairness/retry-after.ts':
     "Kubernetes' load estimate for Retry-After: it doubles under load and falls by one second",
