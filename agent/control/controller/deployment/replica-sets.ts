@@ -52,15 +52,23 @@ export function maxUnavailableOf(deployment: Deployment): number {
 
 /** The ReplicaSet whose template is the Deployment's; the oldest when there are several. */
 export function findNewReplicaSet(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
-  const wanted = templateText(deployment.spec?.template)
-  return [...sets].sort(byCreation).find((rs) => templateText(rs.spec?.template) === wanted)
+  const wanted = templateDigest(deployment.spec?.template)
+  return [...sets].sort(byCreation).find((rs) => storedDigest(rs.spec?.template) === wanted)
 }
 
-/** The template without the hash label, as text to compare. */
-function templateText(template: PodTemplateSpec | undefined): string {
+/** A Deployment with a long history would otherwise serialize all its templates in each sync. */
+const storedDigests = new WeakMap<PodTemplateSpec, string>()
+
+function storedDigest(template: PodTemplateSpec = {}): string {
+  if (!storedDigests.has(template)) storedDigests.set(template, templateDigest(template))
+  return storedDigests.get(template)!
+}
+
+/** The template without the hash label, as a digest to compare. */
+function templateDigest(template: PodTemplateSpec | undefined): string {
   const { [hashLabel]: _, ...labels } = template?.metadata?.labels ?? {}
   const metadata = { ...template?.metadata, labels, creationTimestamp: undefined }
-  return canonicalJson({ metadata: prune(metadata), spec: template?.spec })
+  return Bun.SHA256.hash(canonicalJson({ metadata: prune(metadata), spec: template?.spec }), 'hex')
 }
 
 /** Empty maps and lists say the same as absent ones. */
