@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { isFinished } from '../../../control/object/pod.ts'
-import type { SiteDeploymentStatus, SiteProgress } from './shared/kind.ts'
+import { inOrder, type SiteDeploymentStatus, type SiteProgress } from './shared/kind.ts'
 import type { SiteStackSpec } from './shared/stack.ts'
 
 type RolloutSpec = Pick<SiteStackSpec, 'firstSites' | 'paused' | 'maxWaveSize'>
@@ -45,11 +45,6 @@ export function planRollout<T extends SiteTarget>(spec: RolloutSpec, unordered: 
   const writes = spec.paused ? [] : urgent.length > 0 || isBlocked ? urgent : nextWave(spec, waiting, provenSites)
   const summary: Summary = failure ? { phase: 'Failed', message: failure } : summaryOf(spec, sites)
   return { writes, status: { ...summary, selectedSites: sites.length, readySites, sites } }
-}
-
-function inOrder<T extends SiteTarget>(first: readonly string[], targets: readonly T[]): T[] {
-  const rank = ({ site }: SiteTarget): number => (first.includes(site) ? first.indexOf(site) : first.length)
-  return targets.toSorted((a, b) => rank(a) - rank(b) || (a.site < b.site ? -1 : 1))
 }
 
 /** A wave is never larger than the number of sites in which the version works. Each of `firstSites` is its own wave. */

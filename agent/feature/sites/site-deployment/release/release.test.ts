@@ -144,7 +144,7 @@ test('pods restart when a rollout undoes a change by hand to their configuration
   const objects = [settings('1'), workload(deployments)]
   await rollOut(objects)
   await t.of(configmaps, 'shop-a').patch('settings', { data: { value: 'by hand' } }, merge)
-  await settle()
+  await t.until(async () => (await t.status())!.sites[0]!.message?.startsWith('changed in the site'))
   await rollOut(objects)
   await rollOut(objects)
   expect(runs).toEqual(['good', 'good'])

@@ -1,5 +1,5 @@
 /** Stops the sites that a stack no longer selects in waves, so that a mistake closes one site and can be taken back. */
-import type { SiteProgress } from '../shared/kind.ts'
+import { inOrder, type SiteProgress } from '../shared/kind.ts'
 import { defaultDeadlineSeconds, defaultWaveSize, type SiteStackSpec } from '../shared/stack.ts'
 
 type RemovalSpec = Pick<SiteStackSpec, 'firstSites' | 'maxWaveSize' | 'progressDeadlineSeconds' | 'paused'>
@@ -34,11 +34,7 @@ export async function stopInWaves(
 ): Promise<Removal> {
   const { firstSites = [], maxWaveSize = defaultWaveSize, progressDeadlineSeconds = defaultDeadlineSeconds } = spec
   const pauseMs = progressDeadlineSeconds * 1000
-  const rank = ({ site }: InstalledSite): number =>
-    firstSites.includes(site) ? firstSites.indexOf(site) : firstSites.length
-  const running = places
-    .filter(({ isRunning }) => isRunning)
-    .sort((a, b) => rank(a) - rank(b) || (a.site < b.site ? -1 : 1))
+  const running = inOrder(firstSites, places).filter(({ isRunning }) => isRunning)
   const stopTimesMs = places.flatMap(({ stoppedMs }) => stoppedMs ?? [])
   const size = spec.paused ? 0 : waveSize(stopTimesMs, pauseMs, maxWaveSize, nowMs)
   const waiting = running.slice(size)

@@ -64,3 +64,9 @@ export const ownerLabel = 'skein.local/site-deployment'
 export function deploymentName(owner: string, site: string): string {
   return `${owner}-${site}`
 }
+
+/** The order of a rollout or a removal: `first`, and then the other sites by name. */
+export function inOrder<T extends { site: string }>(first: readonly string[], targets: readonly T[]): T[] {
+  const rank = ({ site }: T): number => (first.includes(site) ? first.indexOf(site) : first.length)
+  return targets.toSorted((a, b) => rank(a) - rank(b) || (a.site < b.site ? -1 : 1))
+}
