@@ -1,6 +1,6 @@
 import { anyText, flag, flagGroup, OptionError, refuse, type ValueOf } from '../../framework/flags.ts'
 import type { ClusterSettings } from './node-assignment.ts'
-import { defaultRanges, parseRanges } from './requested-ranges.ts'
+import { defaultRanges, parseRanges, withoutOverlap } from './requested-ranges.ts'
 
 /** They apply only to a new cluster. A node that joins gets the cluster's values, so the flags below have no parsed default. */
 export const defaultClusterSettings: ClusterSettings = {
@@ -10,7 +10,7 @@ export const defaultClusterSettings: ClusterSettings = {
 }
 
 /** What identifies the node and its cluster. None of these can change once the node is in a cluster. */
-export const assignmentFlags = flagGroup({
+const givenFlags = flagGroup({
   nodeName: flag('--name <name>', {
     help: 'name of this node',
     defaultHelp: 'the host name',
@@ -51,6 +51,8 @@ export const assignmentFlags = flagGroup({
     parse: (text) => parseRanges('nodeCidr', text),
   }),
 })
+
+export const assignmentFlags = flagGroup({ given: givenFlags }, ({ given }) => withoutOverlap(given))
 
 export type AssignmentOptions = ValueOf<typeof assignmentFlags>
 

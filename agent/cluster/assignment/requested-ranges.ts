@@ -76,15 +76,23 @@ export function requestedRanges(given: Partial<FamilyRanges>): RangeSettings {
 /** The given ranges of one family, completed by the defaults. Throws OptionError if they overlap. */
 export function rangesOfFamily(given: Partial<FamilyRanges>, family: Family): FamilyRanges {
   const ranges = { ...defaultRanges[family] }
-  for (const [index, key] of rangeKeys.entries()) {
-    ranges[key] = ofFamily(given[key]?.split(',') ?? [], family)[0] ?? ranges[key]
-    const other = rangeKeys.slice(0, index).find((one) => overlaps(parseCidr(ranges[one]), parseCidr(ranges[key])))
+  for (const key of rangeKeys) ranges[key] = ofFamily(given[key]?.split(',') ?? [], family)[0] ?? ranges[key]
+  return withoutOverlap(ranges)
+}
+
+/** Returns its argument. Throws OptionError if two of the given ranges overlap, which no cluster allows. */
+export function withoutOverlap<Given extends Partial<FamilyRanges>>(given: Given): Given {
+  const ranges = rangeKeys.flatMap((key) => given[key]?.split(',').map((text) => ({ key, text })) ?? [])
+  for (const [index, { key, text }] of ranges.entries()) {
+    const other = ranges
+      .slice(0, index)
+      .find((one) => familyOfText(one.text) === familyOfText(text) && overlaps(parseCidr(one.text), parseCidr(text)))
     if (other !== undefined)
       throw new OptionError(
-        `${rangeFlags[other]} ${ranges[other]} and ${rangeFlags[key]} ${ranges[key]} overlap: choose others`,
+        `${rangeFlags[other.key]} ${other.text} and ${rangeFlags[key]} ${text} overlap: choose others`,
       )
   }
-  return ranges
+  return given
 }
 
 /** A cluster's ranges as the flag would give them. */
