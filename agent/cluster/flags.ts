@@ -28,24 +28,28 @@ const meshFlags = flagGroup(
   {
     listen: flag('--mesh-listen <address:port>', {
       help: 'TCP and UDP address on which this node listens for other nodes',
+      isRemote: true,
       default: '0.0.0.0:6444',
       uninstall: 'accepts',
       parse: endpoint,
     }),
     advertise: listFlag('--advertise <address...>', {
       help: 'additional addresses at which other nodes reach this node, such as a forwarded port of its router',
+      isRemote: true,
       default: [],
       uninstall: 'accepts',
       parse: each(anyText),
     }),
     rendezvous: listFlag('--rendezvous <host:port...>', {
       help: 'hosts that run skein rendezvous, for NAT traversal',
+      isRemote: true,
       default: [],
       uninstall: 'accepts',
       parse: each((text, flag) => formatEndpoint(endpoint(text, flag))),
     }),
     dht: flag('--dht <which>', {
       help: 'DHT for finding other nodes: public, none, or HOST:PORT of bootstrap nodes, separated by commas',
+      isRemote: true,
       defaultHelp: 'the choice in the join token; otherwise public, unless a member has a public address',
       uninstall: 'accepts',
       parse: parseDht,
@@ -90,18 +94,21 @@ export const memberFlags = flagGroup({
   }),
   listen: listFlag('--listen <address:port...>', {
     help: 'addresses on which the Kubernetes API listens',
+    isRemote: true,
     default: ['127.0.0.1:6443'],
     uninstall: 'accepts',
     parse: each(endpoint),
   }),
   tlsSans: listFlag('--tls-san <name...>', {
     help: "additional host names and IP addresses in the API's serving certificate",
+    isRemote: true,
     parse: eachOrCommas(
       (text, flag) => certificateName(text) ?? refuse(flag, text, 'a host name or an IP address, without a port'),
     ),
   }),
   disabled: listFlag('--disable <component...>', {
     help: 'built-in components to turn off, by their names in k3s: traefik, servicelb, local-storage, metrics-server, network-policy, helm-controller',
+    isRemote: true,
     parse: eachOrCommas((text, flag) =>
       text.trim() === 'coredns'
         ? refuse(
@@ -122,6 +129,7 @@ export const memberFlags = flagGroup({
   }),
   certificateLifetimeMs: flag('--certificate-lifetime <duration>', {
     help: "validity period of the API's serving certificate",
+    isRemote: true,
     defaultHelp: '365d',
     parse(text, flag) {
       const lifetimeMs = flagDurationMs(text) ?? 0

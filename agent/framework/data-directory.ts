@@ -32,6 +32,8 @@ export interface DataDirectory {
   manifestVersions: string
   /** The last valid settings of registries.yaml, with their passwords. */
   savedRegistries: string
+  /** The node settings from the cluster that this node starts with, and their trial. */
+  clusterSettings: string
   servingCertificate: string
   /** The administrator's kubeconfig of `skein kubectl`. It is created at first use. */
   kubeconfig: string
@@ -117,6 +119,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     pendingUsers: below('identity', 'pending-users'),
     manifestVersions: below('identity', 'manifest-versions.json'),
     savedRegistries: below('identity', 'registries.json'),
+    clusterSettings: below('identity', 'settings.json'),
     servingCertificate: below('identity', 'serving.json'),
     kubeconfig: below('identity', 'kubeconfig.yaml'),
     page: below('identity', 'page.json'),

@@ -24,6 +24,11 @@ export interface FlagDeclaration {
   help: string
   /** `skein uninstall` needs the flag to find what the node created, or only accepts it. Absent: it refuses the flag. */
   uninstall?: 'uses' | 'accepts'
+  /**
+   * The cluster's node settings may set it. Only for a flag that a restart with the old value undoes, that holds no secret and no
+   * path of a program or file, and that `skein uninstall` does not need. Edge nodes can read its value.
+   */
+  isRemote?: true
 }
 
 /** Unparsed values under commander's names: `--data-dir` is `dataDir`. */
@@ -41,7 +46,7 @@ export type ValueOf<Declared> = Declared extends Flags<infer Value> ? Value : ne
 /** `flag` is the name with its dashes. A parser throws an Error whose message names the flag; see `refuse`. */
 export type FlagParser<Text, Value> = (text: Text, flag: string) => Value
 
-interface FlagSpec<Text, Value> extends Pick<FlagDeclaration, 'help' | 'uninstall'> {
+interface FlagSpec<Text, Value> extends Pick<FlagDeclaration, 'help' | 'uninstall' | 'isRemote'> {
   /** Parsed like a given value, and shown in the help. Without a default, the value of a flag that is not given is undefined. */
   default?: Text
   /** Describes a default that is decided later, such as `the host name`. */
@@ -61,8 +66,8 @@ export const flag: DeclareFlag<string> = declareFlag
 export const listFlag: DeclareFlag<readonly string[]> = declareFlag
 
 /** A flag without a value. In the configuration file it is `true` or `false`. */
-export function switchFlag(usage: string, { help }: Pick<FlagDeclaration, 'help'>): Flags<boolean> {
-  return { declarations: [{ usage, help }], parse: (given) => given[propertyName(usage)] === true }
+export function switchFlag(usage: string, spec: Pick<FlagDeclaration, 'help' | 'isRemote'>): Flags<boolean> {
+  return { declarations: [{ usage, ...spec }], parse: (given) => given[propertyName(usage)] === true }
 }
 
 function declareFlag<Text, Value>(usage: string, spec: FlagSpec<Text, Value>): Flags<Value> {
@@ -70,7 +75,7 @@ function declareFlag<Text, Value>(usage: string, spec: FlagSpec<Text, Value>): F
   const shownDefault = spec.defaultHelp ?? String(spec.default ?? '')
   const help = shownDefault === '' ? spec.help : `${spec.help} (default: ${shownDefault})`
   return {
-    declarations: [{ usage, help, uninstall: spec.uninstall }],
+    declarations: [{ usage, help, uninstall: spec.uninstall, isRemote: spec.isRemote }],
     parse(given) {
       const text = (given[propertyName(name)] as Text | undefined) ?? spec.default
       return text === undefined ? (undefined as Value) : asOptionError(() => spec.parse(text, name))

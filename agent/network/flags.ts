@@ -6,6 +6,7 @@ export const networkFlags = flagGroup({
   /** In canonical form. */
   nodeIps: listFlag('--node-ip <address...>', {
     help: 'addresses of this server at which LoadBalancer Services and Ingresses are served',
+    isRemote: true,
     defaultHelp: 'detected',
     parse: eachOrCommas((text, flag) => {
       const address = parseAddress(text.trim())
@@ -21,11 +22,13 @@ export const networkFlags = flagGroup({
   }),
   encrypt: flag('--encrypt <when>', {
     help: 'when to encrypt pod traffic to and from this node: auto (outside private networks) or always',
+    isRemote: true,
     defaultHelp: 'auto',
     parse: (text, flag) => (text === 'auto' || text === 'always' ? text : refuse(flag, text, 'auto or always')),
   }),
   hostIp: flag('--host-ip <which>', {
     help: "the Node's first address and its pods' hostIP: overlay, or lan if all nodes share one network",
+    isRemote: true,
     default: 'overlay',
     parse: (text, flag) => (text === 'overlay' || text === 'lan' ? text : refuse(flag, text, 'overlay or lan')),
   }),

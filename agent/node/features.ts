@@ -45,6 +45,8 @@ import { rejoin } from '../feature/operations/rejoin/feature.ts'
 import { sharedFlags } from '../feature/operations/shared-flags/feature.ts'
 import { supportBundle } from '../feature/operations/support-bundle/feature.ts'
 import { upgrade, upgradeCatchUp, upgradeSkew } from '../feature/operations/upgrade/feature.ts'
+import type { StartSettings } from '../feature/operations/upgrade/index.ts'
+import { nodeSettings } from '../feature/operations/upgrade/node-settings/feature.ts'
 import { usage, usageRecorder } from '../feature/operations/usage/feature.ts'
 import { conflicts } from '../feature/sites/autonomy/conflicts/feature.ts'
 import { autonomy } from '../feature/sites/autonomy/feature.ts'
@@ -69,6 +71,8 @@ export interface NodeCalls {
   ended(error: Error): void
   /** Throws if a restart would apply settings with which the node has never started. */
   assertRestartable?(): void
+  /** Where the options come from. Absent if the node cannot take settings from the cluster. */
+  startSettings?: StartSettings
 }
 
 /** What exists before the first feature starts. */
@@ -178,6 +182,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(core.runtimeOutage)
   .optional(upgrade)
   .optional(storageFormat, upgrade)
+  .optional(nodeSettings)
   .optional(core.capabilities)
   .essential(core.firstSecrets)
   .optional(manifests)

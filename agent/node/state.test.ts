@@ -19,6 +19,7 @@ const forAll = [
   'kube-system/kube-dns',
   'kube-system/skein-api-address',
   'kube-system/skein-bandwidth',
+  'kube-system/skein-node-settings',
   'kube-system/skein-pool-addresses',
   'kube-system/skein-port-mapping',
   'kube-system/skein-reboot',

@@ -21,11 +21,13 @@ const evictionFlags = flagGroup(
   {
     hard: listFlag('--eviction-hard <threshold...>', {
       help: 'evict pods when less than this is available on the server; none turns it off',
+      isRemote: true,
       default: defaultHardThresholds,
       parse: thresholds(false),
     }),
     soft: listFlag('--eviction-soft <threshold...>', {
       help: 'soft eviction thresholds, each with its grace period, such as memory.available<500Mi=90s',
+      isRemote: true,
       default: ['none'],
       parse: thresholds(true),
     }),
@@ -37,6 +39,7 @@ const shutdownFlags = flagGroup(
   {
     total: flag('--shutdown-grace-period <duration>', {
       help: 'how long a shutdown of the server waits for pods to terminate',
+      isRemote: true,
       default: '0s',
       parse(text, flag) {
         const ms = flagDurationMs(text)
@@ -45,6 +48,7 @@ const shutdownFlags = flagGroup(
     }),
     critical: flag('--shutdown-grace-period-critical-pods <duration>', {
       help: 'the last part of that period, which is reserved for critical pods',
+      isRemote: true,
       defaultHelp: 'a third',
       parse: anyText,
     }),
@@ -90,6 +94,7 @@ export const workerFlags = flagGroup({
   }),
   unsafeSysctls: listFlag('--allowed-unsafe-sysctls <sysctl...>', {
     help: 'unsafe sysctls that pods on this node may set, such as net.core.somaxconn or net.ipv4.*',
+    isRemote: true,
     default: [],
     defaultHelp: 'none',
     parse: eachOrCommas(sysctlPattern),

@@ -10,9 +10,10 @@ export function flagsPage({ objects }: DeclaredState): string[] {
     '## Node flags',
     '`skein start` and `skein install` accept these flags. Each flag is also a key of the [configuration file](../tasks/configuration.md),\n' +
       '`/etc/skein/config.yaml`. A value that ends in `...` is a list. In the file, a flag without a value is `true` or `false`.\n' +
-      'The file also accepts the [global flags](cli.md#global-flags) `log-level` and `log-format`.',
+      'The file also accepts the [global flags](cli.md#global-flags) `log-level` and `log-format`.\n' +
+      'The keys marked as remote can also be [set from the cluster](../tasks/configuration.md#change-settings-from-the-cluster).',
     table(
-      ['Flag', 'Configuration key', 'Default', 'Description'],
+      ['Flag', 'Configuration key', 'Remote', 'Default', 'Description'],
       startFlags.declarations.toSorted((a, b) => (a.usage < b.usage ? -1 : 1)).map(flagRow),
     ),
     '## Cluster settings',
@@ -25,10 +26,16 @@ export function flagsPage({ objects }: DeclaredState): string[] {
   ]
 }
 
-function flagRow({ usage, help }: FlagDeclaration): string[] {
+function flagRow({ usage, help, isRemote }: FlagDeclaration): string[] {
   const [, text = help, fallback = ''] = /^(.*) \(default: (.*)\)$/s.exec(help) ?? []
   const key = /--([\w-]+)/.exec(usage)![1]!
-  return [code(usage), code(key), fallback.includes(' ') ? plain(fallback) : code(fallback), sentence(text)]
+  return [
+    code(usage),
+    code(key),
+    isRemote ? 'yes' : '',
+    fallback.includes(' ') ? plain(fallback) : code(fallback),
+    sentence(text),
+  ]
 }
 
 const titleOf = ({ kind, name, type }: DeclaredObject): string => `${kind} ${name}${type ? ` of type ${type}` : ''}`

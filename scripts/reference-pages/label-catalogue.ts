@@ -89,6 +89,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/class-defaulted', 'PersistentVolumeClaim', 'It got the class `skein-protected` by default, so it becomes a folder where no replicated volume is possible.'],
     ['skein.local/single-server', 'Volume', 'Its site has not had a second server yet, so the missing replica raises no warning.'],
     ['skein.local/class-chosen', 'PersistentVolumeClaim', 'It named the class `local-path` in a bound namespace, so it raises no `pvc-unprotected`.'],
+    ['skein.local/settings', 'Node', 'Its progress with the [node settings from the cluster](../tasks/configuration.md#change-settings-from-the-cluster).'],
     ['skein.local/shared-flags', 'Node', 'Its values of `--encrypt` and `--disable`, which other nodes compare with their own.'],
     ['skein.local/host', 'Node', "The host's addresses and the ports that are in use on it, as JSON."],
     ['skein.local/host-claims', 'Ingress, Gateway, route, Service', 'When the object claimed each host name. Clients cannot change it.'],

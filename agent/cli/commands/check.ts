@@ -15,6 +15,7 @@ import { probeMachine } from '../../host/check/probe.ts'
 import { UnusableRangeError } from '../../network/pod-network/pod-network.ts'
 import { nodeFeatures } from '../../node/features.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
+import { clusterSettingsRows, withClusterSettings } from '../flags/cluster-settings.ts'
 import {
   checkedOptions,
   dataDirectoryOf,
@@ -62,9 +63,11 @@ export const command: CommandModule<{ dataDir: string }> = {
   async run(flags, _args, context) {
     const directories = dataDirectoryAt(resolve(flags.dataDir))
     const { file, entries, settings, unit } = readConfiguration(context.configFile, unitSettings())
-    const options = { ...checkedOptions(entries, unit?.settings ?? new Map()), dataDirectory: directories.root }
-    if (isSameDirectory(directories.root, dataDirectoryOf(settings))) options.configFile = file
-    const start = await checkStart(options, entries)
+    const given = unit?.settings ?? new Map()
+    const own = { ...checkedOptions(entries, given), dataDirectory: directories.root }
+    if (isSameDirectory(directories.root, dataDirectoryOf(settings))) own.configFile = file
+    const { options, startSettings } = await withClusterSettings(entries, given, own)
+    const start = [...(await checkStart(options, entries)), ...clusterSettingsRows(startSettings)]
     try {
       mkdirSync(directories.root, { recursive: true, mode: 0o700 })
     } catch (error) {

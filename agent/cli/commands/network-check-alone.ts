@@ -11,6 +11,7 @@ import { type NetworkReport, reportOf } from '../../feature/network/network-chec
 import { probeGateway } from '../../feature/network/port-mapping/index.ts'
 import type { CommandContext } from '../../framework/command.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
+import { readStartSettings } from '../flags/cluster-settings.ts'
 import { dataDirectoryOf, isSameDirectory, readConfiguration, unitSettings } from '../flags/node-settings.ts'
 
 export interface DiscoveryFlags {
@@ -25,9 +26,14 @@ export async function checkAlone(
   directory: DataDirectory,
   { configFile, log }: CommandContext,
 ): Promise<NetworkReport> {
-  const { settings } = readConfiguration(configFile, unitSettings())
+  const { settings, entries, unit } = readConfiguration(configFile, unitSettings())
   const isConfigured = configFile !== undefined || isSameDirectory(directory.root, dataDirectoryOf(settings))
-  const setting = (key: string) => (isConfigured ? (settings.get(key) as string | string[] | boolean) : undefined)
+  const ofCluster = await readStartSettings(
+    isConfigured ? entries : [],
+    (isConfigured && unit?.settings) || new Map(),
+    directory,
+  )
+  const setting = (key: string) => (isConfigured ? settings.get(key) : undefined) ?? ofCluster.settings.get(key)
   const { mesh, join } = memberFlags.parse({
     dht: flags.dht ?? setting('dht'),
     rendezvous: flags.rendezvous ?? setting('rendezvous'),

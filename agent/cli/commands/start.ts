@@ -6,7 +6,7 @@ import { NodeFencedError } from '../../cluster/recovery/disk-guard.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/access/lock/index.ts'
 import { logIgnoredOptions, withK3sOptions } from '../../feature/applications/k3s/index.ts'
-import { restartForUpgrade, superviseUpgrade } from '../../feature/operations/upgrade/index.ts'
+import { restartForUpgrade, superviseSettings, superviseUpgrade } from '../../feature/operations/upgrade/index.ts'
 import { StopRequested, untilSignal } from '../../framework/command/signal.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
@@ -14,6 +14,7 @@ import { notifySystemd } from '../../host/systemd/notify.ts'
 import { permanentFailure } from '../../host/systemd/unit.ts'
 import { type Node, startNode } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
+import { withClusterSettings } from '../flags/cluster-settings.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   type Configuration,
@@ -27,7 +28,7 @@ import {
 
 export const command: CommandModule<NodeFlags> = {
   description:
-    'Flags override the configuration file. Without a join token, a server that is in no cluster creates a new one. Pods keep running when the node stops. To run the node as a service, use skein install.',
+    'Flags override the configuration file, and both override the settings from skein node set. Without a join token, a server that is in no cluster creates a new one. Pods keep running when the node stops. To run the node as a service, use skein install.',
   examples: {
     'skein start': 'Create a new cluster, or resume the node of this server.',
     'skein start --join /root/skein.token': 'Join an existing cluster with the token in this file.',
@@ -40,7 +41,8 @@ export const command: CommandModule<NodeFlags> = {
   /** Runs until SIGTERM or SIGINT; a second signal ends it at once. */
   async run(flags, _args, context) {
     const configuration = readConfiguration(context.configFile, undefined)
-    const options = checkedOptions(configuration.entries, settingsOf(flags, settingKeys), context.isTerminal)
+    const given = settingsOf(flags, settingKeys)
+    const options = checkedOptions(configuration.entries, given, context.isTerminal)
     if (process.getuid!() !== 0 && !options.disablesWorker) {
       throw new CommandError('a node creates containers and networks: run skein start as root, for example with sudo')
     }
@@ -63,12 +65,15 @@ export const command: CommandModule<NodeFlags> = {
       await unlock(options, context.log, stopping.signal)
       await completeOptions(options, flags, configuration)
       await superviseUpgrade(directory, context.log, stopping.signal, () => notifySystemd('READY=1'))
-      const node = await startNode(options, context.log, {
+      await superviseSettings(directory, context.log, stopping.signal, () => notifySystemd('READY=1'))
+      const combined = await withClusterSettings(configuration.entries, given, options)
+      const node = await startNode(combined.options, context.log, {
+        startSettings: combined.startSettings,
         signal: stopping.signal,
         ended: (error) => stopping.abort(error),
         assertRestartable() {
           const now = readConfiguration(context.configFile, undefined)
-          withK3sOptions(now.entries, settingsOf(flags, settingKeys))
+          withK3sOptions(now.entries, given)
           assertUnchanged(configuration, now)
         },
       })

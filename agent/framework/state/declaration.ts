@@ -7,6 +7,7 @@ import type { EdgeConfigMaps, EdgeReaders } from '../../../api/object/edge-node.
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
+import type { Flags } from '../flags.ts'
 import type { SettingsSchema } from '../settings.ts'
 import type { SiteReference } from './site-reference.ts'
 import type { StoreKeys } from './store-keys.ts'
@@ -70,7 +71,8 @@ export interface ClusterFacts {
 
 /** Every full peer loads this module at its start, so it imports large code lazily. */
 export interface StateModule {
-  state(cluster: ClusterFacts): readonly Declaration[]
+  /** @param flags those of all features */
+  state(cluster: ClusterFacts, flags: readonly Flags<object>[]): readonly Declaration[]
 }
 
 export interface DeclaredState {
@@ -99,11 +101,12 @@ export function collectState(all: readonly Declaration[]): DeclaredState {
 }
 
 export async function loadState(
-  features: readonly { state?: () => Promise<StateModule> }[],
+  features: readonly { state?: () => Promise<StateModule>; flags?: Flags<object> }[],
   cluster: ClusterFacts,
 ): Promise<DeclaredState> {
   const modules = await Promise.all(features.map(({ state }) => state?.()))
-  return collectState(modules.flatMap((module) => module?.state(cluster) ?? []))
+  const flags = features.flatMap((feature) => feature.flags ?? [])
+  return collectState(modules.flatMap((module) => module?.state(cluster, flags) ?? []))
 }
 
 declare module '../feature.ts' {

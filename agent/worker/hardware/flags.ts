@@ -11,16 +11,19 @@ const cpuFlags = flagGroup(
   {
     policy: flag('--cpu-manager-policy <policy>', {
       help: 'none, or static to give Guaranteed pods exclusive CPUs',
+      isRemote: true,
       default: 'none',
       parse: oneOf('none', 'static'),
     }),
     options: flag('--cpu-manager-policy-options <options>', {
       help: `options of the static policy, separated by commas: ${cpuOptions.join(', ')}`,
+      isRemote: true,
       defaultHelp: 'neither',
       parse: (text) => text.split(',').filter((option) => !/=false$/i.test(option)),
     }),
     reserved: flag('--reserved-cpus <list>', {
       help: 'CPUs that are reserved for the system, such as 0-1',
+      isRemote: true,
       defaultHelp: '0 with the static policy',
       parse: anyText,
     }),
@@ -43,32 +46,38 @@ export const hardwareFlags = flagGroup(
   {
     deviceRules: listFlag('--device <name=which...>', {
       help: 'offer a device to pods under a name of your choice, such as scale=0403:6001 or gpio=/dev/gpiochip0',
+      isRemote: true,
       default: [],
       parse: each(deviceRule),
     }),
     offered: flag('--offer-devices <which>', {
       help: 'found: offer all detected devices to pods; named: only the devices of --device',
+      isRemote: true,
       default: 'found',
       parse: oneOf('found', 'named'),
     }),
     swap: flag('--swap-behavior <behavior>', {
       help: 'whether pods may use swap: NoSwap or LimitedSwap',
+      isRemote: true,
       default: 'NoSwap',
       parse: oneOf('NoSwap', 'LimitedSwap'),
     }),
     cpu: cpuFlags,
     memoryPolicy: flag('--memory-manager-policy <policy>', {
       help: 'None, or Static to pin the memory of Guaranteed pods to NUMA nodes',
+      isRemote: true,
       default: 'None',
       parse: oneOf('None', 'Static'),
     }),
     topologyPolicy: flag('--topology-manager-policy <policy>', {
       help: 'NUMA alignment: none, best-effort, restricted or single-numa-node',
+      isRemote: true,
       default: 'none',
       parse: oneOf(...topologyPolicies),
     }),
     topologyScope: flag('--topology-manager-scope <scope>', {
       help: 'scope of NUMA alignment: container or pod',
+      isRemote: true,
       default: 'container',
       parse: oneOf('container', 'pod'),
     }),

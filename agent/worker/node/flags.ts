@@ -37,6 +37,7 @@ export const nodeObjectFlags = {
   }),
   externalIps: listFlag('--node-external-ip <address...>', {
     help: "additional ExternalIP addresses of this Node, such as its router's public address",
+    isRemote: true,
     parse: eachOrCommas((text, flag) => {
       const address = parseAddress(text.trim())
       return address && isAssignable(address)
@@ -51,30 +52,36 @@ export const limitFlags = flagGroup(
     // A node's pod range is a /24.
     maxPods: flag('--max-pods <number>', {
       help: 'number of pods that this node accepts',
+      isRemote: true,
       default: '110',
       parse: between(1, 250),
     }),
     kubeReserved: listFlag('--kube-reserved <resource=amount...>', {
       help: 'cpu, memory and ephemeral-storage that pods cannot request',
+      isRemote: true,
       defaultHelp: '100m, 256Mi and a tenth',
       parse: reservations,
     }),
     systemReserved: listFlag('--system-reserved <resource=amount...>', {
       help: 'like --kube-reserved; the sum of the two replaces the default of a resource',
+      isRemote: true,
       parse: reservations,
     }),
     highPercent: flag('--image-gc-high-threshold <percent>', {
       help: 'disk usage at which unused images are removed',
+      isRemote: true,
       default: '85',
       parse: between(1, 100),
     }),
     lowPercent: flag('--image-gc-low-threshold <percent>', {
       help: 'disk usage at which the removal of images stops',
+      isRemote: true,
       default: '80',
       parse: between(0, 99),
     }),
     maxLogBytes: flag('--container-log-max-size <size>', {
       help: "size at which a container's log is rotated",
+      isRemote: true,
       default: '10Mi',
       parse: (text, flag) =>
         parseQuantity(text) && quantityValue(text) >= 1024
@@ -83,6 +90,7 @@ export const limitFlags = flagGroup(
     }),
     maxLogFiles: flag('--container-log-max-files <number>', {
       help: 'number of log files to keep for each container',
+      isRemote: true,
       default: '5',
       parse: between(2, 1000),
     }),

@@ -18,7 +18,7 @@ const kubeletLabels = new Set([
 ])
 
 /** The leader reads these for every pool address or verdict. */
-const shortAnnotations = [capabilitiesAnnotation, 'skein.local/networks', silentEdgesAnnotation]
+const shortAnnotations = [capabilitiesAnnotation, 'skein.local/networks', 'skein.local/settings', silentEdgesAnnotation]
 const maxShortLength = 2048
 
 /** These describe the node itself, or are verified. Others would attract traffic or volumes, or report full peers as dead. */

@@ -27,6 +27,10 @@ export function parseWithK3sNames<Value>(flags: Flags<Value>, given: GivenFlags)
   }
 }
 
+/** The keys of the flags that are set under a name of k3s, each with its value and that name. Lists to which an alias only adds are left out. */
+export const aliasedKeys = (given: GivenFlags): { key: string; value: string; source: string }[] =>
+  aliasesOf(given).flatMap(({ flag, ...alias }) => (additive.includes(flag) ? [] : { key: flag.slice(2), ...alias }))
+
 function aliasesOf({
   kubeletArg = [],
   nodeName,

@@ -1,3 +1,3 @@
-export { parseWithK3sNames } from './aliases.ts'
+export { aliasedKeys, parseWithK3sNames } from './aliases.ts'
 export { logIgnoredOptions, withK3sOptions } from './foreign-options.ts'
 export { localKubeconfigCall } from './rpc.ts'

@@ -8,5 +8,6 @@ export const registryFlags = flagGroup({
   }),
   usesOnlyMirrors: switchFlag('--disable-default-registry-endpoint', {
     help: 'never fall back to a registry itself if registries.yaml lists it under mirrors',
+    isRemote: true,
   }),
 })

@@ -27,7 +27,8 @@ export async function start(node: Needs): Promise<Started> {
       handle(agentLogCall, agentLog),
       handle(checkHostCall, (_, signal) => checkHost(node, signal)),
       handle(restartCall, async ({ force }) => {
-        if (isOnTrial) throw new AdminRefusal('the node is trying a new release: wait, or run skein upgrade abort')
+        if (isOnTrial)
+          throw new AdminRefusal('the node is trying a new release or new settings: try again in a few minutes')
         await assertWillStart(node, force)
         const { startedAt } = await node.running.status()
         setTimeout(() => node.ended(new RestartRequested()), restartDelayMs)

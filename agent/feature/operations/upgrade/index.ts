@@ -1,2 +1,5 @@
+export { combineSettings, type StartSettings } from './node-settings/combine.ts'
+export { superviseSettings } from './node-settings/launch.ts'
+export { valuesAtStart } from './node-settings/stored.ts'
 export { restartForUpgrade, superviseUpgrade } from './switch/launch.ts'
 export { isOnTrial, RestartRequested, restart } from './switch/process.ts'

@@ -89,7 +89,7 @@ export class Owner {
   async enable(choice: Choice, recoveryKey: string, wipes?: boolean): Promise<void> {
     const { context, lock } = this
     if (this.#isRestarting) return
-    if (isOnTrial) throw new Error('this node is being upgraded: try again afterwards')
+    if (isOnTrial) throw new Error('this node is being upgraded or trying new settings: try again afterwards')
     const directories = convertibleDirectories(context.root)
     if (lock?.header.methods.length && choice.methods.length === 0 && directories.length === 0) {
       throw new Error(

@@ -13,7 +13,7 @@ import { Reconciler } from '../../../../framework/reconciler.ts'
 import { edgeReportCall } from '../model/peer-rpc.ts'
 import { upgradeBlocked } from '../model/warnings.ts'
 import { type Context, upgradeIn } from '../rollout/context.ts'
-import { type ThisNode, upgraderOptionsOf } from '../rollout/this-node.ts'
+import { type ThisNode, upgraderOptionsOf, viewOf } from '../rollout/this-node.ts'
 import { Upgrader } from '../rollout/upgrader.ts'
 import { type Upgrade, upgrades } from '../shared/kind.ts'
 import { isOnTrial } from '../switch/process.ts'
@@ -34,13 +34,7 @@ export async function start(node: Needs): Promise<Started> {
   const client = node.siteClient('system:skein:upgrade')
   const refs: ResourceRef[] = [upgrades, configmaps, nodes]
   const informers = new Map(refs.map((ref) => [ref, createInformer(client, ref, { log })]))
-  const view: Context['view'] = {
-    list: (ref) => informers.get(ref)?.list() ?? [],
-    get(ref, namespace, name) {
-      const object = informers.get(ref)?.get(namespace ? `${namespace}/${name}` : name)
-      return object && { object }
-    },
-  }
+  const view = viewOf(informers)
   const upgrader = upgraderOf(node, { client, view, log })
   const reconciler = new Reconciler({
     async reconcile() {

@@ -12,7 +12,7 @@ import { parseSigningKey, type SigningKey } from '../../../../release/signature.
 import { type Upgrade, type UpgradeSpec, upgrades } from '../shared/kind.ts'
 
 export const settingsName = 'skein-upgrade'
-/** Exists while one server is being rebooted, and after its reboot has failed. */
+/** Exists while one server is being rebooted or tries new settings, and after a reboot has failed. */
 export const rebootLockName = 'skein-reboot'
 
 export const upgradeSchema = new SettingsSchema({
@@ -49,6 +49,13 @@ export function urlProblem(text: string): string | undefined {
 /** The network's health checks need about 20 s to confirm a failure. */
 const limits = { confirmAfter: ['0s', '365d'], healthTimeout: ['30s', '1h'], minHealthy: ['30s', '1h'] } as const
 
+export function durationProblem(key: keyof typeof limits, text: string | undefined): string | undefined {
+  const [min, max] = limits[key]
+  const valueMs = durationMs(text ?? min) ?? -1
+  const isInRange = valueMs >= durationMs(min)! && valueMs <= durationMs(max)!
+  return isInRange ? undefined : `expected a duration from ${min} to ${max}`
+}
+
 export function specProblems(spec: UpgradeSpec, trusted: readonly SigningKey[]): [keyof UpgradeSpec, string][] {
   const problems: [keyof UpgradeSpec, string][] = []
   try {
@@ -59,10 +66,8 @@ export function specProblems(spec: UpgradeSpec, trusted: readonly SigningKey[]):
   const problem = spec.url === undefined ? undefined : urlProblem(spec.url)
   if (problem) problems.push(['url', problem])
   for (const key of Object.keys(limits) as (keyof typeof limits)[]) {
-    const [min, max] = limits[key]
-    const valueMs = durationMs(spec[key] ?? min) ?? -1
-    if (valueMs < durationMs(min)! || valueMs > durationMs(max)!)
-      problems.push([key, `expected a duration from ${min} to ${max}`])
+    const problem = durationProblem(key, spec[key])
+    if (problem) problems.push([key, problem])
   }
   return problems
 }
@@ -89,7 +94,11 @@ export function state(): Declaration[] {
   }
   return [
     siteLines(settingsName, 'windows', 'maintenance window'),
-    configMap(rebootLockName, { edge: 'all', isManaged: true, about: 'The server that is being rebooted.' }),
+    configMap(rebootLockName, {
+      edge: 'all',
+      isManaged: true,
+      about: 'The server that is being rebooted, or is trying new node settings.',
+    }),
     upgradeCrds,
     configMapSettings(settingsName, upgradeSchema, {
       edge: 'all',

@@ -17,6 +17,9 @@ export interface NodeFacts {
   holds?: readonly string[]
 }
 
+/** Between two nodes. The earlier one needs its neighbours' agents to verify its routes, and drops pod traffic if they stop. */
+export const gapMs = 20_000
+
 const ranks = { learner: 0, voter: 1, leader: 2 }
 const compare = (one: string, other: string): number => Number(one > other) - Number(one < other)
 

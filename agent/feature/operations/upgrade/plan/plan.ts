@@ -11,6 +11,8 @@ export interface PlanInput {
   isOpen(site: string): boolean
   /** The node whose host is being rebooted. */
   rebooting?: string
+  /** That node only tries new settings. */
+  isTryingSettings?: boolean
 }
 
 export interface Plan {
@@ -86,8 +88,9 @@ function summaryOf(nodes: readonly NodeFacts[], offline: readonly NodeFacts[]): 
 }
 
 /** The next node to restart, or why there is none. */
-function chooseNext(remaining: NodeFacts[], { upgrade, nodes, isOpen, rebooting }: PlanInput): NodeFacts | string {
-  if (rebooting) return `waiting for the reboot of ${rebooting}`
+function chooseNext(remaining: NodeFacts[], input: PlanInput): NodeFacts | string {
+  const { upgrade, nodes, isOpen, rebooting, isTryingSettings } = input
+  if (rebooting) return `waiting for the ${isTryingSettings ? 'new settings' : 'reboot'} of ${rebooting}`
   const { canary, ignoreWindows } = upgrade.spec
   const isBack = isRollback(upgrade)
   const online = remaining.filter(({ isOnline }) => isOnline)

@@ -13,9 +13,24 @@ export type RebootLock = {
   failure?: string
 }
 
+/** The same ConfigMap while a node tries new settings. Release 0.4.0 takes it for a reboot, and so starts no upgrade or reboot. */
+export type SettingsLock = Omit<RebootLock, 'step'> & {
+  step: 'settings'
+  /** The settings that the node may try. */
+  goal: string
+  /** When any node may delete the lock. */
+  until: string
+}
+
+export const isSettingsLock = (data: { step?: string } | undefined): data is SettingsLock => data?.step === 'settings'
+
 export const stepTimeoutMs = 20 * 60_000
 
 /** Every node can tell, because a server that does not boot cannot report that. */
-export function rebootFailure({ failure, since = '' }: Partial<RebootLock>, nowMs: number): string | undefined {
+export function rebootFailure(
+  { failure, step, since = '' }: Record<string, string>,
+  nowMs: number,
+): string | undefined {
+  if (isSettingsLock({ step })) return undefined
   return failure ?? (nowMs - Date.parse(since) > stepTimeoutMs + 60_000 ? 'it has not returned' : undefined)
 }

@@ -12,7 +12,7 @@ import { rebootDelayed, rebootNeedsUnlocking } from '../model/warnings.ts'
 import { mayRestart } from '../plan/order.ts'
 import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
 import { failingChecks, type Health, healthProblem } from '../switch/health.ts'
-import { type RebootLock, stepTimeoutMs } from './lock.ts'
+import { isSettingsLock, type RebootLock, stepTimeoutMs } from './lock.ts'
 import { pendingHandover } from './volumes.ts'
 
 export interface Host {
@@ -52,7 +52,7 @@ export class Rebooter {
 
   async reconcile(): Promise<Requeue> {
     const { view, self } = this.#context
-    const isOwn = (map?: ConfigMap) => map?.data?.node === self && !map.data.failure
+    const isOwn = (map?: ConfigMap) => map?.data?.node === self && !map.data.failure && !isSettingsLock(map.data)
     const cached = configMapIn(view, rebootLockName)
     if (cached === undefined) {
       if ((await this.#mayReboot()) && !upgradeIn(view)?.status?.turn) await this.#acquire()

@@ -108,7 +108,7 @@ export function nodeFacts(
 }
 
 /** If the windows cannot be parsed, all sites are closed. */
-export function openSites({ view, nowMs }: Context): (site: string) => boolean {
+export function openSites({ view, nowMs }: Pick<Context, 'view' | 'nowMs'>): (site: string) => boolean {
   const { values, problems } = upgradeSchema.inspect({ windows: configMapIn(view, settingsName)?.data?.windows })
   return (site) => problems.length === 0 && isWindowOpen(values.windows ?? [], site, nowMs())
 }

@@ -61,6 +61,7 @@ export function leadRollout(context: Context, takeSnapshot: () => Promise<string
       nowMs: context.nowMs(),
       isOpen: openSites(context),
       rebooting: lock?.failure ? undefined : lock?.node,
+      isTryingSettings: lock?.step === 'settings',
     })
     if (needsSnapshot && logGeneration !== undefined) {
       try {

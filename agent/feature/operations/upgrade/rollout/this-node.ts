@@ -1,3 +1,5 @@
+import type { createInformer } from '../../../../../api/client/reflector.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import type { ClusterView } from '../../../../cluster/cluster.ts'
 import type { NodeMesh } from '../../../../cluster/node-mesh.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
@@ -39,10 +41,23 @@ export function upgraderOptionsOf(node: ThisNode): Omit<UpgraderOptions, keyof C
       if ('peer' in source) return !policy.isRemotePeer(keyOf(source.peer))
       return !(await policy.isRemoteHost(new URL(source.url).hostname))
     },
-    restart() {
-      node.ended(new RestartRequested())
-      // systemd's stop timeout does not apply to this stop.
-      setTimeout(restart, 60_000)
+    restart: () => stopForTrial(node),
+  }
+}
+
+export function stopForTrial(node: Pick<ThisNode, 'ended'>): void {
+  node.ended(new RestartRequested())
+  // systemd's stop timeout does not apply to this stop.
+  setTimeout(restart, 60_000)
+}
+
+/** An edge node's copy of the state. */
+export function viewOf(informers: ReadonlyMap<ResourceRef, ReturnType<typeof createInformer>>): Context['view'] {
+  return {
+    list: (ref) => informers.get(ref)?.list() ?? [],
+    get(ref, namespace, name) {
+      const object = informers.get(ref)?.get(namespace ? `${namespace}/${name}` : name)
+      return object && { object }
     },
   }
 }

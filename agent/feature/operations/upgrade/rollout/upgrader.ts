@@ -10,6 +10,7 @@ import { executableFor, parseManifest, verifyRelease } from '../../../../release
 import { ReleaseError } from '../../../../release/release-error.ts'
 import { rebootLockName, trustedKeysIn } from '../model/settings.ts'
 import { durationOf, goalOf, isConfirmed, isMoving, isRollback, releaseIdOf } from '../plan/goal.ts'
+import { gapMs } from '../plan/order.ts'
 import type { NodePhase, NodeReport, Upgrade } from '../shared/kind.ts'
 import {
   assertExecutable,
@@ -47,8 +48,6 @@ export interface UpgraderOptions extends FetcherOptions {
 /** An Upgrade that GitOps has pruned or replaced can still be rolled back if it returns within this time. */
 const deletionGraceMs = 60 * 60_000
 const recheckMs = 15_000
-/** Between two nodes. The earlier one needs its neighbours' agents to verify its routes, and drops pod traffic if they stop. */
-const gapMs = 20_000
 
 export class Upgrader {
   readonly fetcher: Fetcher

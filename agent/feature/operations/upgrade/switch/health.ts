@@ -3,7 +3,10 @@
 import type { HealthFailure } from '../../../../framework/health.ts'
 import type { NodeStatus } from '../../../../framework/status.ts'
 
-export type Health = Pick<NodeStatus, 'ready' | 'parts' | 'inactiveFeatures' | 'failures' | 'quorum' | 'edge' | 'lock'>
+export type Health = Pick<
+  NodeStatus,
+  'ready' | 'parts' | 'inactiveFeatures' | 'failures' | 'quorum' | 'edge' | 'lock' | 'links'
+>
 
 export interface HealthRules {
   /** The node must become healthy within this time... */
@@ -12,6 +15,8 @@ export interface HealthRules {
   settleMs: number
   /** The checks that failed before, from `failingChecks`, or `*` for all. */
   tolerated: string[]
+  /** The nodes to which it must connect again. A lone voter has quorum even if no other node can reach it. */
+  contacts?: string[]
 }
 
 const keyOf = ({ check, peer = '' }: HealthFailure): string => `${check}/${peer}`
@@ -36,4 +41,20 @@ export function healthProblem(status: Health | undefined, tolerated: readonly st
   const failure = status.failures?.find((each) => !tolerated.includes(keyOf(each)))
   if (failure && !tolerated.includes('*')) return `the health check ${failure.check} fails: ${failure.message}`
   return (status.quorum ?? status.edge)?.hasQuorum ? undefined : 'it does not reach a quorum'
+}
+
+export const linkedNodes = ({ links = [] }: Health): string[] =>
+  links.flatMap(({ node, state, isIdle }) => (state === 'connected' && !isIdle ? node : []))
+
+/** `healthProblem` for a series of statuses. One connection to each contact is enough, because its own line may fail later. */
+export function healthWatch({
+  tolerated,
+  contacts,
+}: Pick<HealthRules, 'tolerated' | 'contacts'>): (status: Health | undefined) => string | undefined {
+  const missing = new Set(contacts)
+  return (status) => {
+    for (const node of status ? linkedNodes(status) : []) missing.delete(node)
+    const [first] = missing
+    return healthProblem(status, tolerated) ?? (first && `it has no connection to ${first}`)
+  }
 }

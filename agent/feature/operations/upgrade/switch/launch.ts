@@ -15,14 +15,16 @@ import {
   TrialRefused,
 } from './process.ts'
 import { changeState, readState } from './state.ts'
+import type { SupervisorOptions } from './supervisor.ts'
 
 /** Runs a pending trial. Does not return if the installed executable was replaced, and throws the signal's reason. */
 export async function superviseUpgrade(
-  { upgrade: folder, statusSocket }: DataDirectory,
+  directory: DataDirectory,
   log: Logger,
   signal: AbortSignal,
   candidateReady: () => void,
 ): Promise<void> {
+  const folder = directory.upgrade
   const refusal = process.env[refusalVariable]
   if (isOnTrial && refusal) {
     await (await import('./refusal.ts')).reportRefusal(folder, refusal, () => writeSync(1, '\n'))
@@ -30,21 +32,29 @@ export async function superviseUpgrade(
   }
   const { trial } = await readState(folder)
   if (trial === undefined || isOnTrial) return
-  const [{ runTrial }, { lockTrial }] = await Promise.all([import('./supervisor.ts'), import('./trial-lock.ts')])
+  const { runTrial } = await import('./supervisor.ts')
   const before = statSync(installedExecutable).ino
-  {
-    using _lock = lockTrial(folder)
-    let wasReady = false
-    const readHealth = async () => {
-      const status = await readStatus(statusSocket)
-      if (status?.ready && !wasReady) candidateReady()
-      wasReady ||= status?.ready === true
-      return status
-    }
-    await runTrial(trial, { folder, installed: installedExecutable, args: startArguments(), readHealth, signal, log })
-  }
-  signal.throwIfAborted()
+  await asSupervisor(directory, { log, signal }, candidateReady, (options) => runTrial(trial, options))
   if (statSync(installedExecutable).ino !== before) restart()
+}
+
+/** Runs a trial of this node while no other process can. Throws the signal's reason. */
+export async function asSupervisor(
+  { upgrade: folder, statusSocket }: DataDirectory,
+  { log, signal }: Pick<SupervisorOptions, 'log' | 'signal'>,
+  candidateReady: () => void,
+  run: (options: SupervisorOptions) => Promise<void>,
+): Promise<void> {
+  using _lock = (await import('./trial-lock.ts')).lockTrial(folder)
+  let wasReady = false
+  const readHealth = async () => {
+    const status = await readStatus(statusSocket)
+    if (status?.ready && !wasReady) candidateReady()
+    wasReady ||= status?.ready === true
+    return status
+  }
+  await run({ folder, installed: installedExecutable, args: startArguments(), readHealth, signal, log })
+  signal.throwIfAborted()
 }
 
 const needsUpgrade = (error: unknown): boolean =>

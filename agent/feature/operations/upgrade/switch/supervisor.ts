@@ -5,7 +5,7 @@ import type { Subprocess } from 'bun'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { startProgram } from '../../../../../mesh/program/program.ts'
 import { install, measureExecutable, stampOf, storedPath, unfinishedInstall, verifyOrDelete } from './executables.ts'
-import { type Health, healthProblem } from './health.ts'
+import { type Health, type HealthRules, healthWatch } from './health.ts'
 import { supervisorVariable } from './process.ts'
 import { changeState, type Trial } from './state.ts'
 
@@ -46,7 +46,7 @@ export async function runTrial(trial: Trial, options: SupervisorOptions): Promis
 }
 
 async function attempt(trial: Trial, options: SupervisorOptions): Promise<void> {
-  const { folder, installed, args, log, graceMs = 20_000 } = options
+  const { folder, installed, log } = options
   const candidate = storedPath(await realpath(folder), trial.candidate)
   if (trial.starts > 0) {
     await killOrphans(candidate)
@@ -61,16 +61,29 @@ async function attempt(trial: Trial, options: SupervisorOptions): Promise<void> 
   if (!isVerified) await verifyOrDelete(candidate, trial.candidate)
   await changeState(folder, { trial: { ...trial, starts: trial.starts + 1 } })
   log.info('trying the new executable', { path: candidate })
-  const child = startProgram([candidate, ...args], {
-    // Only the supervisor notifies systemd. With NotifyAccess=all, the candidate's STOPPING=1 would stop the service.
-    env: { ...process.env, NOTIFY_SOCKET: undefined, [supervisorVariable]: String(process.pid) },
-    stdio: ['ignore', 'inherit', 'inherit'],
-  })
-  try {
-    await untilSettled(child, trial, options)
+  await supervise({ path: candidate }, trial, options, async () => {
     if (await wasReplaced()) return
     await install(candidate, trial.candidate, installed)
     log.info('the new executable is healthy and has been installed', { path: installed })
+  })
+}
+
+/** Runs a node as a child, and calls `accept` once it has stayed healthy. Otherwise throws the reason. The child has exited by then. */
+export async function supervise(
+  { path, env }: { path: string; env?: Record<string, string> },
+  rules: HealthRules,
+  options: SupervisorOptions,
+  accept: () => Promise<void>,
+): Promise<void> {
+  const { args, graceMs = 20_000 } = options
+  const child = startProgram([path, ...args], {
+    // Only the supervisor notifies systemd. With NotifyAccess=all, the candidate's STOPPING=1 would stop the service.
+    env: { ...process.env, ...env, NOTIFY_SOCKET: undefined, [supervisorVariable]: String(process.pid) },
+    stdio: ['ignore', 'inherit', 'inherit'],
+  })
+  try {
+    await untilSettled(child, rules, options)
+    await accept()
   } finally {
     child.kill('SIGTERM')
     const timer = setTimeout(() => child.kill('SIGKILL'), graceMs)
@@ -79,14 +92,15 @@ async function attempt(trial: Trial, options: SupervisorOptions): Promise<void> 
   }
 }
 
-async function untilSettled(child: Subprocess, trial: Trial, options: SupervisorOptions): Promise<void> {
+async function untilSettled(child: Subprocess, trial: HealthRules, options: SupervisorOptions): Promise<void> {
   const { readHealth, signal, pollMs = 1000 } = options
   const startMs = performance.now()
   let healthySinceMs: number | undefined
+  const problemOf = healthWatch(trial)
   for (;;) {
     const problem = await readHealth()
-      .then((status) => healthProblem(status, trial.tolerated))
-      .catch(() => healthProblem(undefined, []))
+      .then(problemOf)
+      .catch(() => problemOf(undefined))
     signal.throwIfAborted()
     if (child.signalCode !== null) throw new Error(`it was ended by ${child.signalCode}`)
     if (child.exitCode !== null) throw new Error(`it exited with status ${child.exitCode}`)
@@ -98,14 +112,19 @@ async function untilSettled(child: Subprocess, trial: Trial, options: Supervisor
   }
 }
 
-/** A candidate outlives a killed supervisor, and would keep the node's sockets and locks. */
-async function killOrphans(candidate: string): Promise<void> {
+/**
+ * A candidate outlives a killed supervisor, and would keep the node's sockets and locks.
+ * @param variable `NAME=VALUE` in the candidate's environment, if other processes run the same file
+ */
+export async function killOrphans(candidate: string, variable?: string): Promise<void> {
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
     // A process that has exited has no such link.
     const runsCandidate = async () => (await readlink(`/proc/${pid}/exe`).catch(() => '')) === candidate
     if (!(await runsCandidate())) continue
     // The fencing guard runs the same file. Without it, the watchdog could reset the host before an agent has started.
     if ((await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')).startsWith('skein-guard\0')) continue
+    const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')
+    if (variable !== undefined && !environment.split('\0').includes(variable)) continue
     process.kill(Number(pid), 'SIGKILL')
     for (let tries = 0; tries < 200 && (await runsCandidate()); tries++) await Bun.sleep(50)
   }

@@ -4,5 +4,7 @@ import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock
 export function lockTrial(folder: string): Disposable {
   const lock = tryLockDirectory(folder)
   if (lock !== undefined) return lock
-  throw new Error('a node is running in this data directory, and is being upgraded: see skein upgrade status')
+  throw new Error(
+    'a node is running in this data directory, and is being upgraded or trying new settings: see skein status',
+  )
 }
