@@ -41,7 +41,7 @@ const tasks: readonly Task[] = [
   {
     title: 'Data',
     everyday: { volumes: 'list, back up and restore volumes', backup: 'set up and check the backups of the cluster' },
-    others: ['protect', 'recover', 'storage-format'],
+    others: ['export', 'protect', 'recover', 'storage-format'],
   },
   {
     title: 'History',

@@ -38,6 +38,7 @@ import { alerts } from '../feature/operations/alerts/feature.ts'
 import { clusterHealth } from '../feature/operations/cluster-health/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
 import { evidence } from '../feature/operations/evidence/feature.ts'
+import { settingsExport } from '../feature/operations/export/feature.ts'
 import { monitoring } from '../feature/operations/monitoring/feature.ts'
 import { nodeControl } from '../feature/operations/node-control/feature.ts'
 import { nodeRemoval } from '../feature/operations/node-removal/feature.ts'
@@ -153,6 +154,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(conflicts)
   .optional(compose)
   .optional(clusterImport)
+  .optional(settingsExport)
   .optional(core.payload)
   .optional(core.diskReserve, core.payload)
   .optional(autonomy)

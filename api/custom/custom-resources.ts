@@ -25,10 +25,17 @@ interface Followed {
 export class CustomResources {
   readonly #registry: Registry
   readonly #followed = new Map<string, Followed>()
+  readonly #standIns = new Map<string, ResourceDefinition[]>()
   readonly #stop: () => void
 
-  constructor(registry: Registry) {
+  /** @param standIns CRDs whose kinds are served while no stored CRD of their name is established */
+  constructor(registry: Registry, standIns: readonly CustomResourceDefinition[] = []) {
     this.#registry = registry
+    for (const crd of standIns) {
+      const options = { read: () => crd, revision: 'stand-in', since: 0, life: { isTerminating: false } }
+      this.#standIns.set(crd.metadata!.name!, servedVersions(crd, { ...options, convert: this.#convert }))
+      this.#replace(crd.metadata!.name!, [], [])
+    }
     const cache = registry.cache.of(resourcePrefix(definitionsRef))
     const look = () => {
       for (const item of cache.values()) {
@@ -90,17 +97,20 @@ export class CustomResources {
     const life = { isTerminating }
     const read = () => (newest(item.key) ?? item).object as unknown as CustomResourceDefinition
     const served = servedVersions(definition, { read, revision, since: item.revision, life, convert: this.#convert })
-    this.#replace(known?.served ?? [], served)
+    this.#replace(item.name, known?.served ?? [], served)
     this.#followed.set(item.name, { seen: item.revision, revision, life, served })
   }
 
   #forget(name: string): void {
-    this.#replace(this.#followed.get(name)?.served ?? [], [])
+    this.#replace(name, this.#followed.get(name)?.served ?? [], [])
     this.#followed.delete(name)
   }
 
-  #replace(before: ResourceDefinition[], now: ResourceDefinition[]): void {
+  #replace(name: string, stored: ResourceDefinition[], served: ResourceDefinition[]): void {
     const registry = this.#registry
+    const standIns = this.#standIns.get(name) ?? []
+    const now = served.length > 0 ? served : standIns
+    const before = [...stored, ...standIns].filter((one) => !now.includes(one))
     for (const resource of now) {
       const present = registry.resource(resource.group, resource.version, resource.resource)
       // A CRD cannot replace a built-in resource.

@@ -17,6 +17,7 @@ import type { ObjectCheck } from '../object/object-check.ts'
 import { Admission } from '../resource/admission.ts'
 import { Registry } from '../resource/registry.ts'
 import { SubresourceActions } from '../resource/write/subresource.ts'
+import type { CustomResourceDefinition } from '../schema/generated/types/apiextensions-v1.ts'
 import { createClient } from './in-process-client.ts'
 
 interface LocalApiOptions {
@@ -30,6 +31,8 @@ interface LocalApiOptions {
   /** Extra validation for the process's own settings objects. */
   checks?: readonly ObjectCheck[]
   edgeConfigMaps?: EdgeConfigMaps
+  /** CRDs whose kinds are served before they are stored. Admission must store the CRD before its first object. */
+  standInCrds?: readonly CustomResourceDefinition[]
 }
 
 /** The API of this process without a socket: what the server serves, and what `agent/` parts and their tests use. */
@@ -60,7 +63,7 @@ export async function startLocalApi(options: LocalApiOptions): Promise<LocalApi>
     .add('', 'pods', 'eviction', evictPod)
     .add('', 'namespaces', 'finalize', finalize)
   await registry.start()
-  const custom = new CustomResources(registry)
+  const custom = new CustomResources(registry, options.standInCrds)
   const stop = async () => {
     custom.stop()
     await registry.stop()

@@ -105,6 +105,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-stack-stopped', 'Namespace', 'When its SiteStack stopped the site.'],
     ['skein.local/finished-jobs', 'Namespace', "Digests of its SiteStack's last 200 finished Jobs, which do not run again."],
     ['skein.local/known-pvcs', 'Namespace', 'The PVCs that its SiteStack must not create again. Remove the annotation to allow empty PVCs in place of deleted ones.'],
+    ['skein.local/installed', 'ConfigMap `skein-cluster-objects`', "The digest of its SiteStack's cluster-scoped objects, once they are installed."],
     ['skein.local/config-digest', 'Pod', "A digest of the SiteStack's ConfigMaps and Secrets with which it was created."],
     ['skein.local/config-restored', 'Namespace', 'When its SiteStack last undid a change by hand to a ConfigMap or Secret.'],
     ['skein.local/job-state', 'Job', '`outdated`: its SiteStack is about to replace it. `finished`: it is suspended, because the same Job has already run.'],

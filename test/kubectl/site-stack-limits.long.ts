@@ -53,7 +53,7 @@ test("a chart gets its site's values, keeps its Secrets while stopped, and can n
   await t.change({ siteSelector: { matchLabels: { kind: 'none' } } })
   await t.untilSites('Stopped')
   await t.change({ siteSelector: null, chart: { values: { extra: [object('Namespace', 'wide')] } } })
-  expect(await t.untilSites('Failed')).toContain('forbidden')
+  expect(await t.untilSites('Failed')).toContain('is a namespace')
   expect(await t.of(secrets, 'shop-s01').get('password')).toEqual(password)
   const hook = { ...claim, metadata: { name: 'data', annotations: { 'helm.sh/hook': 'pre-upgrade' } } }
   await t.change({ chart: { values: { extra: [hook] } } })
@@ -61,8 +61,6 @@ test("a chart gets its site's values, keeps its Secrets while stopped, and can n
   const foreign = { ...object('Secret', 'a'), metadata: { name: 'a', namespace: 'skein-stack-shop' } }
   await t.change({ chart: { values: { extra: [foreign] } } })
   expect(await t.untilSites('Failed')).toContain('has only the role admin')
-  for (const extra of [[crd], [{ ...object('A', 'a'), apiVersion: 'example.com/v1' }]]) {
-    await t.change({ chart: { values: { extra } } })
-    expect(await t.untilSites('Failed')).toMatch(/installs no CRDs.*delete job helm-install-shop-s01/)
-  }
+  await t.change({ chart: { values: { extra: [{ ...object('A', 'a'), apiVersion: 'example.com/v1' }] } } })
+  expect(await t.untilSites('Failed')).toMatch(/a CRD is missing.*delete job helm-install-shop-s01/)
 })

@@ -1,6 +1,8 @@
 /** Flux's source and kustomize controllers, with their own manifests and a Git server in the lab. */
+
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join } from 'node:path'
+import { useEverySetting } from '../fixtures/every-setting.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
@@ -22,7 +24,7 @@ const git = (...args: string[]) =>
 
 beforeAll(async () => {
   lab = await Lab.forTest('flux')
-  server = await lab.publicServer('own', 1, { flags: ['--dht', 'none'], images: ['busybox'] })
+  server = await lab.publicServer('own', 1, { flags: ['--dht', 'none', '--site', 'office'], images: ['busybox'] })
   outside = await OutsideHost.open(lab, ['git'])
   for (const controller of controllers) {
     const source = await addOns.moduleFolder(`github.com/fluxcd/${controller}`)
@@ -133,4 +135,38 @@ test('Flux applies a repository, follows its commits, corrects drift and prunes'
 
   await kubectl('delete', 'kustomization/shop', '--timeout=150s')
   await kubectl('wait', '--for=delete', 'namespace/shop', '--timeout=150s')
+}, 1200_000)
+
+test("Flux gives a new cluster the settings of another cluster's export", async () => {
+  const source = await lab.publicServer('old', 2, { flags: ['--dht', 'none', '--site', 'office'], images: [] })
+  await source.up()
+  await useEverySetting(source)
+  const exported = await source.ask('export', '--secrets')
+  outside.write('shop/all.yaml', exported)
+  await git('commit', '--all', '--message', 'Add the settings')
+  const revision = `main@sha1:${(await git('rev-parse', 'HEAD')).trim()}`
+  await kubectl(
+    'wait',
+    'gitrepository/shop',
+    `--for=jsonpath={.status.artifact.revision}=${revision}`,
+    '--timeout=150s',
+  )
+  // A failed pass would not be repeated within the test.
+  const spec = { sourceRef: { kind: 'GitRepository', name: 'shop' }, interval: '1h', retryInterval: '1h', prune: true }
+  const kustomization = {
+    apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+    kind: 'Kustomization',
+    metadata: { name: 'shop' },
+    spec,
+  }
+  await server.kubectl(['apply', '-f', '-'], { stdin: manifest(kustomization) })
+  await waitFor('lastAppliedRevision', revision)
+  expect(await server.ask('export', '--secrets')).toBe(exported)
+
+  // Skein must not change what Flux would then change back.
+  await reconcile('settings')
+  const log = await kubectl('logs', '-n', 'flux-system', 'deployment/kustomize-controller')
+  const lastPass = log.split('\n').findLast((line) => line.includes('"Site/lyon"'))
+  expect(lastPass).toContain('"Site/lyon":"unchanged"')
+  expect(lastPass).not.toContain('"configured"')
 }, 1200_000)

@@ -3,11 +3,15 @@
  * site renames, the permissions of edge nodes and the reference pages read those lists, and keep none of their own.
  */
 
+import type { Client } from '../../../api/client/client.ts'
 import type { EdgeConfigMaps, EdgeReaders } from '../../../api/object/edge-node.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
+import type { ClusterView } from '../../../api/resource/definition.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { Flags } from '../flags.ts'
+import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
 import type { SettingsSchema } from '../settings.ts'
 import type { SiteReference } from './site-reference.ts'
 import type { StoreKeys } from './store-keys.ts'
@@ -30,6 +34,30 @@ export interface DeclaredObject {
   /** The edge nodes that may read this ConfigMap: all, or those that serve ingress. It must hold no credential then. */
   edge?: EdgeReaders
   check?: ObjectCheck
+  /** What `skein export` writes in place of a ConfigMap's stored data. Undefined leaves the ConfigMap out. */
+  exportedData?(stored: ConfigMap['data'], view: ClusterView): ConfigMap['data']
+}
+
+/** Objects of another kind that hold settings, for `skein export`. */
+export interface DeclaredSettings<T extends KubernetesObject = KubernetesObject> {
+  kind: 'settings'
+  resource: ResourceRef<T>
+  /** The object as a user would write it, or undefined if it is no setting. By default every object is exported. */
+  exported?(object: T, view: ClusterView): T | undefined
+  /** The Secrets that the object needs, each as `NAMESPACE/NAME`. */
+  secrets?(object: T, view: ClusterView): string[]
+}
+
+export const settingsOfKind = <T extends KubernetesObject>(
+  resource: ResourceRef<T>,
+  details: Pick<DeclaredSettings<T>, 'exported' | 'secrets'> = {},
+): DeclaredSettings => ({ kind: 'settings', resource, ...details })
+
+/** The request that creates the first object of a set of CRDs. */
+export interface FirstObject {
+  kind: string
+  client: Client
+  requireLevel(use: LevelUse): Promise<unknown>
 }
 
 /** CRDs that Skein installs together. The leader keeps them up to date. */
@@ -40,6 +68,8 @@ export interface DeclaredCrds {
   load(): Promise<{ crds: readonly CustomResourceDefinition[]; revision: number }>
   /** The action for which the feature calls `installCrds`, in Markdown. Without it, the leader creates them in every cluster. */
   installedBy?: string
+  /** With it, the kinds are served before the CRDs exist. It installs them, and enables the feature, for an administrator's first object. */
+  enable?(first: FirstObject): Promise<unknown>
   /** The value of `--disable` with which the leader leaves them alone. */
   disabledBy?: string
 }
@@ -58,6 +88,7 @@ export const levelUse = (level: number, what: string): LevelUse => ({ kind: 'lev
 export type Declaration =
   | DeclaredObject
   | DeclaredCrds
+  | DeclaredSettings
   | StoreKeys
   | LevelUse
   | SiteReference
@@ -78,6 +109,7 @@ export interface StateModule {
 export interface DeclaredState {
   objects: DeclaredObject[]
   crds: DeclaredCrds[]
+  settings: DeclaredSettings[]
   storeKeys: StoreKeys[]
   levels: LevelUse[]
   siteReferences: SiteReference[]
@@ -90,6 +122,7 @@ export function collectState(all: readonly Declaration[]): DeclaredState {
   return {
     objects,
     crds: all.filter((one) => one.kind === 'crds'),
+    settings: all.filter((one) => one.kind === 'settings'),
     storeKeys: all.filter((one) => one.kind === 'keys'),
     levels: all.filter((one) => one.kind === 'level'),
     siteReferences: all.filter((one) => one.kind === 'sites'),

@@ -18,7 +18,8 @@ import type { DeclaredObject } from './declaration.ts'
 /** Finding the nearest key takes time, and only a few warnings are shown. */
 const maxUnknownKeys = 16
 
-type Details = Pick<DeclaredObject, 'about'> & Partial<Pick<DeclaredObject, 'namespace' | 'isManaged' | 'check'>>
+type Details = Pick<DeclaredObject, 'about'> &
+  Partial<Pick<DeclaredObject, 'namespace' | 'isManaged' | 'check' | 'exportedData'>>
 type Described<K> = Details & { keys: Record<keyof NoInfer<K>, string> }
 type OnEdge = Pick<DeclaredObject, 'edge'>
 

@@ -1,5 +1,6 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { startLocalApi } from '../../../api/local/local-api.ts'
+import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Store } from '../../../mesh/store/store.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
@@ -10,6 +11,7 @@ import { countedClient } from '../../framework/client-metrics.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import { type DeclaredState, loadState } from '../../framework/state/declaration.ts'
 import { nodePorts } from '../../network/address/frontend.ts'
+import { firstObjectPlugin } from './first-object.ts'
 
 interface Needs {
   /** All of them, also those that start later. */
@@ -36,7 +38,10 @@ export async function start({
     clusterDomain: assignment.clusterDomain,
     dnsAddress: addresses.dns,
   })
-  const startLocalApiOn = async (store: Store): Promise<LocalApi> => {
+  const startLocalApiOn = async (
+    store: Store,
+    standInCrds?: readonly CustomResourceDefinition[],
+  ): Promise<LocalApi> => {
     const api = await startLocalApi({
       store,
       clock: mesh.consensus.clock,
@@ -49,12 +54,16 @@ export async function start({
       },
       checks: declared.checks,
       edgeConfigMaps: declared.edgeConfigMaps,
+      standInCrds,
     })
     return { ...api, client: (user) => countedClient(api.client(user), user) }
   }
-  const localApi = await startLocalApiOn(cluster.apiStore)
+  const onDemand = declared.crds.filter(({ enable }) => enable)
+  const standIns = (await Promise.all(onDemand.map(({ load }) => load()))).flatMap(({ crds }) => crds)
+  const localApi = await startLocalApiOn(cluster.apiStore, standIns)
   const { registry } = localApi
   for (const module of await Promise.all(features.map((feature) => feature.admission?.())))
     for (const plugin of module?.admissionPlugins(registry, cluster.levels) ?? []) registry.admission.add(plugin)
+  registry.admission.add(firstObjectPlugin(localApi, onDemand, (use) => cluster.levels.require(use)))
   return { gives: { declared, localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

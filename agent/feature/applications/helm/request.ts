@@ -36,6 +36,8 @@ export interface JobRequest {
   /** As NAME=VALUE. */
   pullEnvironment?: string[]
   upgradeArguments?: string[]
+  /** The leader installs the cluster-scoped objects, once for all sites of a SiteStack. */
+  sharesClusterObjects?: boolean
 }
 
 /** The content is in base64. */
@@ -119,6 +121,7 @@ export function installInputs(chart: HelmChart, sources: Sources): JobInputs {
     followsLatest: !version && !/^https?:|[:@][^/]{1,200}$/.test(spec.chart ?? ''),
     pullArguments: access && [...access.flags, ...locationOf(spec)],
     upgradeArguments: [...valueFlags, ...flags],
+    sharesClusterObjects: stackOfChart(chart) ? true : undefined,
   }
   if (chartContent) files['chart.tgz'] = Buffer.from(chartContent, 'base64').toString('base64')
   return { request, files: { ...files, ...access?.files }, fullHash: hashOf(hash, spec, failurePolicy, access) }

@@ -36,12 +36,12 @@ const fastBfd = { receiveInterval: 200, transmitInterval: 200, detectMultiplier:
 export async function enableBgp({ client, requireLevel }: AdminSources): Promise<Record<string, never>> {
   await refuseBesideMetalLb(client)
   await requireLevel()
-  await enablePools(client, bgpCrds)
+  // The marker comes first, because the next object does not enable BGP again once its CRD exists.
   const marker = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: enabledMarker } }
   await client
     .resource(configmaps, 'kube-system')
     .patch(enabledMarker, marker, { type: 'apply', fieldManager: 'skein' })
-  return {}
+  return enablePools(client, bgpCrds)
 }
 
 async function refuseBesideMetalLb(client: Client): Promise<void> {

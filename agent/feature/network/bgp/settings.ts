@@ -1,10 +1,11 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Finding } from '../../../../api/object/object-check.ts'
-import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import { clusterrolebindings, configmaps, deployments } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
-import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, levelUse, settingsOfKind } from '../../../framework/state/declaration.ts'
 import { configMap, secret } from '../../../framework/state/objects.ts'
 import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/light-index.ts'
 import { communitiesRef, enabledMarker, peersRef, profilesRef } from './model/kinds.ts'
@@ -32,7 +33,9 @@ export const bgpCrds: DeclaredCrds = {
   kind: 'crds',
   resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
   load: () => import('./model/crds.ts'),
-  installedBy: '`skein bgp enable` or `skein bgp add`',
+  installedBy: 'Their first object, or `skein bgp enable`',
+  enable: async ({ client, requireLevel }) =>
+    (await import('./admin.ts')).enableBgp({ client, requireLevel: () => requireLevel(bgpUse) }),
 }
 
 export const bgpUse = levelUse(bgpLevel, 'BGP')
@@ -43,6 +46,19 @@ export const state = (): Declaration[] => [
   configMap(enabledMarker, { isManaged: true, about: 'Exists once BGP is enabled.' }),
   secret(planName, { isManaged: true, about: 'The BGP configuration that the nodes apply.' }),
   bgpCrds,
+  ...bgpCrds.resources.map((ref) =>
+    settingsOfKind(ref as ResourceRef<ApiObject>, {
+      // Objects that were never enabled would be enabled in a new cluster.
+      exported: (object, view) =>
+        poolNamespaces.includes(object.metadata.namespace ?? '') && view.get(configmaps, 'kube-system', enabledMarker)
+          ? object
+          : undefined,
+      secrets({ metadata, spec }) {
+        const { name } = (spec?.passwordSecret ?? {}) as { name?: string }
+        return name ? [`${metadata.namespace}/${name}`] : []
+      },
+    }),
+  ),
   {
     resources: bgpCrds.resources,
     matches: ({ metadata }) => poolNamespaces.includes(metadata.namespace ?? ''),

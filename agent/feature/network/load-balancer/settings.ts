@@ -8,7 +8,7 @@ import {
   metadataSettings,
   systemConfigMapCheck,
 } from '../../../framework/settings-checks.ts'
-import type { Declaration, DeclaredCrds } from '../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, settingsOfKind } from '../../../framework/state/declaration.ts'
 import { configMap, managedConfigMap } from '../../../framework/state/objects.ts'
 import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
@@ -70,11 +70,17 @@ export const poolCrds: DeclaredCrds = {
   kind: 'crds',
   resources: [poolsRef, advertisementsRef],
   load: () => import('./controller/crds.ts'),
-  installedBy: '`skein pool enable`, or the first pool or BGP peer',
+  installedBy: 'Their first object, or the first BGP peer',
+  enable: async ({ client }) => (await import('./admin.ts')).enablePools(client),
 }
 
 export const state = (): Declaration[] => [
   poolCrds,
+  ...poolCrds.resources.map((ref) =>
+    settingsOfKind(ref, {
+      exported: (object) => (poolNamespaces.includes(object.metadata?.namespace ?? '') ? object : undefined),
+    }),
+  ),
   configMap(apiAddressName, {
     edge: 'all',
     isManaged: true,

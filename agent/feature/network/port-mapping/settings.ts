@@ -16,6 +16,8 @@ export const state = (): Declaration[] => [
   configMapSettings(portMappingConfigMap, portMappingSchema, {
     edge: 'all',
     about: 'Configures [port mapping](../tasks/port-mapping.md). `skein port-mapping` writes this object.',
+    // A new cluster would otherwise start with another value.
+    exportedData: (data) => ({ enabled: 'false', ...data }),
     keys: { enabled: 'Whether nodes behind NAT ask their router to forward a port. A new cluster starts with `true`.' },
   }),
 ]

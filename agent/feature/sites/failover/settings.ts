@@ -5,6 +5,8 @@ import { configMapSettings } from '../../../framework/state/objects.ts'
 export const state = (): Declaration[] => [
   configMapSettings(failoverConfigMap, failoverSchema, {
     about: 'Configures [failover](../tasks/failover.md). `skein failover` writes this object.',
+    // A new cluster would otherwise start with another value.
+    exportedData: (data) => ({ enabled: 'false', ...data }),
     keys: {
       enabled: 'Whether fast failover applies outside autonomous namespaces. A new cluster starts with `true`.',
       loneNodeToleration:

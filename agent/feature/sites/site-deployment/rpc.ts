@@ -1,4 +1,5 @@
 import { adminCall } from '../../../framework/admin-rpc.ts'
+import { field } from '../../../framework/request-schema.ts'
 import type { SiteDeploymentStatus } from './shared/kind.ts'
 
 export interface Rollout extends Partial<SiteDeploymentStatus> {
@@ -10,3 +11,20 @@ export interface Rollout extends Partial<SiteDeploymentStatus> {
 }
 
 export const rolloutsCall = adminCall('site-rollouts', {}).reads().delegable().returns<Rollout[]>()
+
+export interface ClusterObjects {
+  digest: string
+  approved: boolean
+  /** Those of the sites that have asked for the objects. */
+  namespaces: string[]
+  objects: object[]
+}
+
+export const reviewCall = adminCall('site-stack-review', { stack: field.string })
+  .reads()
+  .logs('stack')
+  .returns<ClusterObjects[]>()
+
+export const approveCall = adminCall('site-stack-approve', { stack: field.string, digest: field.string })
+  .logs('stack', 'digest')
+  .returns<void>()

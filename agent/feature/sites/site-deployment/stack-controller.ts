@@ -3,7 +3,9 @@ import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { boundSiteOf } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import {
+  clusterrolebindings,
   clusterroles,
+  configmaps,
   customresourcedefinitions,
   jobs,
   namespaces,
@@ -27,6 +29,7 @@ import {
   controllerOf,
   isControlledBy,
   isDeleting,
+  keyFor,
   keyOf,
   nameOf,
   namespaceOf,
@@ -34,7 +37,10 @@ import {
 import { isFinished } from '../../../control/object/pod.ts'
 import { SetAside } from '../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../framework/object-work/quarantine.ts'
+import { settingsNamespace } from '../../../framework/settings.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
+import { approvalsName } from './cluster-objects/approvals.ts'
+import { unbindDeletedSites } from './cluster-objects/install.ts'
 import { StackCrds } from './crds/install.ts'
 import { DriftCache, watchedKinds } from './release/drift.ts'
 import { stopInWaves } from './release/removal.ts'
@@ -91,6 +97,8 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
       watchMetadata(customresourcedefinitions, all),
       watch(clusterroles, stackKeys),
       reads(rolebindings),
+      watch(clusterrolebindings, stackKeys),
+      watchMetadata(configmaps, (one) => (keyOf(one) === keyFor(settingsNamespace, approvalsName) ? all() : [])),
       ...[helmCharts, pods].map((ref) => watchMetadata(ref, byNamespace)),
       ...watchedKinds.map(watchRelease),
     ],
@@ -101,6 +109,7 @@ export function siteStackController(context: ControlContext): ControllerDefiniti
         .filter((one) => boundSiteOf(one) !== undefined && !isDeleting(one))
         .sort(byCreation)
         .map((one) => new StackSite(context, writer, name, boundSiteOf(one)!, nameOf(one)))
+      await unbindDeletedSites(context, writer, name)
       if (!stack || isDeleting(stack)) {
         sources.delete(name)
         const { nextAtMs } = await stopInWaves(installed, {}, clock.nowMs())

@@ -72,7 +72,7 @@ test.each([
   ['needs a default', stack({ chart, overrides: [{ site: 'a', values: { TYPO: '' } }] })],
   ['no objects', stack({ manifests: '# nothing' })],
   ['line 5', stack({ manifests: manifest('ConfigMap', '\tdata: {}') })],
-  ['cluster-scoped', stack({ manifests: manifest('PersistentVolume') })],
+  ['is a namespace', stack({ manifests: manifest('Namespace') })],
   ['names a namespace', stack({ manifests: manifest('Service', '  namespace: b') })],
   ['spec.secrets', stack({ manifests: manifest('Secret') })],
   [

@@ -9,6 +9,7 @@ import { labelPredicate } from '../../../control/object/selector.ts'
 import { weightOf } from '../../../framework/object-work/budget.ts'
 import { authorRefusal } from '../../applications/helm/index.ts'
 import { digestOf } from '../../applications/manifests/index.ts'
+import { installClusterObjects } from './cluster-objects/install.ts'
 import type { StackCrds } from './crds/install.ts'
 import { providerSecretName } from './crds/provider-secret.ts'
 import type { Health } from './release/health.ts'
@@ -74,7 +75,9 @@ export class StackRollout {
       const refusal = await target.place.maintain().catch(obstacleOf)
       // It is no obstacle, so that another version can still be installed.
       if (refusal) target.health = { phase: 'Failed', message: refusal, recheckAtMs: nowMs + retryMs }
-      if (target.isOnline && target.updated) await target.place.followUpdate(target.health)
+      if (!target.isOnline || !target.updated) continue
+      await target.place.followUpdate(target.health)
+      if (target.isUnproven && target.health.phase !== 'Ready') await this.#serveClusterObjects(target)
     }
     for (const target of crds.isWaiting ? [] : planRollout(spec, targets).writes) {
       target.obstacle = await this.#install(target).catch(obstacleOf)
@@ -113,6 +116,16 @@ export class StackRollout {
       throw new StackError(
         `the namespace ${name} exists: to use it for this SiteStack, label it ${stackLabel}=${stack}`,
       )
+  }
+
+  async #serveClusterObjects(target: StackTarget): Promise<void> {
+    const { context, writer, stack } = this
+    try {
+      const digest = await installClusterObjects(context, writer, nameOf(stack), target.place.namespace)
+      if (digest) await target.place.continueAfter(digest)
+    } catch (error) {
+      target.health = { phase: 'Failed', message: obstacleOf(error), recheckAtMs: context.clock.nowMs() + retryMs }
+    }
   }
 
   async #install(target: StackTarget): Promise<undefined> {

@@ -218,6 +218,14 @@ export class StackSite {
       if (this.#list(statefulsets).some((set) => blocksUpdate(set, pod))) await writer.delete(pods, pod)
   }
 
+  /** Helm may have given up while it waited for the approval of these objects. It is restarted only once for them. */
+  async continueAfter(digest: string): Promise<void> {
+    const chart = structuredClone(this.#chart!)
+    if (readyConditionOf(chart)?.reason !== 'Failed' || chart.spec!.valuesContent!.includes(`\n# ${digest}`)) return
+    annotate(chart, startedAnnotation, new Date(this.context.clock.nowMs()).toISOString())
+    await this.writer.update(helmCharts, { ...chart, spec: withRun(chart.spec!, digest) })
+  }
+
   /** The release stays installed: a database is useless without the password that its chart generated. */
   async stop(): Promise<void> {
     if (this.isRunning)

@@ -1,9 +1,8 @@
 import type { Finding, ObjectExists } from '../../../../api/object/object-check.ts'
-import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import * as builtIn from '../../../../api/schema/generated/resources.ts'
+import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
 import { messageOf } from '../../../control/controller-runtime/writer.ts'
-import { apiVersionOf, nameOf } from '../../../control/object/meta.ts'
+import { nameOf } from '../../../control/object/meta.ts'
 import { helmCharts } from '../../applications/helm/index.ts'
 import { objectText, parseManifest } from '../../applications/manifests/index.ts'
 import { isCrd } from './crds/read.ts'
@@ -12,16 +11,10 @@ import { maxSiteBytes, StackRenderer, sizeAdvice } from './stack-render.ts'
 import { valueUseFindings } from './stack-values.ts'
 import { error, selectorFindings, unknownSites, valueFindings } from './validation.ts'
 
-const clusterScoped = new Set(
-  (Object.values(builtIn) as ResourceRef[]).flatMap((ref) =>
-    ref.namespaced === false ? `${apiVersionOf(ref)} ${ref.kind}` : [],
-  ),
-)
-
 export const needsHelm = 'a SiteStack needs the Helm controller: remove helm-controller from --disable'
 
 export function inspectStack(stack: SiteStack, exists: ObjectExists): Finding[] {
-  if (!exists(builtIn.customresourcedefinitions, crdNameOf(helmCharts))) return [error('spec', needsHelm)]
+  if (!exists(customresourcedefinitions, crdNameOf(helmCharts))) return [error('spec', needsHelm)]
   const errors = stackErrors(stack)
   return [...(errors.length > 0 ? errors : valueUseFindings(stack)), ...unknownSites(stack.spec, exists)]
 }
@@ -79,10 +72,8 @@ function checkManifests(text: string): void {
   const objects = parseManifest(Buffer.from(text)).objects.filter((one) => !isCrd(one))
   if (objects.length === 0) throw new Error('it has no objects for the sites: to stop all sites, delete the SiteStack')
   for (const object of objects) {
-    if (clusterScoped.has(`${object.apiVersion} ${object.kind}`))
-      throw new Error(
-        `${objectText(object)} is cluster-scoped, so sites cannot have their own: apply it once, outside the SiteStack`,
-      )
+    if (object.apiVersion === 'v1' && object.kind === 'Namespace')
+      throw new Error(`${objectText(object)} is a namespace: remove it, because each site has its own`)
     if (object.namespace)
       throw new Error(`${objectText(object)} names a namespace: remove it, because each site has its own`)
     if (object.apiVersion === 'v1' && object.kind === 'Secret')

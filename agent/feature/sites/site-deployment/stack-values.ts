@@ -2,10 +2,10 @@
 import { conformValue } from '../../../../api/codec/body.ts'
 import type { Finding } from '../../../../api/object/object-check.ts'
 import type { SiteValue } from '../../../../api/object/site-kind.ts'
-import { parseApiVersion, resourcesServed } from '../../../../api/schema/resource.ts'
 import { messageOf } from '../../../control/controller-runtime/writer.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
 import { siteVariable, type Variables } from './render.ts'
+import { resourceOf } from './shared/resource-of.ts'
 import type { SiteStack } from './shared/stack.ts'
 import { referencePattern, StackRenderer } from './stack-render.ts'
 import { error } from './validation.ts'
@@ -20,10 +20,7 @@ function textsOf(value: unknown): string[] {
 function typeProblems(renderer: StackRenderer, values?: Variables): (string | undefined)[] {
   const { objects } = JSON.parse(renderer.render('site', values).spec.valuesContent!)
   return (objects as { apiVersion: string; kind: string; metadata: { name: string } }[]).map((object) => {
-    const { group, version } = parseApiVersion(object.apiVersion)
-    const ref = resourcesServed().find(
-      (one) => one.group === group && one.version === version && one.kind === object.kind,
-    )
+    const ref = resourceOf(object)
     try {
       if (ref) conformValue(object, ref)
       return undefined

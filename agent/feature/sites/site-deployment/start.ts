@@ -10,9 +10,10 @@ import { gauge } from '../../../framework/metrics.ts'
 import { withTypedStatus } from '../../../framework/object-work/status-schema.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { type HelmChart, helmCharts } from '../../applications/helm/index.ts'
+import { approveClusterObjects, reviewClusterObjects } from './cluster-objects/admin.ts'
 import { statusSchema } from './definition.ts'
 import { stopProgress } from './rollout.ts'
-import { type Rollout, rolloutsCall } from './rpc.ts'
+import { approveCall, type Rollout, reviewCall, rolloutsCall } from './rpc.ts'
 import { type SiteDeployment, siteDeployments } from './shared/kind.ts'
 import { controlNamespace, type SiteStack, siteStacks, stackOf } from './shared/stack.ts'
 import { rolloutFailed, stackDrifted, stackStopping } from './warnings.ts'
@@ -61,7 +62,11 @@ export async function start({ localApi }: { localApi: LocalApi }): Promise<Start
       stackRollout(metadata.name!, status),
     )
   return {
-    admin: [handle(rolloutsCall, async () => [...rollouts(), ...stacks(), ...deletedStacks(localApi.registry.view())])],
+    admin: [
+      handle(rolloutsCall, async () => [...rollouts(), ...stacks(), ...deletedStacks(localApi.registry.view())]),
+      handle(reviewCall, async ({ stack }) => reviewClusterObjects(localApi.registry.view(), stack)),
+      handle(approveCall, ({ stack, digest }) => approveClusterObjects(localApi, stack, digest)),
+    ],
     warnings: () => [
       ...[...rollouts(), ...stacks()].flatMap(({ kind, namespace, name, phase, sites = [] }) => [
         ...(phase === 'Failed' ? [rolloutFailed(kind!, keyFor(namespace, name))] : []),

@@ -8,7 +8,7 @@ import { ingresses, pods, services } from '../../../../api/schema/generated/reso
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
-import { addressChange, bindingRefusal, isExposed, unbindingRefusal } from './binding-rules.ts'
+import { addressChange, bindingRefusal, emptySiteWarning, isExposed, unbindingRefusal } from './binding-rules.ts'
 import { bindingUse } from './state.ts'
 
 /** Checks each change of a namespace's site, also by an undo, an import or a controller. */
@@ -37,6 +37,8 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     if (to !== undefined) {
       const why = permissionRefusal(request, to) ?? (await levelRefusal()) ?? bindingRefusal(view, name, to)
       if (why) throw forbidden(definition, name, `cannot bind it to site ${JSON.stringify(to)}: ${why}`)
+      const empty = emptySiteWarning(view, to)
+      if (empty) context.warn(empty)
       if (isExposed(view.list(ingresses, name), view.list(services, name) as Service[])) context.warn(addressChange(to))
       return
     }

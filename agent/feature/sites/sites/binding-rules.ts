@@ -29,13 +29,17 @@ export function bindingRefusal(view: View, namespace: string, site: string): str
   if (systemNamespaces.includes(namespace)) return 'it serves the whole cluster: bind the namespace of an application'
   if (!siteNamePattern.test(site)) return `a site's name has ${siteNameRule}`
   const own = nodesIn(view, site)
-  if (own.length === 0 && !view.get(sites, '', site))
-    return 'there is no such site: see skein site list, or create the Site object first'
   const old = own.filter(isOldEdgeNode).map(nameOf)
   if (old.length > 0) return `the site's edge nodes need this release: upgrade ${old.join(', ')}`
   const [first, ...others] = [...volumesElsewhere(view, namespace, own), ...podsElsewhere(view, namespace, site, own)]
   return others.length > 0 ? `${first} (and ${others.length} more)` : first
 }
+
+/** Manifests may arrive before the site's servers, so a binding to an unknown site only waits. */
+export const emptySiteWarning = (view: View, site: string): string | undefined =>
+  nodesIn(view, site).length > 0
+    ? undefined
+    : `the site ${site} has no node yet, so the namespace's pods will wait: check the name with skein site list`
 
 /** A cut-off site does not learn of the change, and would go on deciding what the cluster then decides too. */
 export function unbindingRefusal(view: View, site: string): string | undefined {

@@ -47,11 +47,11 @@ async function guardedLab() {
   return { ...lab, registry, old, label, bind: (site: string | null) => label({ [siteLabel]: site }) }
 }
 
-test('a binding needs a known site, new nodes and no pod elsewhere; it then confines DaemonSets and prevents a rename', async () => {
+test('a binding needs new nodes and no pod elsewhere; it then confines DaemonSets and prevents a rename', async () => {
   await using lab = await guardedLab()
   const { client, bind } = lab
   await client.resource(pods, 'till').create({ metadata: { name: 'web' }, spec: { containers, nodeName: 'c' } })
-  await expect(bind('typo')).rejects.toThrow('no such site')
+  await expect(bind('typo')).rejects.toThrow('the pod web is on c')
   await expect(bind('')).rejects.toThrow('lower-case')
   lab.old.push('b')
   await expect(bind('site-c')).rejects.toThrow('upgrade b')

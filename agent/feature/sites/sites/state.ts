@@ -1,6 +1,6 @@
-import { sites } from '../../../../api/object/site-kind.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { siteLogLevel } from '../../../../mesh/log/codec/feature-level.ts'
-import { type Declaration, type DeclaredCrds, levelUse } from '../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, levelUse, settingsOfKind } from '../../../framework/state/declaration.ts'
 
 export const siteCrds: DeclaredCrds = {
   kind: 'crds',
@@ -10,4 +10,10 @@ export const siteCrds: DeclaredCrds = {
 
 export const bindingUse = levelUse(siteLogLevel, 'a bound namespace')
 
-export const state = (): Declaration[] => [siteCrds, bindingUse]
+/** `home` is always stated, because the first site of a new cluster starts as its home. */
+function exported(site: Site): Site {
+  const { lost: _, witnesses, arpTargets = witnesses, home = false, ...spec } = site.spec ?? {}
+  return { ...site, spec: { ...spec, arpTargets, home } }
+}
+
+export const state = (): Declaration[] => [siteCrds, bindingUse, settingsOfKind(sites, { exported })]

@@ -28,7 +28,7 @@ import (
 // JobRequest in agent/feature/applications/helm/request.ts describes the fields.
 type request struct {
 	Release, Namespace, Driver, Owner, Hash, FailurePolicy, ServerSide, Timeout, Version string
-	Uninstall, TakeOwnership, FollowsLatest                                              bool
+	Uninstall, TakeOwnership, FollowsLatest, SharesClusterObjects                        bool
 	ForceConflicts                                                                       *bool
 	PullArguments, PullEnvironment, UpgradeArguments                                     []string
 }
@@ -132,8 +132,18 @@ func (job request) install(ctx context.Context, past history) error {
 	if job.forcesConflicts(last) {
 		arguments = append(arguments, "--force-conflicts")
 	}
+	if job.SharesClusterObjects {
+		flags, err := installSplitPlugin(job.Namespace)
+		if err != nil {
+			return err
+		}
+		arguments = append(arguments, flags...)
+	}
 	began := time.Now()
 	err = job.change(ctx, arguments...)
+	if message, _ := os.ReadFile(splitErrorFile()); err != nil && len(message) > 0 {
+		return errors.New(string(message))
+	}
 	if ctx.Err() != nil {
 		return errors.Join(err, job.unlockOwn(began))
 	}
@@ -191,7 +201,7 @@ func (job request) download(ctx context.Context) (string, error) {
 
 func (job request) change(ctx context.Context, arguments ...string) error {
 	arguments = append(arguments, "--namespace="+job.Namespace, "--timeout="+job.Timeout)
-	return callHelm(ctx, arguments, []string{"HELM_DRIVER=" + job.Driver})
+	return callHelm(ctx, arguments, []string{"HELM_DRIVER=" + job.Driver, "HELM_PLUGINS=" + pluginsDirectory()})
 }
 
 // The arguments go through standard input, because all users of a node can read command lines.

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	jobCommand  = "skein-helm-job"
-	stepCommand = "skein-helm-step"
+	jobCommand   = "skein-helm-job"
+	stepCommand  = "skein-helm-step"
+	splitCommand = "skein-helm-split"
 )
 
 func runKubectl() {
@@ -52,6 +53,8 @@ func main() {
 		os.Exit(runJob(os.Args[2]))
 	case len(os.Args) == 2 && os.Args[1] == stepCommand:
 		os.Exit(runStep())
+	case len(os.Args) == 3 && os.Args[1] == splitCommand:
+		os.Exit(runSplit(os.Args[2]))
 	default:
 		runKubectl()
 	}

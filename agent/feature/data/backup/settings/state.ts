@@ -1,4 +1,6 @@
 import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { backupSecrets } from '../../../../framework/settings.ts'
 import { warningAbout } from '../../../../framework/settings-checks.ts'
@@ -30,8 +32,18 @@ function overriddenKeys(earlier: EarlierObject): ObjectCheck {
   }
 }
 
+/** The data of `skein-backup`, completed from the earlier ConfigMaps, so that an export has each value once. */
+function withEarlierValues(data: ConfigMap['data'], view: ClusterView): ConfigMap['data'] {
+  const earlier = Object.values(earlierObjects).flatMap(({ namespace, name, keys }) => {
+    const stored = (view.get(configmaps, namespace, name)?.object as ConfigMap | undefined)?.data ?? {}
+    return Object.entries(keys).flatMap(([own, key]) => (own in stored ? [[key, stored[own]]] : []))
+  })
+  return data || earlier.length > 0 ? { ...Object.fromEntries(earlier), ...data } : undefined
+}
+
 export const state = (): Declaration[] => [
   configMapSettings(backupObject.name, backupSchema, {
+    exportedData: withEarlierValues,
     about:
       'The [backup settings](../tasks/backup.md#keep-the-settings-in-git). A key that is absent leaves the value in `skein-snapshots` or `skein-volume-backups` in force.',
     keys: {
@@ -62,6 +74,7 @@ export const state = (): Declaration[] => [
     },
   }),
   configMapSettings(scheduleObject.name, scheduleSchema, {
+    exportedData: () => undefined,
     about: 'The [backup](../tasks/backup.md) schedule. `skein snapshot schedule` writes this object.',
     keys: {
       every: 'The interval between snapshots, from `10s` to `366d`, or `never`.',

@@ -16,7 +16,7 @@ const verbsByRole = {
 }
 
 /** Creates what is missing of the CRDs, a default class, and permissions like those for PVCs. Returns what it created. */
-export async function installSnapshotApi(client: Client): Promise<string[]> {
+export async function installSnapshotApi(client: Client, needsClass = true): Promise<string[]> {
   const created = (await installCrds(client, snapshotCrds)).map((name) => `CustomResourceDefinition/${name}`)
   const create = async <T extends KubernetesObject>(ref: ResourceRef<T>, object: T) => {
     try {
@@ -31,7 +31,7 @@ export async function installSnapshotApi(client: Client): Promise<string[]> {
     const rules = [{ apiGroups: [snapshotGroup], resources: [volumeSnapshots.resource], verbs }]
     await create(clusterroles, { metadata: { name: `skein:volume-snapshots-${role}`, labels }, rules })
   }
-  if ((await client.resource(snapshotClasses).list()).items.some(isDefaultClass)) return created
+  if (!needsClass || (await client.resource(snapshotClasses).list()).items.some(isDefaultClass)) return created
   await create(snapshotClasses, {
     apiVersion: snapshotApiVersion,
     kind: snapshotClasses.kind,

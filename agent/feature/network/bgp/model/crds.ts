@@ -1,5 +1,5 @@
 /** Definitions of the BGP kinds, for clusters without MetalLB's own. Unsupported fields are listed, so that they are refused and not pruned. */
-import { bgpAdvertisementsRef, crdSchema } from '../../load-balancer/index.ts'
+import { bgpAdvertisementsRef, crdSchema } from '../../load-balancer/light-index.ts'
 import { communitiesRef, peersRef, profilesRef } from './kinds.ts'
 
 const { advertisementScope, conditions, count, definitionOf, list, object, selector, text } = crdSchema

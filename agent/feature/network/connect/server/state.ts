@@ -1,4 +1,6 @@
-import type { Declaration } from '../../../../framework/state/declaration.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { clusterrolebindings, rolebindings } from '../../../../../api/schema/generated/resources.ts'
+import { type Declaration, settingsOfKind } from '../../../../framework/state/declaration.ts'
 import type { StoreKeys } from '../../../../framework/state/store-keys.ts'
 
 export const profileKeys: StoreKeys = {
@@ -7,4 +9,12 @@ export const profileKeys: StoreKeys = {
   about: 'The profiles of `skein connect`.',
 }
 
-export const state = (): Declaration[] => [profileKeys]
+/** The bindings that `skein user add` has created. */
+const ofUsers = <T extends KubernetesObject>(binding: T): T | undefined =>
+  binding.metadata?.name?.startsWith('skein:user:') ? binding : undefined
+
+export const state = (): Declaration[] => [
+  profileKeys,
+  settingsOfKind(clusterrolebindings, { exported: ofUsers }),
+  settingsOfKind(rolebindings, { exported: ofUsers }),
+]

@@ -77,6 +77,8 @@ export const upgradeCrds: DeclaredCrds = {
   resources: [upgrades],
   load: () => import('./crd.ts'),
   installedBy: 'The first trusted release key',
+  enable: async ({ client }) =>
+    (await import('../../../../control/controller-runtime/crd-installer.ts')).installCrds(client, upgradeCrds),
 }
 
 export function state(): Declaration[] {

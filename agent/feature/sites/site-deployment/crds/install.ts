@@ -63,24 +63,8 @@ export class StackCrds {
     await this.#load(stack, secret)
     // Helm may reach a registry that the leader cannot, and most charts have no CRDs.
     if (!this.#wanted) return { note: problem ?? this.#failure!.note }
-    const own: CustomResourceDefinition[] = []
-    let note = problem
-    for (const crd of this.#wanted) {
-      const stored = this.context.informers.of(customresourcedefinitions).get(nameOf(crd))
-      if (!stored && refusal) throw new StackError(`the CRD ${nameOf(crd)} is not installed: ${refusal}`)
-      const present = stored ?? (await writer.create(customresourcedefinitions, newCrd(name, crd)))
-      if (stackOf(present) === name) own.push(present)
-      if (!isEquivalent(schemasOf(present), schemasOf(crd)))
-        note ??= `the installed CRD ${nameOf(crd)} differs from the stack's: to replace it, use kubectl apply --server-side`
-    }
-    if (!refusal) await this.#grant(name, own, writer)
-    const pending = own.find((crd) => !isEstablished(crd))
-    if (!pending) return { note }
-    const conflict = pending.status?.conditions?.find(
-      ({ type, status }) => type === 'NamesAccepted' && status === 'False',
-    )
-    if (conflict) throw new StackError(`the CRD ${nameOf(pending)} needs other names: ${conflict.message}`)
-    return { isWaiting: true, note: `the CRD ${nameOf(pending)} is not established yet` }
+    const progress = await createCrds(this.context, writer, name, this.#wanted, refusal)
+    return progress.isWaiting ? progress : { note: problem ?? progress.note }
   }
 
   async #load(stack: SiteStack, secret: Secret | undefined): Promise<void> {
@@ -104,20 +88,53 @@ export class StackCrds {
     if (crds instanceof SetAside) throw new Error(crds.message)
     return crds
   }
+}
 
-  /** Rules are only added, because Helm must still delete the objects of a CRD that a new version drops. */
-  async #grant(stack: string, crds: CustomResourceDefinition[], writer: Writer): Promise<void> {
-    const name = crdRole(stack)
-    const role = this.context.informers.of(clusterroles).get(name)
-    const added = crds
-      .filter(({ spec }) => spec.scope === 'Namespaced')
-      .map(({ spec }) => ({ apiGroups: [spec.group], resources: [spec.names.plural], verbs }))
-      .filter((rule) => !role?.rules?.some((one) => isEquivalent(one, rule)))
-    if (added.length === 0) return
-    if (!role) await writer.create(clusterroles, { metadata: { name, labels: { [stackLabel]: stack } }, rules: added })
-    else if (stackOf(role) !== stack) throw new StackError(`another ClusterRole is named ${name}: delete it`)
-    else await writer.update(clusterroles, { ...role, rules: [...(role.rules ?? []), ...added] })
+/** Creates those that are missing, unless there is a `refusal`. Throws StackError or the API's refusal. */
+export async function createCrds(
+  context: ControlContext,
+  writer: Writer,
+  stack: string,
+  wanted: readonly CustomResourceDefinition[],
+  refusal?: string,
+): Promise<CrdProgress> {
+  const own: CustomResourceDefinition[] = []
+  let note: string | undefined
+  for (const crd of wanted) {
+    const stored = context.informers.of(customresourcedefinitions).get(nameOf(crd))
+    if (!stored && refusal) throw new StackError(`the CRD ${nameOf(crd)} is not installed: ${refusal}`)
+    const present = stored ?? (await writer.create(customresourcedefinitions, newCrd(stack, crd)))
+    if (stackOf(present) === stack) own.push(present)
+    if (!isEquivalent(schemasOf(present), schemasOf(crd)))
+      note ??= `the installed CRD ${nameOf(crd)} differs from the stack's: to replace it, use kubectl apply --server-side`
   }
+  if (!refusal) await grant(context, writer, stack, own)
+  const pending = own.find((crd) => !isEstablished(crd))
+  if (!pending) return { note }
+  const conflict = pending.status?.conditions?.find(
+    ({ type, status }) => type === 'NamesAccepted' && status === 'False',
+  )
+  if (conflict) throw new StackError(`the CRD ${nameOf(pending)} needs other names: ${conflict.message}`)
+  return { isWaiting: true, note: `the CRD ${nameOf(pending)} is not established yet` }
+}
+
+/** Rules are only added, because Helm must still delete the objects of a CRD that a new version drops. */
+async function grant(
+  context: ControlContext,
+  writer: Writer,
+  stack: string,
+  crds: CustomResourceDefinition[],
+): Promise<void> {
+  const name = crdRole(stack)
+  const role = context.informers.of(clusterroles).get(name)
+  const added = crds
+    .filter(({ spec }) => spec.scope === 'Namespaced')
+    .map(({ spec }) => ({ apiGroups: [spec.group], resources: [spec.names.plural], verbs }))
+    .filter((rule) => !role?.rules?.some((one) => isEquivalent(one, rule)))
+  if (added.length === 0) return
+  if (!role) await writer.create(clusterroles, { metadata: { name, labels: { [stackLabel]: stack } }, rules: added })
+  else if (stackOf(role) !== stack) throw new StackError(`another ClusterRole is named ${name}: delete it`)
+  else await writer.update(clusterroles, { ...role, rules: [...(role.rules ?? []), ...added] })
 }
 
 /** Without owner references, with which the garbage collector would delete it. */

@@ -1,7 +1,8 @@
 /** Compares a site's objects with the release that Helm has recorded in its namespace. */
+
 import { gunzipSync } from 'node:zlib'
 import { isReason } from '../../../../../api/object/api-error.ts'
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { ApiObject, KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
   configmaps,
@@ -12,12 +13,14 @@ import {
   services,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { parseApiVersion, resourcesServed } from '../../../../../api/schema/resource.ts'
 import type { ControlContext } from '../../../../control/controller-runtime/context.ts'
-import { isDeleting, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { isDeleting, keyFor, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { SetAside } from '../../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../../framework/object-work/quarantine.ts'
 import { type ManifestObject, parseManifest } from '../../../applications/manifests/index.ts'
+import { isInstalled, objectsFor, proposalName, readProposal } from '../cluster-objects/proposal.ts'
+import { resourceOf } from '../shared/resource-of.ts'
+import { StackError } from '../shared/stack.ts'
 import { firstDifference } from './difference.ts'
 import { isOfRelease } from './marks.ts'
 import { workloadKinds } from './workloads.ts'
@@ -111,7 +114,7 @@ export class DriftCache {
     const read = objects.filter((one) => one !== undefined)
     if (read.length === objects.length) drift.declared = new Set(read.map(({ kind, name }) => `${kind} ${name}`))
     for (const { apiVersion, kind, name, body, namespace: own = namespace } of read) {
-      const ref = this.#resourceOf(apiVersion, kind)
+      const ref = resourceOf({ apiVersion, kind }, informers.crdOutlines())
       if (own !== namespace || ref?.namespaced === false) continue
       if (!watchedKinds.some((one) => one.kind === kind && one.group === ref?.group))
         drift.expiresMs = clock.nowMs() + unwatchedMs
@@ -121,20 +124,27 @@ export class DriftCache {
       else if (path) drift.changed.push(`${kind} ${name} (${path})`)
       if (path && (kind === configmaps.kind || kind === secrets.kind)) drift.hasChangedConfiguration = true
     }
+    for (const object of this.#clusterObjects(namespace)) {
+      const ref = resourceOf(object, informers.crdOutlines())
+      drift.expiresMs = clock.nowMs() + unwatchedMs
+      if (ref?.namespaced === false && !(await this.#read(ref, undefined, nameOf(object))))
+        drift.missing.push({ kind: object.kind, name: nameOf(object) })
+    }
     return drift
   }
 
-  #resourceOf(apiVersion: string, kind: string): ResourceRef | undefined {
-    const { group, version } = parseApiVersion(apiVersion)
-    const builtIn = resourcesServed().find((one) => one.group === group && one.version === version && one.kind === kind)
-    if (builtIn) return builtIn
-    const crd = this.#context.informers
-      .crdOutlines()
-      .find(({ spec }) => spec.group === group && spec.names.kind === kind)
-    return crd && { group, version, kind, resource: crd.spec.names.plural, namespaced: crd.spec.scope === 'Namespaced' }
+  #clusterObjects(namespace: string): ApiObject[] {
+    const request = this.#context.informers.of(configmaps).get(keyFor(namespace, proposalName))
+    try {
+      return request && isInstalled(request) ? objectsFor(readProposal(request), namespace) : []
+    } catch (error) {
+      // Somebody has edited the ConfigMap. Helm's next run replaces it.
+      if (error instanceof StackError) return []
+      throw error
+    }
   }
 
-  async #read(ref: ResourceRef, namespace: string, name: string): Promise<KubernetesObject | undefined> {
+  async #read(ref: ResourceRef, namespace: string | undefined, name: string): Promise<KubernetesObject | undefined> {
     try {
       return await this.#context.client.resource(ref, namespace).get(name, { resourceVersion: '0' })
     } catch (error) {

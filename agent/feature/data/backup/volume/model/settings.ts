@@ -46,6 +46,7 @@ const podRule =
 
 export const state = (): Declaration[] => [
   configMapSettings(settingsObject.name, settingsSchema, {
+    exportedData: () => undefined,
     about:
       'The settings of [volume backups](../tasks/volume-backups.md). `skein snapshot schedule` writes this object.',
     keys: {

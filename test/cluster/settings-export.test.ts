@@ -1,0 +1,49 @@
+import '../lab/needs-root.ts'
+import { expect, test } from 'bun:test'
+import { password, useEverySetting } from '../fixtures/every-setting.ts'
+import { nodeState } from '../kubectl/settings-checks.ts'
+import { Lab } from '../lab/lab.ts'
+import { until } from '../lab/until.ts'
+
+test('an export of every setting applies to a new cluster in one pass, and exports the same again', async () => {
+  const lab = await Lab.forTest('export')
+  try {
+    const options = { flags: ['--dht', 'none', '--site', 'office'], images: [] }
+    const [source, target] = [await lab.publicServer('old', 1, options), await lab.publicServer('new', 2, options)]
+    await Promise.all([source.up(), target.up()])
+    await useEverySetting(source)
+    const exported = await source.ask('export', '--secrets')
+
+    const { objects, settings } = await nodeState()
+    const names = objects.flatMap(({ name, isManaged }) => (isManaged ? [] : `name: ${name.replace(/NAME$/, '')}`))
+    const expected = [...names, ...settings.map(({ resource }) => `kind: ${resource.kind}\n`)]
+    // The values of these two are in skein-backup.
+    expect(expected.filter((text) => !exported.includes(text))).toEqual([
+      'name: skein-snapshots',
+      'name: skein-volume-backups',
+    ])
+    expect(exported).toContain('every: "6h"')
+    expect(exported).not.toMatch(/^ *(uid|resourceVersion|managedFields|status|skein.local\/author):|last-applied/m)
+    const withoutSecrets = await source.ask('export')
+    expect(withoutSecrets).toContain('# Not included: the Secret skein-stack-till/payment-lyon')
+    expect(withoutSecrets).not.toMatch(new RegExp(`kind: Secret|${password}`))
+
+    // Flux creates the namespaces, and then tries all other objects before it creates any.
+    const spaces = exported.split('---\n').filter((one) => one.includes('\nkind: Namespace\n'))
+    await target.kubectl(['apply', '-f', '-'], { stdin: spaces.join('---\n') })
+    await target.kubectl(['apply', '--server-side', '--force-conflicts', '--dry-run=server', '-f', '-'], {
+      stdin: exported,
+    })
+    expect(await target.kubectl(['get', 'crd', '-o', 'name'])).not.toMatch(/metallb|snapshot/)
+    await target.kubectl(['apply', '-f', '-'], { stdin: exported })
+    expect(await target.ask('export', '--secrets')).toBe(exported)
+    const accepted = '--for=condition=Accepted'
+    await target.kubectl(['wait', '-n', 'metallb-system', accepted, 'bgppeer/router', '--timeout=60s'])
+    await until('health names the missing site', async () => {
+      const { stdout } = await target.skein(['health', '--data-dir', target.dataDirectory])
+      return stdout.includes('bound to the site lyon, which has no node')
+    })
+  } finally {
+    await lab.close()
+  }
+}, 300_000)
