@@ -24,6 +24,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'agent/feature/sites/autonomy/test/simulator/simulator': scaled(20, { SEEDS: '1000' }),
   'agent/feature/sites/fencing/test/pulled-cable': 15,
   'agent/feature/data/disk-health/failing-disks': 20,
+  'test/fault/greedy-site-log': 30,
   'agent/feature/operations/upgrade/catch-up': 20,
   'agent/feature/operations/upgrade/rollout/node-power-cuts': scaled(20, { SKEIN_CUT_MINUTES: '15' }),
   'agent/feature/operations/upgrade/rollout/skipped-release': 20,
