@@ -39,6 +39,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   'Labels that Skein sets': [
     ['skein.local/bgp-peer', 'BGP objects, Secret', 'The peer for which `skein bgp add` created the object.'],
     ['skein.local/compose-project', 'any object', 'The [Compose project](../start/coming-from-compose.md) that the object belongs to.'],
+    ['skein.local/compose-route', 'any object', "Marks an object that `skein up` made from [Traefik's labels](../start/coming-from-compose.md#traefik-labels)."],
     ['skein.local/compose-service', 'any object', 'The Compose service that the object belongs to.'],
     ['skein.local/certificate', 'Secret', 'Marks a Secret whose [certificate](../tasks/certificates.md) Skein issued.'],
     ['skein.local/helm-inputs', 'Job, Helm release', 'A hash of the chart reference and values of a [HelmChart](../tasks/helm.md).'],
@@ -60,6 +61,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/compose-revision', 'Pod', 'A hash of the settings, secrets and configs of a Compose service.'],
     ['skein.local/stop-signal', 'Pod', 'The signal that stops the containers, such as `SIGINT`. The default comes from the image.'],
     ['skein.local/uses-network', 'Pod', 'The containers use the network of the pod that has this value in its label `skein.local/shares-network`.'],
+    ['skein.local/compose-routes', 'Namespace', "Whether `skein up` turns the project's Traefik labels into Ingresses."],
     ['skein.local/dns-networks', 'Namespace', 'The networks of a Compose project and the [names of its services](../start/coming-from-compose.md#names-and-networks) in them, as JSON.'],
     ['skein.local/import', 'ConfigMap in `kube-system`', 'The progress of an [import](../tasks/import.md), as JSON. The ConfigMap also has a label with this key.'],
     ['skein.local/imported', 'any object', 'The ID of the import that created the object.'],

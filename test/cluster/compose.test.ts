@@ -62,6 +62,7 @@ beforeAll(async () => {
   const withoutShell = {
     Cmd: ['/busybox', 'httpd', '-f', '-p', '8080', '-h', '/data'],
     Volumes: { '/data': {} },
+    ExposedPorts: { '8080/tcp': {} },
     Healthcheck,
   }
   writeImageArchive(
@@ -166,4 +167,42 @@ test('fails for as long as a port is refused', async () => {
   await untilEqual('the outcome', outcome, '1 TCP port 10250')
   await server.kubectl(['annotate', 'namespace', 'notes', `${allowedPortsAnnotation}=TCP/10250`])
   expect(await server.ask('up', file)).toContain('db: up to date')
+}, 600_000)
+
+test("serves Traefik's labels through the ingress proxy, and closes a router that it cannot protect", async () => {
+  const file = join(server.directory, 'wiki/compose.yaml')
+  const hash = (await Bun.password.hash('word', { algorithm: 'bcrypt', cost: 4 })).replaceAll('$', '$$$$')
+  const router = (name: string, path: string, middlewares: string) => [
+    `traefik.http.routers.${name}.rule=Host("wiki.test") && PathPrefix("${path}")`,
+    `traefik.http.routers.${name}.middlewares=${middlewares}`,
+  ]
+  const up = async (...routers: string[][]) => {
+    const labels = [
+      'traefik.enable=true',
+      `traefik.http.middlewares.auth.basicauth.users=me:${hash}`,
+      'traefik.http.middlewares.cut.stripprefix.prefixes=/staff',
+      ...routers.flat(),
+    ]
+    const web = { image: 'skein.local/bare:1', restart: 'always', stop_grace_period: '1s', labels }
+    await Bun.write(file, JSON.stringify({ services: { web } }))
+    return server.ask('up', file)
+  }
+  const status = async (path: string, ...flags: string[]) => {
+    const curl = ['curl', '-s', '--noproxy', '*', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}', ...flags]
+    return (await visitor.run([...curl, '-H', 'Host: wiki.test', `http://51.10.0.1${path}`])).stdout
+  }
+  const statuses = async () =>
+    [
+      await status('/settings'),
+      await status('/staff/settings'),
+      await status('/staff/settings', '-u', 'me:word'),
+      await status('/admin'),
+    ].join(' ')
+  const staff = router('staff', '/staff', 'auth,cut')
+  await up(router('site', '/', ''), staff, router('admin', '/admin', 'sso@file'))
+  await untilEqual('the statuses', statuses, '200 401 200 503')
+  expect(await up(staff)).toContain('web: up to date')
+  await untilEqual('the statuses', statuses, '404 401 200 404')
+  await server.ask('down', file)
+  expect(await server.kubectl(['-n', 'wiki', 'get', 'ingress,middlewares,svc,secrets,netpol', '-o', 'name'])).toBe('')
 }, 600_000)

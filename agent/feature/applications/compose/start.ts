@@ -14,7 +14,7 @@ interface Needs {
   options: CoreOptions
   directory: DataDirectory
   running: RunningNode
-  assignment: { nodeName: string }
+  assignment: { nodeName: string; nodeCidr: string }
 }
 
 export async function start({
@@ -22,7 +22,7 @@ export async function start({
   options,
   directory,
   running,
-  assignment: { nodeName },
+  assignment: { nodeName, nodeCidr },
 }: Needs): Promise<Started> {
   const client = localApi.client('skein:root')
   const runtimeSocket = runtimeSocketOf(options.worker, stateDirectoryOf(directory.worker))
@@ -56,7 +56,9 @@ export async function start({
   return {
     metrics: () => commands.samples(),
     admin: [
-      handle(targetNodeCall, async () => {
+      handle(targetNodeCall, async ({ namespace }, signal) => {
+        const { StoredProject } = await import('./node/stored-project.ts')
+        const { routeFacts } = await import('./node/routes.ts')
         const { items } = await client
           .resource(nodes)
           .list({ fieldSelector: `metadata.name=${nodeName}`, resourceVersion: '0' })
@@ -64,6 +66,7 @@ export async function start({
           architecture: items[0]?.status?.nodeInfo?.architecture,
           name: nodeName,
           hasDockerSettings: true,
+          ingress: namespace ? await routeFacts(new StoredProject(client, namespace, 0, signal), nodeCidr) : undefined,
           address: items[0]?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address,
         }
       }),

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { stringify } from 'yaml'
+import { defaultRanges } from '../../../../cluster/assignment/requested-ranges.ts'
 import { parseDuration } from '../../../../framework/command/duration.ts'
 import { askNode, nodeItems } from '../../../../framework/command/running-node.ts'
 import { declareWait } from '../../../../framework/command/standard-flags.ts'
@@ -7,6 +8,7 @@ import { CommandError, type CommandModule, usageStatus } from '../../../../frame
 import { listImagesCall } from '../../../../worker/rpc.ts'
 import { importWritten } from '../../images/index.ts'
 import { convert, manifestsOf } from '../convert/convert.ts'
+import { objectName } from '../convert/names.ts'
 import type { Finding } from '../file/findings.ts'
 import { loadProject } from '../file/project.ts'
 import type { Plan, TargetNode } from '../model/plan.ts'
@@ -26,6 +28,7 @@ interface Flags extends ProjectFlags {
   allow?: string[]
   allowUnsupported?: boolean
   build?: boolean
+  routes?: boolean
   removeOrphans?: boolean
   forceRecreate?: boolean
   wait?: boolean
@@ -40,6 +43,7 @@ export const command: CommandModule<Flags> = {
       'Merge two files, and wait for the health checks.',
     'skein up --build': 'Build the images again, and recreate the services whose image has changed.',
     'skein up --allow services.web.cpuset': 'Start the project without this one unsupported setting.',
+    'skein up --routes': 'Serve the Traefik labels of a project that an earlier release started.',
     'skein up --print': 'Show the Kubernetes manifests for the project in this directory.',
   },
   declare(command) {
@@ -50,6 +54,8 @@ export const command: CommandModule<Flags> = {
       .option('--allow <setting>', 'start the project without this unsupported setting; can be repeated', repeated)
       .option('--allow-unsupported', 'start the project without all settings that are listed as unsupported')
       .option('--build', 'build the images of services with the key build, even if the node has them')
+      .option('--routes', "turn Traefik's labels into Ingresses, now and in later runs (default for a new project)")
+      .option('--no-routes', "remove the Ingresses of Traefik's labels, and create none in later runs")
       .option('--remove-orphans', 'remove services that are no longer in the files')
       .option('--force-recreate', 'also recreate the services that have not changed')
       .option('-d, --detach', 'has no effect: services always run in the background')
@@ -64,9 +70,17 @@ export const command: CommandModule<Flags> = {
     const withoutNode = (error?: unknown): TargetNode => {
       if (!flags.print || flags.remote?.node) throw error
       project.findings.add('note', '--print', "no node responded, so each nodeSelector has this machine's host name")
-      return { name: hostname().toLowerCase(), hasDockerSettings: true }
+      return {
+        name: hostname().toLowerCase(),
+        hasDockerSettings: true,
+        ingress: { nodeCidr: defaultRanges.IPv4.nodeCidr, isEnabled: true, services: [] },
+      }
     }
-    const node = isUnplaced ? withoutNode() : await askNode(flags, targetNodeCall).catch(withoutNode)
+    const node = isUnplaced
+      ? withoutNode()
+      : await askNode(flags, targetNodeCall, { namespace: objectName(project.name) }).catch(withoutNode)
+    if (node.ingress) node.ingress.isEnabled = flags.routes ?? node.ingress.isEnabled
+    else if (flags.routes) throw new CommandError(`--routes needs a later release on ${node.name}; upgrade Skein there`)
     const converted = convert(project, node, flags.profile)
     const { builds = [], ...plan } = converted.plan
     const findings: Finding[] = []
@@ -79,6 +93,13 @@ export const command: CommandModule<Flags> = {
     unusedWaivers(findings, flags.allow ?? []).forEach(report)
     if (flags.print) {
       if (builds.length > 0) note('--print', 'no image is built')
+      for (const { service } of plan.routes?.imagePorts ?? [])
+        note(
+          '--print',
+          `the port of ${service} is a guess without its image; set it in a loadbalancer.server.port label`,
+        )
+      if (plan.routes?.objects.some(({ kind }) => kind === 'Middleware'))
+        note('--print', 'Middlewares need the CRDs of skein ingress traefik-crds')
       if (plan.services.some(({ dependencies, copyPod, accounts }) => dependencies.length > 0 || copyPod || accounts))
         process.stderr.write(
           'note: --print: only skein up follows depends_on, looks up user names, and copies image files into empty volumes\n',

@@ -5,12 +5,14 @@ import { ComposeError, type Finding } from '../file/findings.ts'
 import type { Project } from '../file/project.ts'
 import { conditions, type Dependency, type Plan, projectLabel, type TargetNode } from '../model/plan.ts'
 import { identityOf } from './context.ts'
+import { checkFixedAddresses } from './fixed-addresses.ts'
 import { healthOf } from './health.ts'
 import { assertDistinct, objectName } from './names.ts'
 import { namespaceLabelsOf } from './network-labels.ts'
 import { networkPeerOf } from './network-mode.ts'
 import { isSupported, noteUnrecorded } from './node-support.ts'
 import { assertNoPortConflict } from './ports.ts'
+import { convertRoutes, replacedServices } from './routes.ts'
 import { convertService } from './service.ts'
 import { Setting } from './setting.ts'
 
@@ -32,8 +34,12 @@ export function convert(
   if (namespace.startsWith('kube-')) throw new ComposeError(namespace, 'this name is reserved; set --project-name')
   const active = activeServices(all, profiles ?? project.variable('COMPOSE_PROFILES')?.split(',') ?? [])
   const inactive = [...all.keys()].filter((key) => !active.has(key)).map(objectName)
+  const replaced = replacedServices(active, project, node)
+  for (const key of replaced) active.delete(key)
   const plan: Plan = { namespace, directory, claims: [], external: [], services: [], inactive }
-  const needs = new Map([...active].map(([key, service]) => [key, dependenciesOf(service, active, root, node)]))
+  const needs = new Map(
+    [...active].map(([key, service]) => [key, dependenciesOf(service, active, root, node, replaced)]),
+  )
   const awaited = [...needs.values()].flat().filter(({ condition }) => condition === 'service_completed_successfully')
   const links = [...active.values()].flatMap((service) => service.get('links').texts()).map((link) => link.split(':'))
   for (const key of startOrder(needs)) {
@@ -48,6 +54,8 @@ export function convert(
     const dependencies = needs.get(key)!.map((need) => ({ ...need, service: objectName(need.service) }))
     plan.services.push({ ...converted, dependencies })
   }
+  const routes = convertRoutes(project, node, root, { starting: [...active.keys()], replaced })
+  checkFixedAddresses(active, root, plan, project)
   for (const key of ['name', 'version']) root.get(key).skip()
   reportUnread(root)
   checkConflicts(plan, root, project)
@@ -55,7 +63,7 @@ export function convert(
   const withoutEmptyLists = JSON.stringify(plan, (key, value) =>
     optionalLists.has(key) && Array.isArray(value) && value.length === 0 ? undefined : value,
   )
-  return { plan: JSON.parse(withoutEmptyLists), findings: findings.list() }
+  return { plan: { ...JSON.parse(withoutEmptyLists), routes }, findings: findings.list() }
 }
 
 const optionalLists = new Set(['env', 'ports', 'volumes', 'volumeMounts', 'hostAliases', 'add', 'drop', 'sysctls'])
@@ -104,7 +112,13 @@ function activeServices(all: Services, profiles: readonly string[]): Services {
   return new Map(active)
 }
 
-function dependenciesOf(dependent: Setting, active: Services, root: Setting, node: TargetNode): Dependency[] {
+function dependenciesOf(
+  dependent: Setting,
+  active: Services,
+  root: Setting,
+  node: TargetNode,
+  replaced: string[],
+): Dependency[] {
   const networkPeer = networkPeerOf(dependent, root)
   const declared = dependent.get('depends_on')
   const linked = dependent
@@ -115,6 +129,12 @@ function dependenciesOf(dependent: Setting, active: Services, root: Setting, nod
   return [...new Set([...declared.entries().map(([key]) => key), ...linked])].flatMap((service) => {
     const entry = declared.get(service)
     const sharesNetwork = service === networkPeer
+    if (replaced.includes(service)) {
+      if (sharesNetwork)
+        dependent.get('network_mode').fail(`${service} is not started; remove this key, or add --no-routes`)
+      entry.skip()
+      return []
+    }
     const isRequired = (entry.get('required').flag() ?? true) || sharesNetwork
     const target = active.get(service)
     if (!target && isRequired)
@@ -148,7 +168,7 @@ function startOrder(needs: Map<string, Dependency[]>): Set<string> {
 }
 
 /** The objects that `--print` shows. */
-export function manifestsOf({ namespace, claims, services, networkMembers }: Plan): KubernetesObject[] {
+export function manifestsOf({ namespace, claims, services, networkMembers, routes }: Plan): KubernetesObject[] {
   const annotations = networkMembers && { [networksAnnotation]: JSON.stringify(networkMembers) }
   return [
     {
@@ -162,5 +182,6 @@ export function manifestsOf({ namespace, claims, services, networkMembers }: Pla
     },
     ...claims,
     ...services.flatMap(({ objects, workload }) => [...objects, workload]),
+    ...(routes?.objects ?? []),
   ]
 }

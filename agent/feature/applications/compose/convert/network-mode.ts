@@ -24,7 +24,7 @@ export function networkPeerOf(service: Setting, root: Setting): string | undefin
 }
 
 /** The service at the end of a chain of `network_mode`. Cycles were refused before, with those of `depends_on`. */
-function ownerOf(service: Setting, root: Setting): { key: string; mode: string | undefined } | undefined {
+export function ownerOf(service: Setting, root: Setting): { key: string; mode: string | undefined } | undefined {
   const key = networkPeerOf(service, root)
   if (key === undefined) return undefined
   const peer = root.get('services').get(key)

@@ -43,3 +43,16 @@ test('an empty default elsewhere stays empty', () => {
   )
   expect([env, container.ports, container.args]).toEqual([{ B: '1' }, undefined, [':1:2']])
 })
+
+test.each([
+  ['', '', 'note'],
+  ['environment: [DB=172.30.0.50]', '', 'note'],
+  ['dns: 172.30.0.5', '', 'unsupported'],
+  ['env_file: db.env', '', 'unsupported'],
+  ['volumes: ["./db.env:/etc/db.conf"]', '', 'unsupported'],
+  ['', 'external: true', 'unsupported'],
+])('a fixed address with %j in the network %j', (keys, network, level) => {
+  const rest = `  db: { image: db, networks: { back: { ipv4_address: 172.30.0.5 } } }\nnetworks: { back: { ${network} } }`
+  const { found } = converted(web(keys, rest), { 'db.env': 'DB=172.30.0.5:5432' })
+  expect(found).toContain(`${level} services.db.networks.back.ipv4_address`)
+})

@@ -89,8 +89,6 @@ function networksOf({ service, root, project }: ServiceContext): Network[] {
       definition.get('driver').unsupported('pods use the pod network; for a LAN address, use a LoadBalancer Service')
     for (const option of ['ipam', 'driver_opts', 'enable_ipv6', 'attachable'])
       definition.get(option).note('has no effect: pods get their addresses from the pod network')
-    for (const option of ['ipv4_address', 'ipv6_address'])
-      attachment.get(option).unsupported("pods have no fixed address; use the service's name")
     return {
       name: (isShared ? name : `${prefixOf(project)}_${key}`).toLowerCase(),
       isShared,

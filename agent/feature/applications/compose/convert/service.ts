@@ -1,6 +1,7 @@
 import type { Container, PodSpec, PodTemplateSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { criSignal, stopSignalAnnotation } from '../../../../worker/container-config/stop-signal.ts'
 import { type ServicePlan, serviceLabel } from '../model/plan.ts'
+import { isTraefikLabel } from '../traefik/labels.ts'
 import { addBuild } from './build.ts'
 import { metadataOf, type ServiceContext } from './context.ts'
 import { environmentOf, filesOf, variableName } from './data.ts'
@@ -94,8 +95,10 @@ function stopSignalOf({ service, node }: ServiceContext): Record<string, string>
 function annotationsOf(service: Setting): Record<string, string> {
   const entries = [...service.get('labels').entries(), ...service.get('annotations').entries()].filter(
     ([key, value]) => {
-      if (/^(?:traefik\.|caddy)/.test(key))
-        return service.get('labels').note('proxy labels create no routes; create an Ingress')
+      // They become routes, and can hold password hashes.
+      if (isTraefikLabel(key)) return value.skip()
+      if (key.startsWith('caddy'))
+        return service.get('labels').note("Caddy's labels create no routes; create an Ingress")
       return (
         /^(?:[a-z0-9.-]{1,253}\/)?[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/.test(key) ||
         value.note('not copied: this is not a valid name for an annotation')

@@ -1,4 +1,5 @@
 import type { Finding } from '../file/findings.ts'
+import { isTraefikLabel } from '../traefik/labels.ts'
 import type { Setting } from './setting.ts'
 
 /** Keys of a service that the specification has and the converter does not use. */
@@ -9,7 +10,7 @@ const unconverted: [level: Finding['level'], keys: string, message: string][] = 
   ['note', 'platform', "has no effect: the image for the node's architecture is used"],
   ['note', 'develop', 'has no effect: Skein does not watch files'],
   ['note', 'dns', 'has no effect: the cluster DNS forwards queries; set its servers in the ConfigMap kube-dns'],
-  ['note', 'label_file deploy.labels deploy.endpoint_mode', 'has no effect'],
+  ['note', 'label_file deploy.endpoint_mode', 'has no effect'],
   ['note', 'deploy.placement deploy.mode', 'has no effect: the project runs on one node'],
   ['note', 'deploy.update_config deploy.rollback_config', 'has no effect: an update stops the old container first'],
   ['note', 'deploy.restart_policy.delay deploy.restart_policy.window', "has no effect: restarts use Kubernetes' back-off"],
@@ -22,6 +23,9 @@ const unconverted: [level: Finding['level'], keys: string, message: string][] = 
 ]
 
 export function reportUnconverted(service: Setting): void {
+  const labels = service.get('deploy').get('labels')
+  if (labels.tree instanceof Map && [...labels.tree.keys()].every(isTraefikLabel)) labels.skip()
+  else labels.note("only Traefik's labels have an effect here")
   for (const [level, keys, message] of unconverted)
     for (const path of keys.split(' '))
       path

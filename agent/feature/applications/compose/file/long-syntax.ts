@@ -41,6 +41,9 @@ function expandService(service: Mapping, place: string, locate: Locate, locateMo
     if (Array.isArray(list))
       service.set(key, new Mapping(list.map((item, index) => pair(item, `${place}.${key}[${index}]`))))
   }
+  const deploy = service.get('deploy')
+  if (deploy instanceof Mapping && Array.isArray(deploy.get('labels')))
+    deploy.set('labels', new Mapping(listOf(deploy.get('labels')).map((item) => pair(item, `${place}.deploy.labels`))))
   if (service.get('build')) service.set('build', expandBuild(service.get('build')!, `${place}.build`, locate))
   const hosts = service.get('extra_hosts')
   if (hosts instanceof Mapping)

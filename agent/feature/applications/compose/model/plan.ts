@@ -7,6 +7,9 @@ import type { NetworkMember } from '../../../../network/dns/shared-networks.ts'
 
 export { projectLabel, serviceLabel } from '../shared/labels.ts'
 
+/** On the objects that Traefik's labels become. They belong to the project, not to one service. */
+export const routeLabel = 'skein.local/compose-route'
+
 export const conditions = ['service_started', 'service_healthy', 'service_completed_successfully'] as const
 export type Condition = (typeof conditions)[number]
 
@@ -72,6 +75,15 @@ export interface Build {
   environment: Record<string, string>
 }
 
+export interface Routes {
+  /** Recorded on the Namespace. Absent while the user of an earlier release's project has not chosen. */
+  isEnabled?: boolean
+  /** The Ingresses come last, by falling priority. */
+  objects: KubernetesObject[]
+  /** The names of the Services and NetworkPolicies whose port depends on the image. `ports` are those of the file. */
+  imagePorts: { name: string; service: string; ports: number[] }[]
+}
+
 export interface Plan {
   namespace: string
   directory: string
@@ -86,6 +98,8 @@ export interface Plan {
   services: ServicePlan[]
   /** Services of inactive profiles, which are left as they are. */
   inactive: string[]
+  /** Absent if the command or the node is of a release without routes. */
+  routes?: Routes
   /** The command carries them out, and does not send them. */
   builds?: Build[]
 }
@@ -100,4 +114,6 @@ export interface TargetNode {
   address?: string
   /** False for release 0.3.0, which lacks user names, image health checks, devices, stop signals and shared networks. */
   hasDockerSettings?: boolean
+  /** Absent for a release without routes. `services` are those of the project that the cluster has. */
+  ingress?: { nodeCidr: string; isEnabled?: boolean; services: string[] }
 }

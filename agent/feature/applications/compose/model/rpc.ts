@@ -1,7 +1,7 @@
 import { adminCall } from '../../../../framework/admin-rpc.ts'
 import { type Field, field } from '../../../../framework/request-schema.ts'
 import { networkMembers } from '../../../../network/dns/shared-networks.ts'
-import type { Plan, TargetNode } from './plan.ts'
+import type { Plan, Routes, TargetNode } from './plan.ts'
 
 export interface Progress {
   /** A service, or `volume NAME`. */
@@ -36,9 +36,21 @@ const plan: Field<Plan> = field.object({
   external: field.array(field.object({ kind: field.string, name: field.string, key: field.optional(field.string) })),
   services: field.array(object<Plan['services'][number]>()),
   inactive: field.array(field.string),
+  routes: field.optional(
+    field.object({
+      isEnabled: field.optional(field.boolean),
+      objects: field.array(object<Routes['objects'][number]>()),
+      imagePorts: field.array(
+        field.object({ name: field.string, service: field.string, ports: field.array(field.number) }),
+      ),
+    }),
+  ),
 })
 
-export const targetNodeCall = adminCall('compose-node').reads().returns<TargetNode>()
+export const targetNodeCall = adminCall('compose-node', { namespace: optionalText })
+  .reads()
+  .logs('namespace')
+  .returns<TargetNode>()
 
 export const upCall = adminCall('compose-up', {
   plan,

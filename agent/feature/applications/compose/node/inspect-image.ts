@@ -10,10 +10,10 @@ import {
 import { withRunningRuntime } from '../../../../worker/runtime/wait-for-runtime.ts'
 import type { ImageHealthcheck } from '../convert/image-settings.ts'
 
-/** Undefined if the node lacks the image. `volumes` are its VOLUME directories, unless the runtime does not tell them. */
+/** Undefined if the node lacks the image. `volumes` are its VOLUME directories, unless the runtime does not tell them. `ports` are its exposed TCP ports. */
 export type InspectImage = (
   image: string,
-) => Promise<{ volumes?: string[]; healthcheck?: ImageHealthcheck } | undefined>
+) => Promise<{ volumes?: string[]; ports?: number[]; healthcheck?: ImageHealthcheck } | undefined>
 
 const timeoutMs = 15_000
 /** containerd has the same limit for manifests. */
@@ -26,9 +26,13 @@ export async function inspectImage(runtimeSocket: string, image: string): Return
       connection.images.imageStatus({ image: { image }, verbose: true }, { timeoutMs }),
     )
     if (status.image === undefined) return undefined
-    const { imageSpec } = JSON.parse(status.info.info ?? '{}') as { imageSpec?: { config?: { Volumes?: object } } }
+    const { imageSpec } = JSON.parse(status.info.info ?? '{}') as {
+      imageSpec?: { config?: { Volumes?: object; ExposedPorts?: object } }
+    }
     const volumes = imageSpec && Object.keys(imageSpec.config?.Volumes ?? {})
-    return { volumes, healthcheck: await healthcheckOf(connection, status.image.id) }
+    const exposed = Object.keys(imageSpec?.config?.ExposedPorts ?? {})
+    const ports = exposed.flatMap((port) => Number(port.replace(/\/tcp$/, '')) || [])
+    return { volumes, ports, healthcheck: await healthcheckOf(connection, status.image.id) }
   } catch (error) {
     if (error instanceof AdminRefusal) throw error
     throw new AdminRefusal(`the image ${image} cannot be inspected: ${runtimeMessage(error)}; see skein status`)

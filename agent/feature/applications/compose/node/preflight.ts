@@ -4,7 +4,7 @@ import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { type Plan, projectLabel } from '../model/plan.ts'
 import type { Progress } from '../model/rpc.ts'
-import { originAnnotation, type StoredProject } from './stored-project.ts'
+import { originAnnotation, routesAnnotation, type StoredProject } from './stored-project.ts'
 
 export const applying = { type: 'apply', fieldManager: 'skein-compose', force: true } as const
 
@@ -24,6 +24,8 @@ export async function assertNoTenant(project: StoredProject): Promise<void> {
 export async function* preflight(project: StoredProject, plan: Plan, nodeName: string): AsyncGenerator<Progress> {
   const { namespace } = plan
   const objects = plan.services.flatMap((service) => [...service.objects, service.workload])
+  objects.push(...(plan.routes?.objects ?? []))
+  const hasRoutes = plan.routes?.isEnabled
   for (const object of objects) {
     const stored = await project.find(object)
     if (stored && stored.metadata!.labels?.[projectLabel] !== namespace)
@@ -34,7 +36,10 @@ export async function* preflight(project: StoredProject, plan: Plan, nodeName: s
   const metadata = {
     name: namespace,
     labels: { [projectLabel]: namespace },
-    annotations: { [originAnnotation]: `${nodeName}:${plan.directory}` },
+    annotations: {
+      [originAnnotation]: `${nodeName}:${plan.directory}`,
+      ...(hasRoutes !== undefined && { [routesAnnotation]: String(hasRoutes) }),
+    },
   }
   await project.client
     .resource(namespaces)

@@ -6,6 +6,7 @@ import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
   configmaps,
   deployments,
+  ingresses,
   jobs,
   namespaces,
   networkpolicies,
@@ -16,11 +17,14 @@ import {
   services,
 } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { middlewareKinds } from '../../../network/ingress/light-index.ts'
 import { projectLabel, serviceLabel } from '../model/plan.ts'
 import type { Progress } from '../model/rpc.ts'
 
 /** On the Namespace: `NODE:DIRECTORY`. */
 export const originAnnotation = 'skein.local/compose-origin'
+/** On the Namespace: whether Traefik's labels become routes. */
+export const routesAnnotation = 'skein.local/compose-routes'
 /** On a workload: its position in the start order. */
 export const orderAnnotation = 'skein.local/compose-order'
 /** On a workload whose health check has been disabled at some time. */
@@ -31,6 +35,8 @@ const kinds: Record<string, ResourceRef> = {
   Deployment: deployments,
   Job: jobs,
   Pod: pods,
+  Ingress: ingresses,
+  Middleware: middlewareKinds[0]!,
   Service: services,
   NetworkPolicy: networkpolicies,
   Secret: secrets,
@@ -45,7 +51,11 @@ export function serviceOf({ metadata }: KubernetesObject): string | undefined {
   return metadata?.labels?.[serviceLabel]
 }
 
-function ignoreNotFound(error: unknown): undefined {
+export function keyOf({ kind, metadata }: KubernetesObject): string {
+  return `${kind}/${metadata!.name}`
+}
+
+export function ignoreNotFound(error: unknown): undefined {
   if (!isReason(error, 'NotFound')) throw error
 }
 
@@ -78,8 +88,11 @@ export class StoredProject {
   /** The objects that `skein up` created. */
   async objects(): Promise<KubernetesObject[]> {
     const lists = Object.keys(kinds).map(async (kind) => {
-      const { items } = await this.resource({ kind }).list({ labelSelector: `${projectLabel}=${this.namespace}` })
-      return items
+      // The CRD of Middlewares may be missing.
+      const list = await this.resource({ kind })
+        .list({ labelSelector: `${projectLabel}=${this.namespace}` })
+        .catch(ignoreNotFound)
+      return (list?.items ?? [])
         .filter(({ metadata }) => !(metadata as ObjectMeta).ownerReferences?.length)
         .map(({ metadata }) => ({ kind, metadata }))
     })

@@ -2,16 +2,21 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
 import {
   deployments,
+  ingresses,
+  namespaces,
   nodes,
   persistentvolumeclaims,
   persistentvolumes,
   rolebindings,
   secrets,
   serviceaccounts,
+  services,
 } from '../../../../../api/schema/generated/resources.ts'
 import { volumeFor } from '../../../../worker/volume/local-path/provisioner.ts'
 import { converted, web } from '../test/project.ts'
 import { down } from './down.ts'
+import { routeFacts } from './routes.ts'
+import { StoredProject } from './stored-project.ts'
 import { up } from './up.ts'
 
 // No pods run here, so services have no replicas. test/cluster/compose.test.ts covers the rest.
@@ -28,11 +33,24 @@ const { signal } = new AbortController()
 async function run(
   keys: string,
   rest = '',
-  { node = 'node-1', directory = '/srv/shop', timeoutMs = 60_000, isNamed = false } = {},
+  {
+    node = 'node-1',
+    directory = '/srv/shop',
+    timeoutMs = 60_000,
+    isNamed = false,
+    routes = undefined as boolean | undefined,
+  } = {},
 ) {
-  const plan = { ...converted(web(`scale: 0, ${keys}`, `${rest}\nname: default`)).plan, directory }
+  const ingress = (await routeFacts(new StoredProject(api.client, 'default', 0, signal), '10.44.0.0/16'))!
+  ingress.isEnabled = routes ?? ingress.isEnabled
+  const file = web(`scale: 0, ${keys}`, `${rest}\nname: default`)
+  const plan = { ...converted(file, {}, {}, true, ingress).plan, directory }
   const request = { plan, timeoutMs, isNamed, removesOrphans: false, recreates: false, waitsForHealth: false }
-  const local = { name: node, inspectImage: async () => ({ volumes: [] }), warnings: async () => [] }
+  const local = {
+    name: node,
+    inspectImage: async () => ({ volumes: [], ports: [9000, 8080] }),
+    warnings: async () => [],
+  }
   const steps = await Array.fromAsync(up(api.client, local, request, signal))
   return steps.map(({ subject, message }) => `${subject}: ${message}`).join('\n')
 }
@@ -128,4 +146,37 @@ test("a tenant's namespace is used only after a confirmation", async () => {
   expect((await api.client.resource(secrets).list()).items).toEqual([])
   await run('', '', { isNamed: true })
   expect(await run('')).toBe('web: up to date')
+})
+
+const routed =
+  'labels: [traefik.enable=true, "traefik.http.routers.web.rule=Host(`a.test`)", traefik.http.routers.web.tls=true]'
+const ingressNames = async () =>
+  (await api.client.resource(ingresses).list()).items.map(({ metadata }) => metadata!.name)
+
+test("a route uses the image's lowest port, and goes with its label", async () => {
+  expect(await run(routed)).toContain('https://a.test/')
+  const { items } = await api.client.resource(services, 'default').list()
+  expect(items.find(({ metadata }) => metadata!.name!.startsWith('web--'))!.spec!.ports).toMatchObject([
+    { targetPort: 8080 },
+  ])
+  expect(await run('')).toBe('route web.https.a.test: removed\nweb: up to date')
+  expect(await ingressNames()).toEqual([])
+})
+
+test("an earlier release's project gets routes only on request, and the choice is kept", async () => {
+  const metadata = { annotations: { 'skein.local/compose-origin': 'node-1:/srv/shop' } }
+  await api.client.resource(namespaces).patch('default', { metadata }, { type: 'merge' })
+  const counts = []
+  for (const routes of [undefined, undefined, true, undefined, false, undefined]) {
+    await run(routed, '', { routes })
+    counts.push((await ingressNames()).length)
+  }
+  expect(counts).toEqual([0, 0, 1, 1, 0, 0])
+})
+
+test("labels do not outrank the user's own Ingress", async () => {
+  await api.client
+    .resource(ingresses, 'default')
+    .create({ metadata: { name: 'own' }, spec: { rules: [{ host: 'a.test' }] } })
+  await expect(run(routed)).rejects.toThrow('default/own also serves a.test')
 })

@@ -1,6 +1,5 @@
 import { exists } from 'node:fs/promises'
 import type { Client } from '../../../../../api/client/client.ts'
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { type Plan, projectLabel, type ServicePlan } from '../model/plan.ts'
 import type { Progress, upCall } from '../model/rpc.ts'
@@ -13,9 +12,10 @@ import { recordNetworkMembers } from './network-members.ts'
 import { awaitAll, type LocalNode } from './outcome.ts'
 import { assertNoTenant, preflight } from './preflight.ts'
 import { applyObjects, isCurrent } from './revision.ts'
+import { applyObject, applyRoutes, prepareRoutes, useImagePorts } from './routes.ts'
 import { runScript } from './scripts.ts'
 import { publishNames, useSharedVolumes } from './shared-volumes.ts'
-import { healthDisabledAnnotation, orderAnnotation, StoredProject, serviceOf } from './stored-project.ts'
+import { healthDisabledAnnotation, keyOf, orderAnnotation, StoredProject, serviceOf } from './stored-project.ts'
 import { awaitService, revisionAnnotation, type StartedService } from './waiting.ts'
 
 /** Starts or updates the services in the order of their dependencies. It can be repeated after any interruption. */
@@ -38,11 +38,14 @@ export async function* up(
   if (former.isRemoved) yield* adopt(project, plan, former.node!, node.name)
   if (!request.isNamed) await assertNoTenant(project)
   const shared = yield* useSharedVolumes(project, plan, node.name)
+  yield* prepareRoutes(project, plan, before)
   yield* preflight(project, plan, node.name)
   yield* storeLogins(project, request.logins)
   await releaseExternalClaims(project, plan)
   for (const pod of before.filter(({ kind }) => kind === 'Pod')) yield* project.remove(pod)
   yield* prepareImages(project, plan, node.inspectImage, request.waitsForHealth)
+  yield* useImagePorts(project, plan, node.inspectImage)
+  const newBackends = yield* applyRoutes(project, plan, before)
   const known = new Set([undefined, ...plan.inactive, ...plan.services.map(({ name }) => name)])
   const orphans = before.filter((object) => !known.has(serviceOf(object)))
   if (request.removesOrphans) yield* removeServices(project, orphans)
@@ -62,12 +65,12 @@ export async function* up(
     for (const object of outdated) yield* project.remove(object)
     yield* applyWorkload(project, next, started.size, request.recreates)
     started.set(service.name, next)
+    const backends = newBackends.get(service.name) ?? []
+    const hadPods = before.some((object) => serviceOf(object) === service.name)
+    if (backends.length > 0 && hadPods) yield* awaitService(project, next, 'service_started')
+    for (const backend of backends) await applyObject(project, backend)
   }
   yield* awaitAll(project, node, [...started.values()], request.waitsForHealth)
-}
-
-function keyOf({ kind, metadata }: KubernetesObject): string {
-  return `${kind}/${metadata!.name}`
 }
 
 /** A volume that was created here and has since been marked as external must survive `skein down --volumes`. */

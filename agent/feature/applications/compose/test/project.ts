@@ -1,5 +1,6 @@
 import { convert } from '../convert/convert.ts'
 import { type Host, loadProject } from '../file/project.ts'
+import type { TargetNode } from '../model/plan.ts'
 
 /** Converts a project in the imaginary directory /srv/shop. `%` stands for `$`, which template strings would expand. */
 export function converted(
@@ -7,6 +8,7 @@ export function converted(
   others: Record<string, string> = {},
   environment: Record<string, string> = {},
   hasDockerSettings = true,
+  ingress: TargetNode['ingress'] = { nodeCidr: '10.44.0.0/16', isEnabled: true, services: [] },
 ) {
   const files = new Map(
     Object.entries({ 'compose.yaml': compose, ...others }).map(([name, text]) => [`/srv/shop/${name}`, text]),
@@ -22,6 +24,7 @@ export function converted(
     name: 'node-1',
     address: '10.44.0.1',
     hasDockerSettings,
+    ingress,
   })
   const service = plan.services.at(-1)!
   const pod = service.workload.spec!.template.spec!

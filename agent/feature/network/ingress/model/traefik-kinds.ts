@@ -12,6 +12,10 @@ export interface TraefikObject extends KubernetesObject {
 }
 
 export const traefikClassName = 'traefik'
+/** `skein up` names this Middleware to close a route. No release can resolve it. */
+export const closedByCompose = 'closed@compose'
+/** The Service that `skein up` names in a route that is closed or only redirects. It has no endpoints on purpose. */
+export const noBackend = 'no--backend'
 
 const inBothGroups = (kind: string): ResourceRef<TraefikObject>[] =>
   ['traefik.io', 'traefik.containo.us'].map((group) => ({

@@ -3,6 +3,7 @@ import { services } from '../../../../../api/schema/generated/resources.ts'
 import type { Ingress } from '../../../../../api/schema/generated/types/networking-v1.ts'
 import type { Reference } from '../model/gateway-kinds.ts'
 import type { Objects } from '../model/plan-input.ts'
+import { noBackend } from '../model/traefik-kinds.ts'
 
 type Backend = Partial<Reference> & { weight?: number }
 
@@ -29,7 +30,7 @@ function backendsOf(object: KubernetesObject): Backend[] {
 export function unreadyBackends(object: KubernetesObject, objects: Objects, isAccepted: boolean): string[] {
   const own = object.metadata?.namespace
   const keys = backendsOf(object).flatMap(({ kind = 'Service', namespace = own, name, weight }) => {
-    const isNamed = typeof name === 'string' && typeof namespace === 'string'
+    const isNamed = typeof name === 'string' && name !== noBackend && typeof namespace === 'string'
     return isNamed && kind === 'Service' && weight !== 0 && (isAccepted || namespace === own)
       ? `${namespace}/${name}`
       : []

@@ -4,7 +4,7 @@ import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { Fields } from '../../../../framework/fields/fields.ts'
 import { attempt, checkedText, MissingObject, quoted, ValidationError } from '../model/checks.ts'
 import type { Sources } from '../model/sources.ts'
-import type { TraefikObject } from '../model/traefik-kinds.ts'
+import { closedByCompose, type TraefikObject } from '../model/traefik-kinds.ts'
 
 export interface Reference {
   /** A plain name, or `NAMESPACE-NAME@kubernetescrd`. */
@@ -26,6 +26,8 @@ export function isPublic({ kind, spec }: TraefikObject): boolean {
 function keysOf({ name, namespace }: Reference, own: string, { objects }: Sources): string[] {
   const [qualified = '', provider] = checkedText(name, 340).split('@')
   if (provider === undefined) return [`${namespace ?? own}/${name}`]
+  if (name === closedByCompose)
+    throw new ValidationError('skein up cannot reproduce this Traefik router: skein up --print shows the reason')
   if (provider !== 'kubernetescrd')
     throw new ValidationError(
       `${quoted(name)} is not a Kubernetes object: create one, and name it as NAMESPACE-NAME@kubernetescrd`,
