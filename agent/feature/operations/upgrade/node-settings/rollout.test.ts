@@ -163,7 +163,10 @@ test('no server reboots during a turn, not even its holder', async () => {
     blocker: async () => undefined,
     reboot: async () => {},
   }
-  for (const index of [0, 1]) await new Rebooter(simulatedContext(cluster, index), host).reconcile()
+  const rebooters = [0, 1].map(
+    (index) => new Rebooter({ ...simulatedContext(cluster, index), nowMs: () => nowMs }, host),
+  )
+  for (let round = 0; round < 3; round++, nowMs += 60_000) for (const rebooter of rebooters) await rebooter.reconcile()
   expect(lock()).toEqual(held!)
 })
 
