@@ -23,7 +23,8 @@ import type { KubernetesObject, ResourceRef } from '../../../control/object/type
 import { authorRefusal } from './authors.ts'
 import { chargedInputs } from './budget.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
-import { bindingOf, inputSecret, inputsLabel, jobOf, ownedMetadata, requestLabel, secretName } from './objects.ts'
+import { secretName } from './names.ts'
+import { bindingOf, inputSecret, inputsLabel, jobOf, ownedMetadata, requestLabel } from './objects.ts'
 import { hasCondition, type Progress, progressOf, workingPhase } from './progress.ts'
 import { ChartError, type JobInputs, uninstallInputs } from './request.ts'
 import {

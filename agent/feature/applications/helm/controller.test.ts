@@ -22,6 +22,7 @@ import { crdInstaller } from '../../../control/controller-runtime/crd-installer.
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
+import { admissionPlugins } from './admission.ts'
 import { controllers } from './controllers.ts'
 import { helmCrds } from './settings.ts'
 import {
@@ -32,7 +33,6 @@ import {
   managedByAnnotation,
   readyConditionOf,
 } from './shared/kind.ts'
-import { admissionPlugins } from './values-guard.ts'
 
 const crd = 'helmcharts.helm.cattle.io'
 const merge = { type: 'merge' } as const

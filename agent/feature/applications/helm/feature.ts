@@ -5,7 +5,7 @@ export const helm = defineFeature({
   name: 'helm',
   state: () => import('./settings.ts'),
   warnings: () => [import('./warnings.ts')],
-  admission: () => import('./values-guard.ts'),
+  admission: () => import('./admission.ts'),
   controllers: () => import('./controllers.ts'),
   use: () => import('./use.ts'),
   load: () => import('./start.ts'),

@@ -8,19 +8,12 @@ import type { RoleBinding } from '../../../../api/schema/generated/types/rbac-v1
 import { controllerReference, nameOf } from '../../../control/object/meta.ts'
 import type { ResourceRef } from '../../../control/object/types.ts'
 import { helmImageName } from '../../../worker/oci/helm-image.ts'
+import { jobName, secretName } from './names.ts'
 import type { JobInputs } from './request.ts'
 import { accountName, chartLabel, type HelmChart, helmCharts, helmNodeLabel, trustedNamespace } from './shared/kind.ts'
 
 export const inputsLabel = 'skein.local/helm-inputs'
 export const requestLabel = 'skein.local/helm-request'
-
-export const secretName = (chart: string): string => `helm-inputs-${chart}`
-
-/** A Job's name has at most 63 characters. */
-function jobName(action: string, chart: string): string {
-  const name = `helm-${action}-${chart}`
-  return name.length <= 63 ? name : name.slice(0, 55) + Bun.SHA256.hash(chart, 'hex').slice(0, 8)
-}
 
 export function ownedMetadata(chart: HelmChart, name: string, labels = {}): ObjectMeta {
   const ownerReferences = [controllerReference(helmCharts, chart)]

@@ -1,13 +1,9 @@
 import type { Authorizer } from '../../../../api/auth/authorizer.ts'
-import { RbacAuthorizer } from '../../../../api/auth/rbac.ts'
-import { rbacSource } from '../../../../api/auth/rbac-source.ts'
-import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
-import type { Registry } from '../../../../api/resource/registry.ts'
-import { rolebindings, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../control/object/meta.ts'
+import { mayActAsHelm } from './account-guard.ts'
 import {
   type HelmChart,
   type HelmChartConfig,
@@ -39,22 +35,8 @@ export function valuesGuard(authorizer: Authorizer): AdmissionPlugin {
       // Whoever writes the Secrets of kube-system can already get the token of any ServiceAccount there.
       if (definition.resource !== 'secrets' || definition.group !== '' || namespace === trustedNamespace) return
       if (context.isTrusted) return
-      const may = (verb: string, { group, version, resource }: ResourceRef, within: string, name = ''): boolean =>
-        authorizer.authorize({
-          user: context.user,
-          isResource: true,
-          verb,
-          group,
-          version,
-          resource,
-          subresource: '',
-          namespace: within,
-          name,
-          path: '',
-        }).allowed
-      const chart = changedCharts(request).find((name) => !may('patch', helmCharts, namespace, name))
-      // The second permission is that of operators such as External Secrets.
-      if (chart === undefined || may('create', rolebindings, namespace) || may('update', secrets, '')) return
+      const chart = changedCharts(request).find((name) => !mayActAsHelm(authorizer, context.user, namespace, name))
+      if (chart === undefined) return
       throw forbidden(
         definition,
         nameOf((object ?? current)!),
@@ -63,7 +45,3 @@ export function valuesGuard(authorizer: Authorizer): AdmissionPlugin {
     },
   }
 }
-
-export const admissionPlugins = (registry: Registry): AdmissionPlugin[] => [
-  valuesGuard(new RbacAuthorizer(rbacSource(registry))),
-]
