@@ -69,6 +69,8 @@ export interface WarningKind {
   asConsequence?: 'redundant' | 'with-remedy'
   /** Follows the count in an incident's line for several occurrences, as in `PVCs lack a copy`. */
   plural?: string
+  /** Its text and remedy name only objects of its own namespace, so that namespace's users see them instead of the summary. */
+  isForTenants?: true
   /** The part of `skein health` that lists it. By default it is an incident. */
   part?: 'risk' | 'loss'
   summary: string

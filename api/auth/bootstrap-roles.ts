@@ -18,6 +18,27 @@ const coreConfig = 'configmaps,events,persistentvolumeclaims,serviceaccounts,ser
 const statuses =
   'bindings,events,limitranges,namespaces/status,pods/log,pods/status,replicationcontrollers/status,resourcequotas,resourcequotas/status'
 
+/**
+ * Nothing that may hold a credential: no Secret, user's ConfigMap, log, HelmChart, SiteStack or Upgrade. The rule for calls needs no
+ * names, because a call that is not declared as delegable needs a cluster administrator in addition.
+ */
+const fleetViewer = `get | admin.skein.local | calls
+  ${read} | core | endpoints,events,limitranges,namespaces,nodes,persistentvolumeclaims,persistentvolumes,pods,replicationcontrollers,resourcequotas,services
+  ${read} | core | configmaps | skein-bandwidth
+  ${read} | apps | daemonsets,deployments,replicasets,statefulsets
+  ${read} | autoscaling | horizontalpodautoscalers
+  ${read} | batch | cronjobs,jobs
+  ${read} | discovery.k8s.io | endpointslices
+  ${read} | events.k8s.io | events
+  ${read} | metrics.k8s.io | nodes,pods
+  ${read} | networking.k8s.io | ingresses,networkpolicies
+  ${read} | policy | poddisruptionbudgets
+  ${read} | skein.local | sitedeployments,sites,volumes
+  ${read} | storage.k8s.io | storageclasses`
+/** The calls that are declared with `forOperators`. A test compares the two lists. */
+const operatorCalls =
+  'node-restart,notify-test,snapshot-check,snapshot-take,volume-backup,volume-backup-verify,volumes-promote,warning-acknowledge,warning-unacknowledge'
+
 const table = `
 cluster-admin -
   * | * | *
@@ -72,6 +93,17 @@ skein:aggregate-to-view view
   ${read} | skein.local | sitedeployments,sitedeployments/status
 skein:aggregate-to-edit edit
   ${write} | skein.local | sitedeployments
+  create | core | persistentvolumeclaims/backup
+skein:viewer -
+  ${fleetViewer}
+skein:operator -
+  ${fleetViewer}
+  create | admin.skein.local | calls | ${operatorCalls}
+  cordon | core | nodes
+  create | core | pods/eviction
+  restart | apps | daemonsets,deployments,statefulsets
+skein:basic-user -
+  get | admin.skein.local | calls | node-name
 skein:site-viewer -
   ${read} | skein.local | sites
 skein:history -
@@ -200,6 +232,7 @@ const bindings: [name: string, role: string, subjects: string[]][] = [
     'system:public-info-viewer',
     ['Group system:authenticated', 'Group system:unauthenticated'],
   ],
+  ['skein:basic-user', 'skein:basic-user', ['Group system:authenticated']],
   // It gives nothing by itself: each object is shown and changed by the rights of who asks.
   ['skein:usage', 'skein:usage', ['Group system:authenticated']],
   ['skein:history', 'skein:history', ['Group system:authenticated']],

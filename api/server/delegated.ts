@@ -1,6 +1,6 @@
 import { isAdministrator } from '../auth/authorizer.ts'
 import { impersonated } from '../auth/impersonation.ts'
-import { ApiError } from '../object/api-error.ts'
+import { ApiError, isReason } from '../object/api-error.ts'
 import { statusOf } from '../object/status.ts'
 import { tenantOf, type UserInfo } from '../object/user.ts'
 import { toApiError } from '../resource/store-error.ts'
@@ -76,7 +76,7 @@ async function permit(handler: Handler, arrival: Arrival, action: Action): Promi
     const audit = info.auditContext
     for (const [key, value] of Object.entries(action.annotations)) audit?.annotate(key, value)
     if (action.needsAdministrator) assertAdministrator(handler, call)
-    handler.authorize(call)
+    authorize(handler, call, action, arrival)
     const left = handler.serving.inFlight.enter('stream', call.user)
     const leave = audit?.until(left) ?? left
     const revoked = new AbortController()
@@ -93,10 +93,19 @@ async function permit(handler: Handler, arrival: Arrival, action: Action): Promi
   }
 }
 
+function authorize(handler: Handler, call: Call, { refusal }: Action, arrival: Arrival): void {
+  try {
+    handler.authorize(call)
+  } catch (error) {
+    if (refusal === undefined || !isReason(error, 'Forbidden')) throw error
+    throw new ApiError(403, 'Forbidden', `${arrival.info.name} is forbidden: the user "${call.user.name}" ${refusal}`)
+  }
+}
+
 function assertAdministrator({ serving }: Handler, call: Call): void {
   if (isAdministrator(serving.authorizer, call.user)) return
   call.info.auditContext?.annotate('authorization.k8s.io/decision', 'forbid')
-  const reason = `this request needs a cluster administrator, and the user "${call.user.name}" is not one`
+  const reason = `this request needs a cluster administrator, and the user "${call.user.name}" lacks the role cluster-admin`
   throw new ApiError(403, 'Forbidden', `${call.info.name} is forbidden: ${reason}`)
 }
 

@@ -24,6 +24,7 @@ import { Call } from './request/call.ts'
 import type { Delegate } from './request/delegate.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import type { MemoryGate } from './request/memory-gate.ts'
+import { assertNarrow, narrowPatchOf } from './request/narrow-patch.ts'
 import type { ObjectLimit } from './request/object-limit.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
@@ -98,7 +99,8 @@ export class Handler {
     let response: Response
     try {
       call = await this.identify(request, info, certificate, via, address)
-      this.authorize(call)
+      const narrow = narrowPatchOf(this.serving.authorizer, call)
+      this.authorize(call, narrow?.verb)
       if (this.#readsBody(info)) {
         const tenant = tenantOf(call.user)
         // Its response cannot be refused once the write is done.
@@ -108,6 +110,7 @@ export class Handler {
         call.upload = uploads.begin(request, tenant)
         await call.upload.arrival.promise
       }
+      if (narrow) assertNarrow(call, narrow)
       response = await this.#bounded(call)
       if (call.revocableName && isOpen(info)) response = revocableResponse(this.serving.authenticator, call, response)
     } catch (error) {
@@ -164,9 +167,9 @@ export class Handler {
     return call
   }
 
-  authorize(call: Call): void {
+  authorize(call: Call, verb?: string): void {
     const { auditContext } = call.info
-    const attributes = call.attributes()
+    const attributes = call.attributes(verb)
     const { allowed, reason } = this.serving.authorizer.authorize(attributes)
     auditContext?.annotate('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid')
     auditContext?.annotate('authorization.k8s.io/reason', reason)

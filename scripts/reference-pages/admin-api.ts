@@ -1,4 +1,4 @@
-import { always } from '../../agent/framework/admin-call/policy.ts'
+import { always, roleFor } from '../../agent/framework/admin-call/policy.ts'
 import { type DeclaredCall, declaredCalls } from '../../test/checks/declared-calls.ts'
 import { code, table } from './markdown.ts'
 
@@ -11,7 +11,8 @@ it, audits it, and passes it on to its target. Authorization needs no quorum. Ro
 
 RBAC sees a call as the cluster-scoped resource \`calls\` of the group \`admin.skein.local\`, with the verb \`get\` if it only reads, and \`create\` otherwise.
 Calls that amount to root also need a **cluster administrator**: a user who has all verbs on all resources, as in the role \`cluster-admin\`.
-The [table](#calls) shows which calls another role can grant. They apply to all namespaces.
+The [table](#calls) shows the least [built-in role](../tasks/users.md#roles) for each call, and which calls your own role can grant. They apply to all namespaces.
+A user who lacks that permission, but has the one in the last column in a namespace, gets the call's form for that namespace.
 
 \`\`\`yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -61,13 +62,18 @@ Every call is a POST of at most 1 MiB. A user can have 32 calls in progress on a
 
 The fields of each call are internal. Scripts should use \`skein\` with \`--output json\`.`
 
-function rowOf({ name, policy: { isRead, delegable, isDelegableOnlyInDashboard } }: DeclaredCall): string[] {
+function rowOf({ name, policy }: DeclaredCall): string[] {
+  const { isRead, delegable, isDelegableOnlyInDashboard, namespacePart: part } = policy
   const verbs = isRead === always ? ['get'] : isRead ? ['get', 'create'] : ['create']
   const grant = !delegable ? 'No' : isDelegableOnlyInDashboard ? 'In the dashboard' : 'Yes'
-  return [code(name), verbs.map(code).join(', '), grant, delegable?.map(code).join(', ') ?? '']
+  const roles = [...new Set(verbs.map((verb) => code(roleFor(policy, verb === 'get'))))].join(', ')
+  const inNamespace = !part
+    ? ''
+    : code(part.subresource ? `create ${part.resource}/${part.subresource}` : `list ${part.resource}`)
+  return [code(name), verbs.map(code).join(', '), roles, grant, delegable?.map(code).join(', ') ?? '', inNamespace]
 }
 
 export async function adminApiPage(): Promise<string[]> {
-  const head = ['Call', 'Verbs', 'A role can grant it', 'With the fields']
+  const head = ['Call', 'Verbs', 'Built-in role', 'A role can grant it', 'With the fields', 'For one namespace']
   return [introduction, '## Calls', table(head, (await declaredCalls()).map(rowOf))]
 }

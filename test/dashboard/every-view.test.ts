@@ -43,6 +43,7 @@ beforeAll(async () => {
     'ingress till --rule=till.shop.internal/*=till:80,tls',
     'ingress printer --rule=printer.local/*=till:80',
     'rolebinding ann --clusterrole=edit --user=ann',
+    'clusterrolebinding olga --clusterrole=skein:operator --user=olga',
   ]) {
     await server.kubectl(['-n', 'shop', 'create', ...args.split(' ')])
   }
@@ -108,13 +109,27 @@ test('so does a user who can list neither namespaces nor nodes', async () => {
   const visit = await Visit.open(browser, await pageLink(server, '--user', 'ann'))
   await visit.sees('workloads in shop')
   const listed = await visit.navigation()
-  expect(listed).toEqual(expect.arrayContaining(['list/pods', 'helm', 'ingress']))
+  expect(listed).toEqual(expect.arrayContaining(['list/pods', 'helm', 'ingress', 'backup']))
   expect(['sites', 'servers', 'list/namespaces', 'compose'].filter((route) => listed.includes(route))).toEqual([])
   await openEverything(visit, ownObjects)
   await visit.go('ingress')
   await visit.sees('till:80', 'table')
   await visit.go('servers')
   await visit.sees('This page needs the permission to list nodes')
+  await visit.close()
+})
+
+test('so does an operator, who is offered no Secrets', async () => {
+  const visit = await Visit.open(browser, await pageLink(server, '--user', 'olga'))
+  await visit.sees('site-s1', 'h1')
+  const listed = await visit.navigation()
+  expect(['sites', 'servers', 'backup', 'helm'].filter((route) => !listed.includes(route))).toEqual(['helm'])
+  await openEverything(visit, [...ownObjects.slice(0, -1), 'nodes/-/s1'])
+  await visit.go('object/deployments.apps/shop/till')
+  await visit.click('Restart')
+  await visit.confirm('Restart')
+  await visit.go('object/nodes/-/s1')
+  await visit.sees('Drain', 'main')
   await visit.close()
 })
 

@@ -1,6 +1,6 @@
 /** The one path of an admin call, whether it came from the local socket, the API, the dashboard or another node. */
 import { ApiError } from '../../../api/object/api-error.ts'
-import { type Assessment, assess, type NamespacePart } from '../admin-call/policy.ts'
+import { type Assessment, assess } from '../admin-call/policy.ts'
 import { type AdminHandler, AdminRefusal, type AdminRegistry } from '../admin-rpc.ts'
 import type { CommandAuthor } from '../author/command-author.ts'
 import { apiErrorOf, commandHeader, nodeAnnotation, type Part, requestAnnotation, sessionHeader } from './wire.ts'
@@ -35,7 +35,6 @@ export interface PreparedCall extends Assessment {
   kind?: AdminHandler['kind']
   /** The call cannot run: `run` throws this. */
   refusal?: Error
-  namespacePart?: NamespacePart
   annotations: Record<string, string>
   /** The caller must have been authorized. */
   run(author: CommandAuthor, signal: AbortSignal, finish?: Finish): AsyncGenerator<Part>
@@ -70,7 +69,6 @@ export function prepareCall(self: AdminNode, { name, fields, node }: CallRequest
     name,
     refusal,
     kind: handler?.kind,
-    namespacePart: handler?.policy.namespacePart,
     annotations: { [requestAnnotation]: text, ...(node && { [nodeAnnotation]: node }) },
     async *run(author, signal, finish) {
       author.action = `${text.replace(/ \{\}$/, '')}${node ? ` on ${node}` : ''}`

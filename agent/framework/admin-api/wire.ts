@@ -10,6 +10,8 @@ export const nodeAnnotation = `${adminGroup}/node`
 /** Optional headers, for the history: the command that makes the call, and an ID that all its calls share. */
 export const commandHeader = 'skein-command'
 export const sessionHeader = 'skein-session'
+/** Optional: the namespace of the command or its context. It applies only if the user may not make the call in the whole cluster. */
+export const namespaceHeader = 'skein-namespace'
 export const maxRequestBytes = 1024 * 1024
 const maxPartBytes = 64 * 1024 * 1024
 const heartbeatMs = 8000

@@ -47,9 +47,18 @@ export class CallBuilder<Request> {
     return this.#with({ skipsHistory: true })
   }
 
-  /** RBAC can grant it, with these fields or with all. Never for a call that amounts to root or returns a secret. */
+  /** RBAC can grant it, with these fields or with all. Never for a call that amounts to root or returns a secret: every viewer can make it if it reads. */
   delegable(...keys: Key<Request>[]): this {
     return this.#with({ delegable: keys.length > 0 ? keys : this.#keys })
+  }
+
+  delegableWithout(...keys: Key<Request>[]): this {
+    return this.#with({ delegable: this.#keys.filter((key) => !keys.includes(key as Key<Request>)) })
+  }
+
+  /** A delegable change for daily operations. It must not change settings, or choose what runs or where data is sent. */
+  forOperators(): this {
+    return this.#with({ isForOperators: true })
   }
 
   /** It amounts to root, but existing roles grant it in the dashboard. They keep that, and gain nothing where no dashboard is served. */
@@ -66,7 +75,10 @@ export class CallBuilder<Request> {
     return this.#with({ logged })
   }
 
+  /** The users of one namespace can make it for that namespace. */
   perNamespace(namespacePart: NamespacePart): this {
+    if (!namespacePart.select && !this.#keys.includes('namespace'))
+      throw new Error(`the admin call ${this.#call.name} needs either select or the field namespace`)
     return this.#with({ namespacePart })
   }
 

@@ -5,16 +5,34 @@ export interface CallPolicy {
   /** The fields with which RBAC can grant the call. */
   delegable?: readonly string[]
   isDelegableOnlyInDashboard?: boolean
+  /** The role `skein:operator` has it. The role `skein:viewer` has every delegable call that reads. */
+  isForOperators?: boolean
   logged?(request: never): object
   namespacePart?: NamespacePart
 }
 
-/** The part of a response for a user who may list a resource in one namespace. */
+/** The form of a call for the users of one namespace, who need the permission to list a resource there. */
 export interface NamespacePart {
   /** Such as `/apis/apps/v1`. */
   groupPath: string
   resource: string
-  select(response: never, namespace: string): unknown
+  /** For a change: the user needs `create` on this subresource of the object instead. */
+  subresource?: string
+  /** The field that names an object as `NAMESPACE/NAME`. */
+  objectField?: string
+  /** The other fields that these users may send, besides `namespace`. */
+  fields?: readonly string[]
+  /** Without it, the handler gets the field `namespace`, and must reveal and change nothing outside that namespace. */
+  select?(response: never, namespace: string): unknown
+}
+
+export const withPods: NamespacePart = { groupPath: '/api/v1', resource: 'pods' }
+export const withPvcs: NamespacePart = { groupPath: '/api/v1', resource: 'persistentvolumeclaims' }
+
+/** The least of the built-in roles that allows the call in the whole cluster. */
+export function roleFor(policy: CallPolicy, isRead: boolean): 'viewer' | 'operator' | 'cluster-admin' {
+  if (!policy.delegable || policy.isDelegableOnlyInDashboard) return 'cluster-admin'
+  return isRead ? 'viewer' : policy.isForOperators ? 'operator' : 'cluster-admin'
 }
 
 export interface Assessment {

@@ -1,6 +1,6 @@
 import { ApiError } from '../../../api/object/api-error.ts'
 import { printable } from '../../../mesh/logger/printable.ts'
-import { callsPath, decodeResponse, encodeRequest, type Part } from '../admin-api/wire.ts'
+import { callsPath, decodeResponse, encodeRequest, namespaceHeader, type Part } from '../admin-api/wire.ts'
 import { commandHeaders } from '../admin-socket/client.ts'
 import { CommandError } from '../command.ts'
 import type { ClusterConnection, EntryChoice } from './cluster-connection.ts'
@@ -27,12 +27,20 @@ export class RemoteCallError extends CommandError {
   }
 }
 
-export async function* remoteCall(target: RemoteTarget, name: string, request: unknown): AsyncGenerator<Part> {
+/** @param namespace for a user who may not make the call in the whole cluster. By default, that of the context. */
+export async function* remoteCall(
+  target: RemoteTarget,
+  name: string,
+  request: unknown,
+  namespace?: string,
+): AsyncGenerator<Part> {
   const connection = await target.connection()
   const ending = new AbortController()
   try {
     const query = target.node === undefined ? '' : `?node=${encodeURIComponent(target.node)}`
-    const init = { method: 'POST', headers: commandHeaders(), body: encodeRequest(request), signal: ending.signal }
+    const fallback = namespace ?? connection.namespace
+    const headers = { ...commandHeaders(), ...(fallback && { [namespaceHeader]: encodeURIComponent(fallback) }) }
+    const init = { method: 'POST', headers, body: encodeRequest(request), signal: ending.signal }
     const response = await connection.fetch(`${callsPath}${name}${query}`, init)
     if (!response.headers.get('content-type')?.startsWith('application/jsonl'))
       throw await refusalOf(response, connection)

@@ -41,7 +41,8 @@ export async function askNode<Request, Response>(
   ...request: RequestArgument<NoInfer<Request>>
 ): Promise<Response> {
   if (!flags.remote) return onSocket(flags.dataDir, (socket) => askAdmin(socket, call, ...request))
-  const parts = await Array.fromAsync(remoteCall(flags.remote, call.name, request[0]))
+  const namespace = 'namespace' in flags && typeof flags.namespace === 'string' ? flags.namespace : undefined
+  const parts = await Array.fromAsync(remoteCall(flags.remote, call.name, request[0], namespace))
   return parts.find((part) => 'result' in part)?.result as Response
 }
 

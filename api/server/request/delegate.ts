@@ -29,6 +29,8 @@ export interface Action {
   annotations: Record<string, string>
   /** The user must also be allowed all verbs on all resources. */
   needsAdministrator?: boolean
+  /** Replaces RBAC's message in a refusal. It follows the words `the user NAME`. */
+  refusal?: string
 }
 
 export interface Permit {

@@ -19,7 +19,7 @@ const schema: JsonSchema = {
 }
 
 /** The kind that the dashboard reads. No default role but cluster-admin allows it. */
-export function userReports(certificates: UserCertificates): VirtualResource {
+export function userReports(certificates: Pick<UserCertificates, 'overview'>): VirtualResource {
   const resource: VirtualResource = virtualKind(reportGroup, 'UserReport', schema, {
     verbs: ['create'],
     async answer(_serving, call) {

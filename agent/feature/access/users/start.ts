@@ -23,6 +23,7 @@ import { userReports } from './report-api.ts'
 import { revocationsOf } from './revocations.ts'
 import { rolesOf } from './roles.ts'
 import { admitCall, kubeconfigCall, listCall, recordCall, revokeCall } from './rpc.ts'
+import type { UserOverview } from './shared/summary.ts'
 import { revocationUse } from './state.ts'
 import { UserCertificates } from './user-certificates.ts'
 import { revocationPending } from './warnings.ts'
@@ -68,7 +69,15 @@ export async function start(
     if (!isRevocation(change)) throw new Error('only revocations are accepted')
     await ledger.hold(change, senderFirstMs)
   })
-  localApi.registry.define(userReports(certificates))
+  const withRoles = (): UserOverview => {
+    const [overview, view] = [certificates.overview(), localApi.registry.view()]
+    const bindings = [...view.list(clusterrolebindings), ...view.list(rolebindings)] as unknown as RoleBinding[]
+    return {
+      ...overview,
+      certificates: overview.certificates.map((one) => ({ ...one, roles: rolesOf(one, bindings) })),
+    }
+  }
+  localApi.registry.define(userReports({ overview: withRoles }))
   const revocations = revocationsOf(ledger)
   const isLeader = (): boolean => mesh.consensus.leadership.role === 'leader'
   localApi.registry.admission.add(forwardedWriteGuard(cluster.store, revocations, isLeader))
@@ -91,14 +100,7 @@ export async function start(
       ]
     },
     admin: [
-      handle(listCall, () => {
-        const [overview, view] = [certificates.overview(), localApi.registry.view()]
-        const bindings = [...view.list(clusterrolebindings), ...view.list(rolebindings)] as unknown as RoleBinding[]
-        return {
-          ...overview,
-          certificates: overview.certificates.map((one) => ({ ...one, roles: rolesOf(one, bindings) })),
-        }
-      }),
+      handle(listCall, withRoles),
       handle(kubeconfigCall, async (order) => {
         const status = await node.running.status()
         return issueKubeconfig({ directory: node.directory, keyring: node.liveKeyring.current, status }, order)

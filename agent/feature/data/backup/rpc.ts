@@ -10,7 +10,11 @@ export const saveSnapshotCall = adminCall('snapshot', { plain: field.optional(fi
   .streamsBytes()
 
 /** Takes a snapshot and stores it like a scheduled one. */
-export const takeSnapshotCall = adminCall('snapshot-take').delegable().withoutHistory().returns<{ name: string }>()
+export const takeSnapshotCall = adminCall('snapshot-take')
+  .delegable()
+  .forOperators()
+  .withoutHistory()
+  .returns<{ name: string }>()
 
 export const listSnapshotsCall = adminCall('snapshot-list').reads().delegable().returns<Listing>()
 
@@ -18,7 +22,11 @@ export const listSnapshotsCall = adminCall('snapshot-list').reads().delegable().
 export const pruneSnapshotsCall = adminCall('snapshot-prune').returns<{ problems: string[] }>()
 
 /** Runs the trial restore. */
-export const checkSnapshotsCall = adminCall('snapshot-check').delegable().withoutHistory().returns<CheckResult[]>()
+export const checkSnapshotsCall = adminCall('snapshot-check')
+  .delegable()
+  .forOperators()
+  .withoutHistory()
+  .returns<CheckResult[]>()
 
 /** Changes the given fields of the schedule, and returns the whole schedule. */
 export const scheduleCall = adminCall('snapshot-schedule', {

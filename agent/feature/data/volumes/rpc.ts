@@ -1,3 +1,4 @@
+import { withPvcs } from '../../../framework/admin-call/policy.ts'
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { VolumeListing } from './listing.ts'
@@ -5,6 +6,7 @@ import type { PromotionPlan } from './shared/promotion.ts'
 import type { VolumeOverview, VolumeSummary } from './shared/summary.ts'
 
 const node = field.optional(field.string)
+const namespace = field.optional(field.string)
 
 /** `self` is the name of the node that responds. */
 export const listClusterVolumesCall = adminCall('volumes-list-cluster', { node })
@@ -49,12 +51,17 @@ export const purgeDivergedCall = adminCall('volumes-purge-diverged', {
   .logs('volume', 'snapshot', 'node')
   .returns<Purged>()
 
-export const overviewCall = adminCall('volumes-overview', { node }).reads().delegable().returns<VolumeOverview>()
-
-/** `volume` is the name of a PV, or `NAMESPACE/PVC`. */
-export const describeVolumeCall = adminCall('volumes-describe', { volume: field.string })
+export const overviewCall = adminCall('volumes-overview', { node, namespace })
   .reads()
   .delegable()
+  .perNamespace(withPvcs)
+  .returns<VolumeOverview>()
+
+/** `volume` is the name of a PV, or `NAMESPACE/PVC`. */
+export const describeVolumeCall = adminCall('volumes-describe', { volume: field.string, namespace })
+  .reads()
+  .delegable()
+  .perNamespace({ ...withPvcs, objectField: 'volume' })
   .returns<VolumeSummary>()
 
 /** Without the `digest` of a plan, it changes nothing and only returns the plan. */
@@ -65,6 +72,7 @@ export const promoteVolumeCall = adminCall('volumes-promote', {
   digest: field.optional(field.string),
 })
   .delegable('volume', 'to', 'digest')
+  .forOperators()
   .withoutHistory()
   .logs('volume', 'to', 'digest')
   .returns<PromotionPlan>()

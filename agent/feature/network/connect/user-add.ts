@@ -13,13 +13,19 @@ const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out
     'The file is a profile, as from skein connect add. Run the command again for another machine or another role.',
   examples: {
     'skein user add alice --role cluster-admin': 'Add an administrator, and write alice.kubeconfig.',
+    'skein user add olga --role operator':
+      'Let olga drain and restart nodes and take backups, without access to Secrets.',
     'skein user add bob --role edit -n shop':
       'Let bob run applications in one namespace. Unless it enforces Pod Security, bob can become root on the servers.',
   },
   declare(command) {
     command
       .argument('<name>', 'name of the user')
-      .option('--role <name>', 'view, edit, admin, cluster-admin, or another role', 'view')
+      .option(
+        '--role <name>',
+        'viewer, operator or cluster-admin for the fleet; view, edit or admin for a namespace; or another role',
+        'view',
+      )
       .option('-n, --namespace <name>', 'grant the role only in this namespace (default: in the whole cluster)')
       .option('--out <file>', 'the file to create (default: NAME.kubeconfig)')
       .option('--days <number>', 'how long the file is valid', '365')

@@ -21,6 +21,7 @@ export const removeReceiverCall = adminCall('notify-remove', { name: field.strin
 /** Sends a test message. `node` is the node that sent it. */
 export const testReceiverCall = adminCall('notify-test', { name: field.string })
   .delegable()
+  .forOperators()
   .withoutHistory()
   .logs('name')
   .returns<Outcome & { node: string }>()
@@ -36,11 +37,13 @@ const warningSelector = {
 /** Returns the acknowledgements of the selected warnings, including those that existed before. */
 export const acknowledgeCall = adminCall('warning-acknowledge', warningSelector)
   .delegable()
+  .forOperators()
   .logs('code', 'subject', 'node')
   .returns<Acknowledgement[]>()
 
 /** Returns the acknowledgements that were removed. */
 export const unacknowledgeCall = adminCall('warning-unacknowledge', warningSelector)
   .delegable()
+  .forOperators()
   .logs('code', 'subject', 'node')
   .returns<Acknowledgement[]>()

@@ -1,18 +1,19 @@
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
-import type { CommandModule } from '../../../framework/command.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { HealthState } from './shared/health.ts'
 import { healthText, pastText, withUnchecked } from './text.ts'
 
 const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
 
-export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: boolean }> = {
+export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: boolean; namespace?: string }> = {
   description:
     'It asks every reachable node, and needs no quorum. The exit status is 0 if the cluster is healthy, 1 with a ' +
     'critical incident or an error, 3 with warnings only, and 4 if something could not be checked or is still starting.',
   examples: {
     'skein health': 'Show what is wrong, since when, and what to do.',
+    'skein health -n shop': 'Show only the problems of one namespace.',
     'skein health --past': 'List the resolved incidents of the last 30 days.',
   },
   declare(command) {
@@ -20,13 +21,18 @@ export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: b
     command
       .option('--all', 'show every site, incident and warning, even if they do not fit on one screen')
       .option('--past', 'list the resolved incidents instead')
+      .option('-n, --namespace <name>', 'show only the workloads and volumes of this namespace')
   },
   async run(flags, _args, context) {
+    const { namespace } = flags
     if (flags.past) {
+      if (namespace !== undefined) throw new CommandError('give either --past or --namespace', usageStatus)
       const incidents = await askNode(flags, pastIncidentsCall)
       return printResult(context, { incidents }, pastText(incidents, flags.all))
     }
-    const health = withUnchecked(await askNode(flags, healthCall))
+    const health = withUnchecked(await askNode(flags, healthCall, { namespace }))
+    if (namespace !== undefined && health.namespace === undefined)
+      throw new CommandError(`${health.node} runs an older release, which cannot show the health of a namespace`)
     printResult(context, health, healthText(health, flags.all))
     return exitStatuses[health.state] ?? exitStatuses.unknown
   },

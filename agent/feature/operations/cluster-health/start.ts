@@ -1,7 +1,9 @@
+import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
-import { handle } from '../../../framework/admin-rpc.ts'
+import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { WarningId } from '../../../framework/warning.ts'
 import { withRisks } from './at-risk.ts'
@@ -9,6 +11,7 @@ import { currentStates, sightingsCall } from './current-states.ts'
 import type { ClusterFacts, Observation } from './incident/observation.ts'
 import type { Outage } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
+import { type HealthFindings, namespaceHealth } from './of-namespace.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { Incident } from './shared/health.ts'
 import { clusterHealth } from './summary.ts'
@@ -27,23 +30,41 @@ interface Needs {
   running: RunningNode
   assignment: NodeAssignment
   mesh: Mesh
+  localApi: LocalApi
   healthSource: HealthSource
 }
 
-export async function start({ running, assignment, mesh, healthSource }: Needs): Promise<Started> {
+/** The users of all namespaces share one query for this long, which limits the traffic that they can cause between sites. */
+const reuseMs = 10_000
+
+export async function start({ running, assignment, mesh, localApi, healthSource }: Needs): Promise<Started> {
   const { facts } = healthSource
   sightingsCall.serve(mesh.tunnels, async () => facts.sightings())
   /** Concurrent callers share one query of the nodes. */
   let observing: ReturnType<HealthSource['observe']> | undefined
+  const examine = async (): Promise<HealthFindings> => {
+    observing ??= healthSource.observe().finally(() => {
+      observing = undefined
+    })
+    const [{ seen, open }, found] = await Promise.all([observing, running.risks()])
+    const outages = healthSource.outages()
+    const health = clusterHealth(assignment.clusterName, seen, open, outages)
+    const warnings = [...seen.symptoms.map(({ warning }) => warning), ...found.risks]
+    return { health: withRisks(health, found, healthSource.acceptedRisks()), warnings, outages }
+  }
+  let shared: Promise<HealthFindings> | undefined
   return {
     admin: [
-      handle(healthCall, async () => {
-        observing ??= healthSource.observe().finally(() => {
-          observing = undefined
+      handle(healthCall, async ({ namespace }) => {
+        if (namespace === undefined) return (await examine()).health
+        if (!localApi.registry.view().get(namespaces, '', namespace))
+          throw new AdminRefusal(`there is no namespace ${namespace}: see kubectl get namespaces`)
+        shared ??= examine().finally(() => {
+          setTimeout(() => {
+            shared = undefined
+          }, reuseMs).unref()
         })
-        const [{ seen, open }, found] = await Promise.all([observing, running.risks()])
-        const health = clusterHealth(assignment.clusterName, seen, open, healthSource.outages())
-        return withRisks(health, found, healthSource.acceptedRisks())
+        return namespaceHealth(await shared, namespace)
       }),
       handle(pastIncidentsCall, () => healthSource.past()),
       handle(nodeDetailsCall, async () => {

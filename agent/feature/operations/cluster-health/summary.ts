@@ -71,7 +71,7 @@ export function clusterHealth(
   }
 }
 
-function stateOf(incidents: readonly Incident[], isUnsure: boolean): HealthState {
+export function stateOf(incidents: readonly Incident[], isUnsure: boolean): HealthState {
   const pending = incidents.filter(({ acknowledged }) => !acknowledged)
   if (pending.some(({ severity }) => severity === 'critical')) return 'critical'
   if (isUnsure) return 'unknown'

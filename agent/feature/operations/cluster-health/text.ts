@@ -37,12 +37,16 @@ export function withUnchecked(health: ClusterHealth): ClusterHealth {
 }
 
 export function healthText(health: ClusterHealth, isFull = false): string {
-  const { cluster, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
+  const { cluster, namespace, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
   const nodes = sites.flatMap((site) => site.nodes)
   const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
   const broken = brokenOf(health).map((one) => incidentLines(one, health, isFull))
   return [
-    [`cluster ${cluster}: ${headline(health)} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`],
+    [
+      namespace
+        ? `namespace ${namespace}: ${headline(health)} (seen from ${node})`
+        : `cluster ${cluster}: ${headline(health)} (${upText(nodes)} nodes up, ${voters}; seen from ${node})`,
+    ],
     partLines('Broken', broken, isFull),
     partLines(
       'Lost',
@@ -50,7 +54,7 @@ export function healthText(health: ClusterHealth, isFull = false): string {
       isFull,
     ),
     riskLines(risks, isFull),
-    siteLines(sites, isFull),
+    namespace ? [] : siteLines(sites, isFull),
     unknown.map((text) => `Unknown: ${text}`),
   ]
     .filter(({ length }) => length > 0)

@@ -17,6 +17,9 @@ export const agentLogCall = adminCall('node-log', {
 export const checkHostCall = adminCall('node-check').reads().returns<RequirementResult[]>()
 
 /** Returns when the present run of the agent began. The agent stops after its response. */
-export const restartCall = adminCall('node-restart', { force: field.optional(field.boolean) }).returns<{
-  startedAt: string
-}>()
+export const restartCall = adminCall('node-restart', { force: field.optional(field.boolean) })
+  .delegableWithout('force')
+  .forOperators()
+  .returns<{
+    startedAt: string
+  }>()

@@ -1,4 +1,4 @@
-import { viewpoint } from '../../../framework/command/long-command.ts'
+import { pinned } from '../../../framework/command/long-command.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -20,10 +20,14 @@ export const command: CommandModule<RunningNodeFlags & { node?: string; namespac
     const { node, namespace } = flags
     if (node !== undefined && namespace !== undefined)
       throw new CommandError('give either --node or --namespace', usageStatus)
-    const usage = await askNode(namespace === undefined ? await viewpoint(flags, context) : flags, usageCall, {
-      node,
-      namespace,
-    })
+    const entry = flags.remote && (node ?? namespace) === undefined ? await pinned(flags) : undefined
+    const usage = await askNode(entry ?? flags, usageCall, { node, namespace })
+    if (entry)
+      context.log.info(
+        usage.namespace
+          ? `this is the usage of the namespace ${usage.namespace}`
+          : `this is the view of ${entry.remote.node}: choose another node with --node`,
+      )
     const rows = measures.flatMap((name) => {
       const values = usage.values[name]
       if (!values || name.endsWith('Capacity')) return []

@@ -1,3 +1,4 @@
+import { withPods } from '../../../framework/admin-call/policy.ts'
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { Usage } from './shared/series.ts'
@@ -9,4 +10,5 @@ export const usageCall = adminCall('usage', {
 })
   .reads()
   .delegable()
-  .returns<Usage>()
+  .perNamespace(withPods)
+  .returns<Usage & { namespace?: string }>()

@@ -35,7 +35,10 @@ export async function start({
   const usage = new ClusterUsage(peers, localApi.registry, async (request) => own?.seriesOf(request))
   serveUsage(usage)
   const query = handle(usageCall, ({ node = assignment.nodeName, namespace }) =>
-    (namespace === undefined ? usage.ofNode(node) : usage.ofNamespace(namespace)).catch((error) => {
+    (namespace === undefined
+      ? usage.ofNode(node)
+      : usage.ofNamespace(namespace).then((found) => ({ ...found, namespace }))
+    ).catch((error) => {
       throw error instanceof ApiError ? new AdminRefusal(error.message) : error
     }),
   )

@@ -10,7 +10,15 @@ export interface Rollout extends Partial<SiteDeploymentStatus> {
   name: string
 }
 
-export const rolloutsCall = adminCall('site-rollouts', {}).reads().delegable().returns<Rollout[]>()
+export const rolloutsCall = adminCall('site-rollouts', {})
+  .reads()
+  .delegable()
+  .perNamespace({
+    groupPath: '/apis/skein.local/v1',
+    resource: 'sitedeployments',
+    select: (all: Rollout[], namespace) => all.filter((one) => one.namespace === namespace),
+  })
+  .returns<Rollout[]>()
 
 export interface ClusterObjects {
   digest: string

@@ -1,4 +1,5 @@
 import type { SiteSpec } from '../../../../api/object/site-kind.ts'
+import { withPods } from '../../../framework/admin-call/policy.ts'
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { SiteReport } from './check/finding.ts'
@@ -53,4 +54,5 @@ export const markLostCall = adminCall('site-lost', { name: field.string }).logs(
 export const checkSitesCall = adminCall('site-check', { name: optionalText, namespace: optionalText })
   .reads()
   .delegable()
+  .perNamespace({ ...withPods, fields: ['name'] })
   .returns<SiteReport[]>()

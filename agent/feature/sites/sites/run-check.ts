@@ -14,13 +14,19 @@ import { standbyGaps, yieldGap } from './check/standby.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
 import type { SiteSummary } from './summary.ts'
 
+/** A check reads all pods, and every user of a namespace can request one. */
+const namespaceChecks = new Semaphore(1)
+
 /** Checks one site or all. */
 export async function runCheck(
   sources: Sources,
   { name, namespace }: { name?: string; namespace?: string },
 ): Promise<SiteReport[]> {
-  const { facts, summaries } = await readFacts(sources, { namespace })
-  return checkSites(sources, facts, name === undefined ? summaries : [siteNamed(summaries, name)])
+  const check = async (): Promise<SiteReport[]> => {
+    const { facts, summaries } = await readFacts(sources, { namespace })
+    return checkSites(sources, facts, name === undefined ? summaries : [siteNamed(summaries, name)])
+  }
+  return namespace === undefined ? check() : namespaceChecks.run(check)
 }
 
 /** The same check for `skein health`, limited to bound namespaces, because only those have asked for protection. */

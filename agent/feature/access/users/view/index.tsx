@@ -22,15 +22,16 @@ const tones = {
 const dateOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10)
 
 const columns: Column<CertificateSummary>[] = [
-  { title: 'User', width: 22, value: ({ name }) => name },
-  { title: 'Groups', width: 24, value: ({ groups }) => groups.join(', '), isMinor: true },
+  { title: 'User', width: 16, value: ({ name }) => name },
+  { title: 'Roles', width: 20, value: ({ roles = [] }) => roles.join(', ') },
+  { title: 'Groups', width: 14, value: ({ groups }) => groups.join(', '), isMinor: true },
   {
     title: 'State',
-    width: 14,
+    width: 12,
     value: ({ state }) => state,
     show: ({ state }) => <Badge tone={tones[state]}>{state}</Badge>,
   },
-  { title: 'Certificate', width: 16, value: ({ id }) => shortId(id) },
+  { title: 'Certificate', width: 14, value: ({ id }) => shortId(id), isMinor: true },
   { title: 'Expires', width: 14, value: ({ expiresMs }) => dateOf(expiresMs), isMinor: true },
   { title: 'Node', width: 14, value: ({ node }) => node, isMinor: true },
 ]

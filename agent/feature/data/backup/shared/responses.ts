@@ -1,7 +1,7 @@
 /** The fields of the responses in volume/model/rpc.ts that the view reads. */
 
 export interface VolumeBackups {
-  volumes: { claim: string; node?: string }[]
+  volumes: { claim: string; node?: string; lastBackup?: string }[]
   backups: { id: string; time: string; consistency: string; sizeBytes: number; destination: string }[]
   problems: string[]
 }

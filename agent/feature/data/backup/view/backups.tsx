@@ -19,10 +19,11 @@ import {
   Table,
   TextField,
   useAdmin,
+  useAllowed,
   useFields,
 } from '../../../operations/dashboard/browser/view-api.ts'
 import type { Listed, Listing } from '../shared/snapshots.ts'
-import { Volumes } from './volumes.tsx'
+import { NamespaceVolumes, Volumes } from './volumes.tsx'
 
 interface Schedule {
   every: string
@@ -151,13 +152,15 @@ function Snapshots() {
 }
 
 export function Backups() {
+  const seesAll = useAllowed({ verb: 'list', resource: 'persistentvolumes' })
   return (
     <>
       <Heading title="Backups">
         <RefreshButton />
       </Heading>
       <Snapshots />
-      <Volumes />
+      {seesAll && <Volumes />}
+      {seesAll === false && <NamespaceVolumes />}
     </>
   )
 }

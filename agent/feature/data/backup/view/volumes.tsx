@@ -7,13 +7,16 @@ import {
   Badge,
   Card,
   type Column,
+  chosenNamespace,
   Failure,
   kindAt,
   linkToKey,
   Notes,
   Table,
   useAdmin,
+  useAllowed,
   useCollection,
+  useLive,
 } from '../../../operations/dashboard/browser/view-api.ts'
 import type { VolumeBackups } from '../shared/responses.ts'
 import { type LocalVolume, localVolumes } from '../shared/volume.ts'
@@ -128,13 +131,46 @@ export function Volumes() {
       <Notes lines={stored.value?.problems} />
       <Table<Row>
         label="Volumes"
-        items={[...items, ...deleted].map((volume) => ({ ...volume, key: volume.claim }))}
+        items={[...items, ...deleted.map(({ claim }) => ({ claim }))].map((volume) => ({
+          ...volume,
+          key: volume.claim,
+        }))}
         columns={columns}
         isLoading={isLoading}
         empty="No volume is stored on the cluster's own disks."
         link={({ claim, name, isBindMount }) =>
           isBindMount ? linkToKey(volumeKind.id, name!) : linkToKey(claimKind.id, claim)
         }
+      />
+    </Card>
+  )
+}
+
+/** For a user who may not list PVs. */
+export function NamespaceVolumes() {
+  const namespace = useLive(chosenNamespace)
+  const { value, error, isLoading } = useAdmin<VolumeBackups>('volume-backup-list', {}, { namespace })
+  const mayBackUp = useAllowed({ verb: 'create', resource: 'persistentvolumeclaims', subresource: 'backup', namespace })
+  const backUp = actionColumn<Row>(22, ({ claim }) => (
+    <ActionButton dialog={<BackUp claim={claim} />}>Back up</ActionButton>
+  ))
+  const items = (value?.volumes ?? []).map(({ claim, node, lastBackup }) => ({
+    key: claim,
+    claim,
+    node,
+    lastBackupMs: lastBackup ? Date.parse(lastBackup) : undefined,
+  }))
+  return (
+    <Card title="Volume backups">
+      <Failure error={error} />
+      <Notes lines={value?.problems} />
+      <Table<Row>
+        label="Volumes"
+        items={items}
+        columns={[...columns.slice(0, -1), ...(mayBackUp ? [backUp] : [])]}
+        isLoading={isLoading}
+        empty={namespace ? 'This namespace has no volume that can be backed up.' : 'Choose a namespace.'}
+        link={({ claim }) => linkToKey(claimKind.id, claim)}
       />
     </Card>
   )

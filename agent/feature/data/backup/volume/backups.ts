@@ -40,14 +40,25 @@ export class Backups {
   readonly outcomes = new Map<string, (Outcome & { lineage?: Lineage })[]>()
   /** The results of `findMissing`, by the name of the PV. Each applies until the PV records another backup. */
   readonly missing = new Map<string, { lastBackupMs: number; reason: string }>()
+  /** The namespaces whose users wait for a backup. */
+  readonly #tenants = new Set<string>()
   readonly #context: EngineParts
 
   constructor(context: EngineParts) {
     this.#context = context
   }
 
+  /** A backup outlasts its command, so a namespace's users could otherwise fill the queue. */
+  async backUpForTenant(volume: LocalVolume): Promise<Outcome[]> {
+    const { namespace, claim } = volume
+    if (this.#tenants.has(namespace))
+      return [{ claim, problem: `another backup of the namespace ${namespace} is running: try again afterwards` }]
+    this.#tenants.add(namespace)
+    return this.backUp(volume, undefined, true).finally(() => this.#tenants.delete(namespace))
+  }
+
   /** @param sinceMs a destination that has a backup from this time or later gets no new one. A person's command gives none. */
-  async backUp(volume: LocalVolume, sinceMs = Number.POSITIVE_INFINITY): Promise<Outcome[]> {
+  async backUp(volume: LocalVolume, sinceMs = Number.POSITIVE_INFINITY, isByTenant = false): Promise<Outcome[]> {
     const { stores, disks, log, signal, clock } = this.#context
     const { claim, name, node } = volume
     const isCurrent = ({ backup }: Outcome) => {
@@ -58,7 +69,7 @@ export class Backups {
       if (!volume.replicated && !(await disks.of(node).has(volume))) {
         throw new Error(unreadable(volume))
       }
-      const round = await this.#begin(volume, sinceMs === Number.POSITIVE_INFINITY)
+      const round = await this.#begin(volume, sinceMs === Number.POSITIVE_INFINITY, isByTenant)
       const outcomes: (Outcome & { lineage?: Lineage })[] = []
       for (const [destination, routes] of await stores.all()) {
         signal.throwIfAborted()
@@ -68,10 +79,12 @@ export class Backups {
         outcomes.push(earlier ?? { ...(await this.#backUpTo(routes, volume, round, progress)), lineage: round.lineage })
       }
       if (outcomes.length === 0) throw new Error(noDestination)
-      this.outcomes.set(name, outcomes)
+      if (!isByTenant) this.outcomes.set(name, outcomes)
       await this.#record(volume, round, outcomes)
       return outcomes.map(({ lineage: _, ...outcome }) => outcome)
     })
+    // An automatic retry would be the cluster's own backup, and replace an older one.
+    if (isByTenant) return result
     const error = this.jobs.note(name, result)
     if (error && !signal.aborted) log.warn('a volume backup has failed', { claim, error })
     return result
@@ -91,7 +104,7 @@ export class Backups {
     return reason
   }
 
-  async #begin(volume: LocalVolume, isRequested: boolean): Promise<Round> {
+  async #begin(volume: LocalVolume, isRequested: boolean, isByTenant: boolean): Promise<Round> {
     const { stores, clock, client } = this.#context
     const found = await stores.find(volume.claim)
     const lineage = nextLineage(found, volume.lastBackup, randomBytes(uidLength / 2).toString('hex'), clock.nowMs())
@@ -101,7 +114,7 @@ export class Backups {
     const own = found.backups.filter(({ repository }) => splitKeyId(repository).volume === volume.repository)
     const stored = Math.max(0, ...own.map((backup) => backup.lineage?.generation ?? 0))
     const order = { stored, next: lineage.generation, request: isRequested ? lineage.uid : undefined }
-    return { found, lineage, order, tags: tagsOf(volume, lineage, origin), holder: node?.key }
+    return { found, lineage, order, tags: tagsOf(volume, lineage, origin, isByTenant), holder: node?.key }
   }
 
   async #backUpTo(

@@ -14,7 +14,7 @@ import { agentOf } from './model/placement.ts'
 import type { BackupListing, ForgottenBackup, Update, Verdict, VolumeSchedule } from './model/rpc.ts'
 import { settingsSchema } from './model/settings.ts'
 import { nodeFacts } from './node-facts.ts'
-import { backUpStream } from './peer-rpc.ts'
+import { backUpStream, tenantBackUpStream } from './peer-rpc.ts'
 import { firstWorking, lacksKeys, noDestination } from './store/stores.ts'
 
 export async function changeSettings(
@@ -36,10 +36,13 @@ export async function changeSettings(
 }
 
 export async function* backUp(
-  { context, backups }: Engine,
+  engine: Engine,
   claim: string | undefined,
   signal: AbortSignal,
+  isByTenant = false,
 ): AsyncGenerator<Update> {
+  const { context } = engine
+  const stream = isByTenant ? tenantBackUpStream : backUpStream
   const volumes = claim ? [volumeOf(context, claim)] : context.volumes().filter(({ isExcluded }) => !isExcluded)
   const nodes = await nodeFacts(context)
   for (const volume of volumes) {
@@ -47,13 +50,17 @@ export async function* backUp(
     try {
       if (!node) throw new Error(notMember)
       const agent = agentOf(nodes, node)
-      if (!agent || agent.name === context.nodeName)
-        yield* backups.jobs.follow(node.name, backups.backUp(volume), volume.claim)
-      else yield* backUpStream.ask(context.peers.tunnels, agent.key, volume.claim, signal)
+      if (!agent || agent.name === context.nodeName) yield* backUpHere(engine, volume, isByTenant)
+      else yield* stream.ask(context.peers.tunnels, agent.key, volume.claim, signal)
     } catch (error) {
       yield { outcome: { claim: volume.claim, problem: node?.obstacle ?? problemWith(volume.node, error) } }
     }
   }
+}
+
+export function backUpHere({ backups }: Engine, volume: LocalVolume, isByTenant: boolean): AsyncGenerator<Update> {
+  const job = isByTenant ? backups.backUpForTenant(volume) : backups.backUp(volume)
+  return backups.jobs.follow(volume.node, job, volume.claim)
 }
 
 /** Reads every repository in every destination. */
@@ -99,7 +106,8 @@ export async function passwordFiles({ stores }: Engine, fingerprint: string): Pr
   return files
 }
 
-export async function list(engine: Engine, only: string | undefined): Promise<BackupListing> {
+/** @param own limits the overview to these volumes */
+export async function list(engine: Engine, only: string | undefined, own?: LocalVolume[]): Promise<BackupListing> {
   assertClaim(only)
   if (only) {
     if ((await engine.stores.all()).size === 0) throw new AdminRefusal(noDestination)
@@ -109,16 +117,17 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
   }
   const rows = new Map<string, BackupListing['volumes'][number]>()
   const rowOf = (claim: string) => rows.get(claim) ?? rows.set(claim, { claim, destinations: [] }).get(claim)!
-  for (const { claim, node, lastBackupMs, isBindMount, path, isExcluded } of engine.context.volumes()) {
+  for (const { claim, node, lastBackupMs, isBindMount, path, isExcluded } of own ?? engine.context.volumes()) {
     Object.assign(rowOf(claim), { node, lastBackup: lastBackupMs && new Date(lastBackupMs).toISOString() })
     if (isBindMount) rowOf(claim).bindMount = { path, isExcluded }
   }
   const unlisted = await engine.stores.visit(async (store) => {
-    const claims = (await store.repositories()).map(claimOf)
-    for (const claim of new Set(claims)) rowOf(claim).destinations.push(store.name)
+    const repositories = own ? [] : await store.repositories()
+    for (const { claim } of own ?? []) repositories.push(...(await store.repositories(claim)))
+    for (const claim of new Set(repositories.map(claimOf))) rowOf(claim).destinations.push(store.name)
   })
-  const { running, problems } = await askHolders(engine)
-  for (const progress of running) rowOf(progress.claim).progress = progress
+  const { running, problems } = await askHolders(engine, own)
+  for (const progress of running) if (!own || rows.has(progress.claim)) rowOf(progress.claim).progress = progress
   return { volumes: [...rows.keys()].sort().map(rowOf), backups: [], problems: [...unlisted, ...problems] }
 }
 
@@ -147,14 +156,13 @@ export async function forget(engine: Engine, claim: string, keep: number): Promi
 }
 
 /** Asks the nodes that have volumes what they are doing, which also shows those that cannot make backups. */
-async function askHolders({
-  context,
-  backups,
-  restores,
-}: Engine): Promise<{ running: Progress[]; problems: string[] }> {
+async function askHolders(
+  { context, backups, restores }: Engine,
+  volumes = context.volumes(),
+): Promise<{ running: Progress[]; problems: string[] }> {
   const running = [backups, restores].flatMap(({ jobs }) => jobs.progress)
   const problems: string[] = []
-  const others = context.volumes().filter(({ node, isExcluded }) => !isExcluded && node !== context.nodeName)
+  const others = volumes.filter(({ node, isExcluded }) => !isExcluded && node !== context.nodeName)
   const ask = async (node: string) => {
     try {
       running.push(...(await progressCall.ask(context.peers.tunnels, keyOf(context, node), {})))

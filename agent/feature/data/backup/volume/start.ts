@@ -37,7 +37,7 @@ import {
 import { settingsObject, settingsSchema } from './model/settings.ts'
 import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
-import { backUpStream, restoreJob } from './peer-rpc.ts'
+import { backUpStream, restoreJob, tenantBackUpStream } from './peer-rpc.ts'
 import { restoreHandlers } from './restore/detached.ts'
 import { backupRounds, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
@@ -162,6 +162,7 @@ function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' 
 }
 
 const requests = () => import('./requests.ts')
+const tenantRequests = () => import('./tenant-requests.ts')
 const restoreRequests = () => import('./restore-request.ts')
 
 function servePeers(context: BackupContext, engine: LazyEngine): void {
@@ -172,11 +173,12 @@ function servePeers(context: BackupContext, engine: LazyEngine): void {
     return store
   })
   progressCall.serve(tunnels, async () => progressOf(engine.loaded))
-  backUpStream.serve(tunnels, async function* (claim) {
-    const [{ backups }, { volumeOf }] = await Promise.all([engine.open(), requests()])
-    const volume = volumeOf(context, claim)
-    for await (const update of backups.jobs.follow(volume.node, backups.backUp(volume), volume.claim)) yield [update]
-  })
+  for (const stream of [backUpStream, tenantBackUpStream])
+    stream.serve(tunnels, async function* (claim) {
+      const [opened, { backUpHere, volumeOf }] = await Promise.all([engine.open(), requests()])
+      for await (const update of backUpHere(opened, volumeOf(context, claim), stream === tenantBackUpStream))
+        yield [update]
+    })
   restoreJob.serve(tunnels, async function* (request, gone) {
     yield* (await restoreRequests()).restoreHere(await engine.open(), request, gone)
   })
@@ -193,11 +195,16 @@ function adminHandlers(
         ? { ...context.settings(), problems: [] }
         : (await requests()).changeSettings(await open(), stored(), changes),
     ),
-    handle(listBackupsCall, async ({ claim }) => (await requests()).list(await open(), claim)),
+    handle(listBackupsCall, async ({ claim, namespace }) =>
+      namespace === undefined
+        ? (await requests()).list(await open(), claim)
+        : (await tenantRequests()).list(await open(), namespace, claim),
+    ),
     handle(planForgetCall, async ({ claim, keep }) => (await requests()).planForget(await open(), claim, keep)),
     handle(forgetCall, async ({ claim, keep }) => (await requests()).forget(await open(), claim, keep)),
-    handle(backUpCall, async function* ({ claim }, signal) {
-      yield* (await requests()).backUp(await open(), claim, signal)
+    handle(backUpCall, async function* ({ claim, namespace }, signal) {
+      if (namespace === undefined) yield* (await requests()).backUp(await open(), claim, signal)
+      else yield* (await tenantRequests()).backUp(await open(), namespace, claim, signal)
     }),
     handle(planReplaceCall, async (request) => (await restoreRequests()).planReplace(await open(), request)),
     ...restoreHandlers(context.log, async function* (request, signal) {

@@ -1,7 +1,9 @@
 import { pinned } from '../../../../framework/command/long-command.ts'
+import { printResult } from '../../../../framework/command/print-result.ts'
+import { RemoteCallError } from '../../../../framework/command/remote-call.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { tableText } from '../../../../framework/command/table-text.ts'
-import { CommandError, type Subcommand } from '../../../../framework/command.ts'
+import { type CommandContext, CommandError, type Subcommand } from '../../../../framework/command.ts'
 import { listVolumesCall } from '../../../../worker/rpc.ts'
 import type { VolumeFolder } from '../../../../worker/volume/local-path/folder-report.ts'
 import { claimText, summarizeTrashedFolder, unansweredLines, type VolumeListing } from '../listing.ts'
@@ -22,7 +24,11 @@ export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: st
     const { node, namespace } = given
     const isShown = (claim?: { namespace: string }) => namespace === undefined || claim?.namespace === namespace
     const flags = given.remote ? await pinned(given) : given
-    const folders = (await askNode(flags, listVolumesCall)).folders.filter(({ owner }) => isShown(owner))
+    const ofNode = await askNode(flags, listVolumesCall).catch((error: unknown) => {
+      if (!(error instanceof RemoteCallError && error.code === 403 && node === undefined)) throw error
+    })
+    if (!ofNode) return listOwnNamespace(given, context)
+    const folders = ofNode.folders.filter(({ owner }) => isShown(owner))
     // The running node may be of an older release than this command.
     const without =
       (what: string) =>
@@ -66,6 +72,19 @@ export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: st
     )
     return 0
   },
+}
+
+/** For a user who may not see the nodes' folders. The node limits its response to the user's namespace. */
+async function listOwnNamespace(flags: RunningNodeFlags, context: CommandContext): Promise<number> {
+  const overview = await askNode(flags, overviewCall)
+  const unanswered = overview.silentNodes.map((node) => ({
+    node,
+    reason: 'unreachable' as const,
+    message: 'it does not respond',
+  }))
+  const listing = { volumes: [], trash: [], unanswered, self: '' }
+  const text = paragraphs(clusterSections(listing, overview)) || 'no volume was found in the namespace'
+  return printResult(context, { folders: [], ...listing, ...overview }, text)
 }
 
 /** A folder that is in use already has its row in the table of volumes. */

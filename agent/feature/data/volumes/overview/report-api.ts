@@ -7,7 +7,8 @@ import { readObject } from '../../../../../api/server/request/body.ts'
 import type { Call } from '../../../../../api/server/request/call.ts'
 import type { ServerContext } from '../../../../../api/server/request/server-context.ts'
 import { objectResponse } from '../../../../../api/server/response/respond.ts'
-import type { VolumeOverview } from '../shared/summary.ts'
+import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
+import { pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
 import { ignoreMissing, locally, type Sources } from './sources.ts'
 import { survey } from './survey.ts'
 
@@ -26,14 +27,25 @@ export class ReportApi {
     if (typeof namespace !== 'string') throw badRequest('spec.namespace must be the name of a namespace')
     const access = { ...call.attributes('list'), group: '', resource: 'persistentvolumeclaims', namespace }
     if (!authorizer.authorize(access).allowed) throw notAllowed(access)
+    return objectResponse(call, { ...request, metadata: {}, status: await this.overview(namespace) }, 201)
+  }
+
+  /** @param namespace empty for all */
+  async overview(namespace: string): Promise<VolumeOverview> {
     this.#shared ??= survey(this.sources).finally(() => {
       setTimeout(() => {
         this.#shared = undefined
       }, reuseMs).unref()
     })
     const all = await this.#shared
-    const status = namespace === '' ? all : await ofNamespace(this.sources, all, namespace)
-    return objectResponse(call, { ...request, metadata: {}, status }, 201)
+    return namespace === '' ? all : ofNamespace(this.sources, all, namespace)
+  }
+
+  /** Without the places of its data, which would take a query of every node. */
+  async describe(pvc: string, namespace: string): Promise<VolumeSummary> {
+    const found = (await this.overview(namespace)).summaries.find((one) => pvcText(one) === pvc)
+    if (!found) throw new AdminRefusal(`there is no volume ${pvc}: see skein volumes list -n ${namespace}`)
+    return found
   }
 }
 

@@ -58,12 +58,10 @@ export async function start(node: Needs): Promise<Started> {
   const { holders, client, siteClient } = sources
   node.clusterVolumes.connect(client)
   let api: Promise<ReportApi> | undefined
+  const reports = () => (api ??= import('./report-api.ts').then((module) => new module.ReportApi(sources)))
   const resource: VirtualResource = virtualKind(reportGroup, 'VolumeReport', reportSchema, {
     verbs: ['create'],
-    async answer(serving, call) {
-      api ??= import('./report-api.ts').then((module) => new module.ReportApi(sources))
-      return (await api).respond(resource, serving, call)
-    },
+    answer: async (serving, call) => (await reports()).respond(resource, serving, call),
   })
   node.localApi.registry.define(resource)
   /** The next report must show a change, so it does not reuse an earlier survey. */
@@ -79,8 +77,12 @@ export async function start(node: Needs): Promise<Started> {
     },
     metrics: () => volumeMetrics(holders.volumes(), holders.own()),
     admin: [
-      handle(overviewCall, async (request) => (await surveys()).survey(sources, request.node)),
-      handle(describeVolumeCall, async ({ volume }) => (await surveys()).describe(sources, volume)),
+      handle(overviewCall, async ({ node, namespace }) =>
+        namespace ? (await reports()).overview(namespace) : (await surveys()).survey(sources, node),
+      ),
+      handle(describeVolumeCall, async ({ volume, namespace }) =>
+        namespace ? (await reports()).describe(volume, namespace) : (await surveys()).describe(sources, volume),
+      ),
       handle(promoteVolumeCall, async (request) =>
         (await import('./promotion.ts')).promote(sources, request).finally(changed),
       ),

@@ -19,6 +19,7 @@ const about = (object: Named, problem: string) => ({
 export const crashLoop = defineWarning(
   {
     code: 'workload-crash-loop',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -35,6 +36,7 @@ export const crashLoop = defineWarning(
 export const workloadUnavailable = defineWarning(
   {
     code: 'workload-unavailable',
+    isForTenants: true,
     severity: 'critical',
     scope: 'cluster',
     causedBy: ['pod-node', 'workload'],
@@ -54,6 +56,7 @@ export const workloadUnavailable = defineWarning(
 export const serviceWithoutWorkload = defineWarning(
   {
     code: 'service-without-workload',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -71,6 +74,7 @@ export const serviceWithoutWorkload = defineWarning(
 export const ingressWithoutService = defineWarning(
   {
     code: 'ingress-without-service',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -86,6 +90,7 @@ export const ingressWithoutService = defineWarning(
 export const jobFailed = defineWarning(
   {
     code: 'job-failed',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -98,6 +103,7 @@ export const jobFailed = defineWarning(
 export const tlsSecretExpiring = defineWarning(
   {
     code: 'tls-secret-expiring',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
@@ -125,6 +131,7 @@ export const moreApplicationProblems = defineWarning(
 export const pvcNearlyFull = defineWarning(
   {
     code: 'pvc-nearly-full',
+    isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['volume-disk'],

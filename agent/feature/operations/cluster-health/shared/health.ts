@@ -76,6 +76,8 @@ export interface SiteHealth {
 
 export interface ClusterHealth {
   cluster: string
+  /** Set if it covers only this namespace. `sites` is then empty. */
+  namespace?: string
   /** The node whose view this is. */
   node: string
   time: string

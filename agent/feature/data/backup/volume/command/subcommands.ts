@@ -29,7 +29,7 @@ const backup: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const backups: Subcommand<UnlockFlags> = {
+const backups: Subcommand<UnlockFlags & { namespace?: string }> = {
   name: 'backups',
   summary: 'list the backups of volumes, and the progress of running transfers',
   description: 'The exit status is 1 if a node or destination could not be reached.',
@@ -38,10 +38,15 @@ const backups: Subcommand<UnlockFlags> = {
     'skein volumes backups shop/data': 'List all backups of one PVC.',
   },
   declare(command) {
-    declareUnlock(command).argument('[pvc]', claimHelp)
+    declareUnlock(command)
+      .argument('[pvc]', claimHelp)
+      .option('-n, --namespace <name>', 'list only the PVCs of this namespace')
   },
   async run(flags, [claim], context) {
+    const prefix = flags.namespace === undefined ? '' : `${flags.namespace}/`
+    if (claim?.startsWith(prefix) === false) throw new CommandError(`expected a PVC as ${prefix}NAME`)
     const listing = await askNode(await unlock(flags), listBackupsCall, { claim: checked(claim) })
+    listing.volumes = listing.volumes.filter((one) => one.claim.startsWith(prefix))
     context.print(context.output === 'json' ? JSON.stringify(listing) : listingText(listing))
     return listing.problems.length === 0 ? 0 : 1
   },

@@ -34,6 +34,8 @@ export interface Backup {
   /** Release 0.3.0 writes neither `lineage` nor `origin`. */
   lineage?: Lineage
   origin?: Origin
+  /** A user of the namespace has requested it, so it does not count towards `keep`. Earlier releases ignore this. */
+  isByTenant?: true
   /** `possible`: its repository awaits a repair. `certain`: it still lacks data after the repair. */
   damage?: 'possible' | 'certain'
 }

@@ -3,7 +3,7 @@ import { seededRandom } from '../../../../../../test/random/random.ts'
 import type { BackupRecord } from '../../shared/volume.ts'
 import { newestFirst, nextLineage } from './ancestry.ts'
 import type { LocatedBackup } from './backup.ts'
-import { type Choice, chooseBackup, surplusBackups } from './choice.ts'
+import { type Choice, chooseBackup, replacedBackups, surplusBackups } from './choice.ts'
 
 const dayMs = 24 * 3600_000
 const nowMs = 9 * dayMs
@@ -107,4 +107,28 @@ test('a backup with the clock in the past still follows all backups of release 0
   const backups = [on(5), on(6)]
   backups.push(after(backups, 1))
   expect(newestFirst(backups).map(({ id }) => id)).toEqual(['1', '6', '5'])
+})
+
+test.each([
+  ['s s t t t', ''],
+  ['s s t t t t', '3'],
+  ['s s s t', ''],
+  ['s t t s', ''],
+  ['t s t s s', '2 1'],
+  ['s t s s', '1'],
+])("with keep 2, the last of the scheduled and tenants' backups %s replaces %p", (kinds, expected) => {
+  const all = kinds.split(' ').map((kind, index) => ({
+    id: String(index + 1),
+    time: new Date(index).toISOString(),
+    consistency: 'consistent' as const,
+    sizeBytes: 1,
+    spec: {},
+    lineage: { uid: `uid${index}`, generation: index + 1, parents: [] },
+    ...(kind === 't' && { isByTenant: true as const }),
+  }))
+  expect(
+    replacedBackups(all, 2, 1000)
+      .map(({ id }) => id)
+      .join(' '),
+  ).toBe(expected)
 })

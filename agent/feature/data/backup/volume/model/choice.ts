@@ -20,6 +20,27 @@ export function surplusBackups(backups: readonly Backup[], keep: number, nowMs: 
     .reverse()
 }
 
+/** For each volume, in addition to the schedule's `keep`. */
+export const keptTenantBackups = 3
+
+/**
+ * What the newest backup replaces. As with snapshots, that is at most one backup of its kind, even if a restore has brought back
+ * a smaller `keep`. A tenant's backup never replaces one of the cluster's, and expires with the next newer one of those.
+ */
+export function replacedBackups(backups: readonly Backup[], keep: number, nowMs: number): Backup[] {
+  const ordered = newestFirst(backups)
+  const ofTenants = backups.filter(({ isByTenant }) => isByTenant)
+  if (ordered[0]?.isByTenant) return surplusBackups(ofTenants, keptTenantBackups, nowMs).slice(0, 1)
+  const [oldest] = surplusBackups(
+    backups.filter(({ isByTenant }) => !isByTenant),
+    keep,
+    nowMs,
+  )
+  if (!oldest) return []
+  const lastGood = ordered.find(isGood)
+  return [oldest, ...ordered.slice(ordered.indexOf(oldest)).filter((one) => one.isByTenant && one !== lastGood)]
+}
+
 export interface Choice {
   /** A prefix of the backup's ID. It overrides all doubts. */
   id?: string

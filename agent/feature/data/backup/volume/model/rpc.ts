@@ -1,4 +1,4 @@
-import { isEmpty } from '../../../../../framework/admin-call/policy.ts'
+import { isEmpty, withPvcs } from '../../../../../framework/admin-call/policy.ts'
 import { adminCall, type RequestOf } from '../../../../../framework/admin-rpc.ts'
 import { field } from '../../../../../framework/request-schema.ts'
 import type { Consistency, LocatedBackup, Progress } from './backup.ts'
@@ -66,17 +66,20 @@ export const volumeScheduleCall = adminCall('volume-backup-schedule', {
   .logs('enabled', 'rate')
   .returns<VolumeSchedule>()
 
-/** Backs up one PVC (NAMESPACE/NAME), or all that are not excluded. */
-export const backUpCall = adminCall('volume-backup', { claim: optionalText })
+/** Backs up one PVC (NAMESPACE/NAME), or all that are not excluded. With `namespace`, the limits for a namespace's users apply. */
+export const backUpCall = adminCall('volume-backup', { claim: optionalText, namespace: optionalText })
   .delegable()
+  .forOperators()
+  .perNamespace({ ...withPvcs, objectField: 'claim', subresource: 'backup' })
   .withoutHistory()
-  .logs('claim')
+  .logs('claim', 'namespace')
   .streams<Update>()
 
-export const listBackupsCall = adminCall('volume-backup-list', { claim: optionalText })
+export const listBackupsCall = adminCall('volume-backup-list', { claim: optionalText, namespace: optionalText })
   .reads()
   .delegable()
-  .logs('claim')
+  .perNamespace({ ...withPvcs, objectField: 'claim' })
+  .logs('claim', 'namespace')
   .returns<BackupListing>()
 
 /** Restores into the new PVC `to`, or else under the existing PVC. Without `claim`, all lost volumes. */
@@ -154,6 +157,8 @@ export const planForgetCall = adminCall('volume-backup-forget-plan', { claim: fi
 
 /** Reads all backups of one PVC, or of all. An item without a verdict is a heartbeat. */
 export const verifyCall = adminCall('volume-backup-verify', { claim: optionalText })
+  .delegable()
+  .forOperators()
   .withoutHistory()
   .logs('claim')
   .streams<{ verdict?: Verdict }>()

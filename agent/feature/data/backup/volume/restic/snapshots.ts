@@ -14,7 +14,12 @@ interface Snapshot {
 }
 
 /** All tags but the consistency, separated by commas, as restic's flags take them. */
-export function tagsOf({ object: { spec = {} } }: LocalVolume, lineage: Lineage, origin: Origin): string {
+export function tagsOf(
+  { object: { spec = {} } }: LocalVolume,
+  lineage: Lineage,
+  origin: Origin,
+  isByTenant = false,
+): string {
   const tags = [
     ['storage', spec.capacity?.storage],
     ['class', spec.storageClassName ?? ''],
@@ -25,6 +30,7 @@ export function tagsOf({ object: { spec = {} } }: LocalVolume, lineage: Lineage,
     ['node', origin.node],
     ['site', origin.site],
     ['namespace-uid', origin.namespaceUid],
+    ['by', isByTenant ? 'tenant' : undefined],
   ]
   return tags.flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`)).join()
 }
@@ -87,5 +93,6 @@ function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
     spec: { storage: values('storage')[0], storageClassName: values('class')[0], accessModes: values('mode') },
     lineage: hasLineage ? { uid, generation, parents: values('parent').filter(isUid) } : undefined,
     origin: { node: values('node')[0], site: values('site')[0], namespaceUid: values('namespace-uid')[0] },
+    ...(values('by').includes('tenant') && { isByTenant: true }),
   }
 }

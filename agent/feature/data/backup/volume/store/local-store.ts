@@ -5,7 +5,7 @@ import type { LiveKeyring } from '../../../../../../mesh/identity/keys/live-keyr
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
 import { newestFirst, shortId } from '../model/ancestry.ts'
 import { type Backup, claimOf, type Health, isRepositoryPath, splitKeyId, withHealth } from '../model/backup.ts'
-import { surplusBackups } from '../model/choice.ts'
+import { replacedBackups, surplusBackups } from '../model/choice.ts'
 import { pacedReads, type RepositoryFiles } from '../restic/files.ts'
 import type { Restic } from '../restic/restic.ts'
 import { listBackups, snapshotIds } from '../restic/snapshots.ts'
@@ -136,8 +136,7 @@ export class LocalStore implements BackupStore {
       }
       const all = [...found.values()].flat()
       if (all.length < 2) return
-      // As with snapshots, each new backup replaces at most one, even if a restore has brought back a smaller `keep`.
-      await this.#remove(found, surplusBackups(all, await readKeep(), clock.nowMs()).slice(0, 1))
+      await this.#remove(found, replacedBackups(all, await readKeep(), clock.nowMs()))
     })
   }
 

@@ -113,19 +113,23 @@ function may({ kind: { group, resource }, object }: Subject, verb: string, subre
 export function Actions(subject: Subject) {
   const { kind, object } = subject
   const [open, setOpen] = useState<ActionName>()
-  const { value: [mayScale, mayPatch, mayDelete, mayRun] = [] } = useResponse(
+  const { value: [mayScale, mayPatch, mayDelete, mayRun, mayRestart, mayCordon] = [] } = useResponse(
     () =>
       Promise.all([
         kind.isScalable && may(subject, 'patch', 'scale'),
         may(subject, 'patch'),
         may(subject, 'delete'),
         kind.id === cronJobs.id && may({ kind: jobs, object }, 'create'),
+        isAmong(rollingKinds, kind) && may(subject, 'restart'),
+        kind.id === nodes.id && may(subject, 'cordon'),
       ]),
     [],
   )
   const names: ActionName[] = mayScale ? ['scale'] : []
   if (mayPatch && isAmong(rollingKinds, kind)) names.push('restart', 'rollBack')
-  if (mayPatch && kind.id === nodes.id) names.push(object.spec?.unschedulable ? 'uncordon' : 'cordon', 'drain')
+  else if (mayRestart) names.push('restart')
+  if (mayCordon || (mayPatch && kind.id === nodes.id))
+    names.push(object.spec?.unschedulable ? 'uncordon' : 'cordon', 'drain')
   if (mayRun) names.push('runNow')
   if (mayPatch && kind.id === cronJobs.id) names.push(object.spec?.suspend ? 'resume' : 'suspend')
   if (mayDelete && kind.verbs.includes('delete')) names.push('delete')

@@ -1,4 +1,5 @@
 import type { ApiObject } from '../../../../../../api/object/object.ts'
+import { useAllowed } from '../cluster/access.ts'
 import { fieldIs, useCollection } from '../cluster/collection.ts'
 import { type Kind, pathOf } from '../cluster/kinds.ts'
 import { requestApi } from '../cluster/request.ts'
@@ -33,7 +34,16 @@ const tabsOf = (subject: Subject) => tabs.filter(({ appliesTo }) => appliesTo?.(
 
 function Tabs({ tab, ...subject }: Subject & { tab?: string }) {
   const { kind, object } = subject
-  const shown = tabsOf(subject)
+  const { namespace, name } = object.metadata
+  const logs = {
+    verb: 'get',
+    resource: 'pods',
+    subresource: 'log',
+    namespace,
+    name: kind.id === 'pods' ? name : undefined,
+  }
+  const hidesLogs = useAllowed(hasPods(subject) ? logs : undefined) === false
+  const shown = tabsOf(subject).filter((one) => !(hidesLogs && one.name === 'logs'))
   const chosen = shown.find(({ name }) => name === tab) ?? shown[0]!
   return (
     <>

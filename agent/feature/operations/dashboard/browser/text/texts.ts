@@ -178,7 +178,7 @@ export const texts = {
     healthy: (healthy: number, all: number) => `Workloads healthy: ${healthy} of ${all}`,
     incidents: 'Incidents',
     warnings: 'Warnings',
-    notChecked: 'Incidents are not shown, because you lack the permission to get calls.admin.skein.local/health.',
+    notChecked: 'Incidents are not shown, because they need the role viewer.',
     uplink: 'Links to other sites',
     workloads: (namespace: string) => (namespace ? `Workloads of the namespace ${namespace}` : 'Workloads'),
     noWorkloads: 'No workload runs in this site.',

@@ -129,7 +129,10 @@ export function Overview() {
   const { workloads, podList, isLoading, error } = useWorkloads(namespace)
   const members = mesh.view?.nodes ?? []
   const notReady = workloads.filter((one) => !isHealthy(one))
-  const health = useHealth(nodeList.servers.map(({ state }) => state).join() + unhealthyKey(workloads))
+  const health = useHealth(
+    nodeList.servers.map(({ state }) => state).join() + unhealthyKey(workloads),
+    mesh.error ? namespace : undefined,
+  )
   const warnings = health.isLoading ? [] : (mesh.view?.warnings ?? [])
   const problems = health.value ? brokenOf(health.value) : warnings.map(asIncident)
   problems.sort((a, b) => toneOrder.indexOf(incidentTone(a)) - toneOrder.indexOf(incidentTone(b)))

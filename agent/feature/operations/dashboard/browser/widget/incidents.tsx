@@ -20,13 +20,13 @@ const developingMs = 5 * 60_000
 
 /**
  * What `skein health` shows. The call asks every node, so it is repeated only when the warnings or `version` change,
- * and while a visible tab shows an incident that is still developing.
+ * and while a visible tab shows an incident that is still developing. A user who may not see the whole cluster gets `namespace`.
  */
-export function useHealth(version = ''): AdminResponse<ClusterHealth> {
+export function useHealth(version = '', namespace?: string): AdminResponse<ClusterHealth> {
   const warnings = useMesh().view?.warnings.map(({ key, acknowledged }) => key + acknowledged)
   const wanted = `${warnings?.join() ?? ''} ${version}`
   const [asked, setAsked] = useState({ wanted, changedMs: Date.now() })
-  const response = useAdmin<ClusterHealth>('health', {}, { version: asked })
+  const response = useAdmin<ClusterHealth>('health', {}, { version: asked, namespace })
   const { value, error } = response
   const [answered, setAnswered] = useState<typeof asked>()
   useEffect(() => setAnswered(value || error ? asked : undefined), [value, error])
