@@ -174,10 +174,11 @@ async function runCommand(program: Command, selected: Selected, terminal: Termin
   const { flags, args, notes } =
     'foreignFlags' in selected ? usedInput(selected) : { flags: { ...command.opts() }, args: command.args, notes: [] }
   qualifyNames(command, flags, args)
-  for (const note of notes) terminal.err(`skein: warning: ${note}\n`)
+  const warn = (note: string): void => terminal.err(`skein: warning: ${note}\n`)
+  for (const note of notes) warn(note)
   const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
   beginCommand(command.path)
-  await using _connection = applyTarget(command, module, flags, terminal.env)
+  await using _connection = applyTarget(command, module, flags, terminal.env, warn)
   if (module.preview && (flags.dryRun || (context.isInteractive && !flags.yes))) {
     const { confirm, printDryRun } = await import('../framework/command/confirmation.ts')
     const effects = await module.preview(flags, args, context)

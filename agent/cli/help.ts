@@ -50,8 +50,8 @@ const tasks: readonly Task[] = [
   },
   {
     title: 'Access',
-    everyday: { user: 'manage who can use the cluster', connect: 'reach the cluster from a laptop' },
-    others: ['kubeconfig', 'oidc', 'keys', 'secrets', 'lock', 'unlock'],
+    everyday: { user: 'manage who can use the cluster', login: 'use the cluster from a laptop' },
+    others: ['logout', 'connect', 'kubeconfig', 'oidc', 'keys', 'secrets', 'lock', 'unlock'],
   },
   {
     title: 'Network',

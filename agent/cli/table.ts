@@ -41,6 +41,16 @@ const nodeCommands: readonly CommandEntry[] = [
     load: async () => ({ command: (await import('./clients/command.ts')).clientCommand('kubectl') }),
   },
   {
+    name: 'login',
+    summary: 'set up kubectl, skein and the dashboard on this machine from a profile',
+    load: () => import('./login/command.ts'),
+  },
+  {
+    name: 'logout',
+    summary: "remove a login's keys and contexts from this machine",
+    load: async () => ({ command: (await import('./login/command.ts')).logout }),
+  },
+  {
     name: 'network',
     summary: "show the paths to other nodes and daily traffic, or test a site's network",
     load: () => import('./commands/network.ts'),

@@ -24,6 +24,7 @@ export function applyTarget(
   module: CommandModule,
   flags: Record<string, unknown>,
   env: Environment,
+  warn: (message: string) => void = () => {},
 ): AsyncDisposable | undefined {
   if (isClientBuild) refuseOnClient(command)
   const given = command.options.filter(isTargetFlag).map((flag) => [flag.name(), flags[flag.name()]])
@@ -44,10 +45,16 @@ export function applyTarget(
   if (!usesApi && node === undefined) return undefined
   if (module.needsNode && flags.node === undefined)
     throw new CommandError(`skein ${command.path} acts on one node: name it with --node`, usageStatus)
+  // The kubeconfig is read again at each reconnect.
+  const warned = new Set<string>()
+  const warnOnce = (message: string): void => {
+    if (!warned.has(message)) warn(message)
+    warned.add(message)
+  }
   let entry: EntryChoice | undefined
   const connect = async (): Promise<ClusterConnection> =>
     usesApi
-      ? (await import('./remote/connection.ts')).connectToCluster({ kubeconfig, context, entry }, env)
+      ? (await import('./remote/connection.ts')).connectToCluster({ kubeconfig, context, entry, warn: warnOnce }, env)
       : (await import('../framework/command/running-node.ts')).socketConnection(dataDir)
   let opened: Promise<ClusterConnection> | undefined
   const reconnect = async (choice = entry): Promise<void> => {
@@ -60,6 +67,7 @@ export function applyTarget(
     reconnect,
     isSocket: !usesApi,
     connection: () => (opened ??= connect()),
+    dashboardLink: async () => (await import('./login/dashboard-link.ts')).dashboardLink({ kubeconfig, context }, env),
   } satisfies RemoteTarget
   // Otherwise, code that opens the data directory would silently work on the wrong node.
   Object.defineProperty(flags, 'dataDir', {

@@ -13,6 +13,7 @@ export interface PortEntry {
     | 'public'
     | 'ingress'
     | 'dashboard'
+    | 'login'
     | 'publishing'
     | 'mdns'
     | 'services'
@@ -51,6 +52,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: tcp, ports: [80, 443], address: 'all', when: 'ingress', clients: 'your users', purpose: 'HTTP and HTTPS of the [ingress proxy](../tasks/ingress-and-tls.md). A Gateway can add listeners on ports from 1024.' },
   { protocols: tcp, ports: [6442], address: 'loopback', when: 'autonomy', clients: 'kubectl', purpose: 'The API of the context `site`, which [works in a cut-off site](../tasks/autonomy.md). It uses the addresses of `--listen`. Set with `--site-port`.' },
   { protocols: tcp, ports: [6480], address: 'loopback', when: 'dashboard', clients: 'browsers', purpose: 'The [web dashboard](../tasks/dashboard.md). Each port that you forward there opens one more free port. For [connected laptops](../tasks/connect.md), the dashboard uses a free port on loopback.' },
+  { protocols: tcp, ports: [20000, 28000], label: 'one of 20000 to 28000', address: 'loopback', when: 'login', clients: 'kubectl', purpose: "The tunnel of a [login](../tasks/connect.md#how-a-login-works) on a user's machine. Its dashboard uses one more free port." },
   { protocols: udp, ports: [5353], address: 'multicast', when: 'mdns', clients: 'devices on the same LAN', purpose: 'Responses for [`.local` names](../tasks/dns-names.md), by multicast to 224.0.0.251 and ff02::fb.' },
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },

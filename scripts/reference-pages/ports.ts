@@ -9,6 +9,7 @@ const conditions: Record<PortEntry['when'], string> = {
   public: 'the node has a public address',
   ingress: 'an Ingress or Gateway exists',
   dashboard: 'after `skein dashboard`',
+  login: 'after `skein login`, while it is in use',
   mirrors: 'with a mirrored volume',
   guards: 'in a site with a bound namespace and several servers',
   bgp: 'with a BGP peer',

@@ -14,6 +14,7 @@ const exceptions: Record<string, string[]> = {
   'the implementation': ['mesh/outbound/'],
   'the dashboard, from the browser': ['agent/feature/operations/dashboard/browser/'],
   'a socket or handler on this host': [
+    'agent/cli/login/tunnel-client.ts',
     'agent/feature/network/bgp/speaker/control-socket.ts',
     'agent/feature/network/ingress/haproxy/servers.ts',
     'agent/feature/sites/edge/peer/api-tunnels.ts',
@@ -32,6 +33,7 @@ const exceptions: Record<string, string[]> = {
     'agent/worker/stream/',
   ],
   'TLS on a stream that is already open': [
+    'agent/cli/login/upstream.ts',
     'agent/cli/remote/connection.ts',
     'agent/cli/remote/endpoint.ts',
     'api/server/proxy/connection.ts',

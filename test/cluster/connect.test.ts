@@ -1,5 +1,6 @@
 /** A laptop and a server, each behind a NAT with random ports. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ConnectReport } from '../../agent/feature/network/connect/shared/report.ts'
 import type { Host } from '../lab/host.ts'
@@ -60,6 +61,7 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
+  for (const pid of (await laptop?.tunnels()) ?? []) process.kill(pid)
   await laptop?.close()
   await lab?.close()
 })
@@ -112,6 +114,58 @@ test('revoking the user ends the open connection and the session, and refuses th
   expect(await refusalOf(profile)).toContain('the access of alice was revoked')
   await server.ask('connect', 'remove', (await report()).profiles[0]!.id)
   await until('the profile is gone', async () => (await report()).profiles.length === 0)
+})
+
+test('after one login, kubectl and the dashboard work without a variable or an open terminal', async () => {
+  const file = join(laptop.directory, 'dana')
+  expect(await server.ask('user', 'add', 'dana', '--role', 'cluster-admin', '--out', file)).toContain(
+    'skein login dana',
+  )
+  const [own, skein, kubectl] = await Promise.all([
+    laptop.giveToUser(file),
+    laptop.giveToUser(builtClient),
+    laptop.giveToUser(Bun.which('kubectl')!),
+  ])
+  const run = async (program: string, line: string): Promise<string> => {
+    const { exitCode, stdout, stderr } = await laptop.run(laptop.asUser(program, ...line.split(' ')))
+    return `${exitCode} ${stdout}${stderr}`
+  }
+  const kube = join(laptop.directory, 'run/home/.kube')
+  const config = (): string => readFileSync(join(kube, 'config'), 'utf8')
+  const whoami = (): Promise<string> => run(kubectl, 'auth whoami -o jsonpath={.status.userInfo.username}')
+  const { profile } = JSON.parse((await run(skein, `login ${own} -o json`)).slice(2))
+  expect(await Promise.all([whoami(), whoami(), whoami()])).toEqual(['0 dana', '0 dana', '0 dana'])
+  await until('one tunnel is left', async () => (await laptop.tunnels()).length === 1)
+  expect(await run(kubectl, '--context site -n shop exec deployment/web -- echo hello')).toBe('0 hello\n')
+  expect(await run(skein, 'node list')).toMatch(/^s1 +linked/m)
+
+  const [link] = (await run(skein, 'dashboard')).match(/http:\S+/)!
+  const curl = (line: string): Promise<string> => run('curl', `-s -b cookies -c cookies ${line}`)
+  const [, secret] = (await curl(link)).match(/setItem\('session', '(.+?)'/)!
+  const { origin } = new URL(link)
+  expect(await curl(`-H x-skein-session:${secret} ${origin}/session`)).toContain('"user":"dana"')
+  expect([await laptop.status(link), await laptop.status(origin)]).toEqual([403, 403])
+
+  expect(await run(skein, 'user renew')).toStartWith('0 ')
+  expect(await whoami()).toBe('0 dana')
+
+  // After a reboot, another program has the port.
+  process.kill((await laptop.tunnels())[0]!, 'SIGKILL')
+  const port = config().match(/127\.0\.0\.1:(\d+)/)![1]
+  const script = `Bun.listen({ hostname: '127.0.0.1', port: ${port}, socket: { data: (one) => one.end() } }); console.log()`
+  await until('the tunnel has ended', async () => (await laptop.tunnels()).length === 0)
+  await laptop.spawn([process.execPath, '-e', script]).stdout.getReader().read()
+  await whoami()
+  expect(config()).not.toContain(`127.0.0.1:${port}`)
+  expect(await whoami()).toBe('0 dana')
+
+  await server.ask('user', 'revoke', 'dana')
+  expect(await whoami()).toContain('the access of dana was revoked')
+  expect(await run(skein, `login ${profile}`)).toStartWith('1 skein: nothing was changed')
+  expect(await run(skein, 'logout')).toStartWith('0 Logged out')
+  await until('the tunnel has ended', async () => (await laptop.tunnels()).length === 0)
+  expect(readdirSync(join(kube, 'skein'))).toEqual([])
+  expect(config()).not.toContain('dana')
 })
 
 test('an unprivileged user administers the cluster, also with the client for laptops and without UDP', async () => {

@@ -1,4 +1,4 @@
-import { chown, copyFile, mkdir } from 'node:fs/promises'
+import { chown, copyFile, mkdir, readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
@@ -105,6 +105,14 @@ export class Laptop {
     const script =
       'ip -br link | cut -d" " -f1; ip -4 route show table all; ip -6 route | grep -v ^fe80; nft list ruleset; cat /etc/resolv.conf'
     return (await this.run(['sh', '-c', script])).stdout
+  }
+
+  /** The process IDs of the tunnels that `skein login` runs in the background on this laptop. */
+  async tunnels(): Promise<number[]> {
+    const pids = (await run(['ip', 'netns', 'pids', this.host.name])).stdout.split('\n').filter(Boolean)
+    // A process may have exited since.
+    const lines = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')))
+    return pids.filter((_, index) => lines[index]!.includes('\0login\0tunnel\0/run/home/')).map(Number)
   }
 
   async close(): Promise<void> {

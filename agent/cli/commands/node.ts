@@ -33,7 +33,9 @@ const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   async run(flags, _args, context) {
     const nodes = await (flags.awaited ? askNode(flags, listAwaitedCall) : askNode(flags, listNodesCall))
     context.print(
-      context.output === 'json' ? JSON.stringify(nodes, undefined, 2) : nodesText(nodes, context.isTerminal),
+      context.output === 'json'
+        ? JSON.stringify(nodes, undefined, 2)
+        : nodesText(seenFrom(flags, nodes), context.isTerminal),
     )
     if (context.output === 'json') return 0
     const notes = nodes.flatMap(({ name, status }) => (status?.state === 'starting' ? [] : statusLines(name, status)))
@@ -60,7 +62,10 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
   },
   async preview(flags, [name = '']) {
     await chooseEntryNode(flags, { avoided: [name] })
-    const members = [...(await askNode(flags, listNodesCall)), ...(await askNode(flags, listAwaitedCall))]
+    const members = seenFrom(flags, [
+      ...(await askNode(flags, listNodesCall)),
+      ...(await askNode(flags, listAwaitedCall)),
+    ])
     const member = members.find((node) => node.name === name)
     // With --drain, the command also finishes a removal that was interrupted.
     if (!member && !flags.drain) throw new CommandError(`no node is named ${name}: see skein node list`)
@@ -145,6 +150,11 @@ function votersText({ wanted, members, voters }: VotersView): string {
   const rest = voters.length === possible ? '' : '; skein status shows why the change is pending'
   const few = possible < wanted ? ` (with ${members} nodes, only ${possible} can vote)` : ''
   return `desired voters: ${wanted}${few}; current voters: ${voters.join(', ')}${rest}`
+}
+
+/** The node that responds calls itself "this node", which is wrong on another machine. */
+function seenFrom({ remote }: RunningNodeFlags, nodes: (ListedNode | AwaitedNode)[]): (ListedNode | AwaitedNode)[] {
+  return nodes.map((node) => (remote && node.state === 'this node' ? { ...node, state: 'linked' } : node))
 }
 
 /** For a node of release 0.4.0, which reports no status. */

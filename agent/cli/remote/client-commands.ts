@@ -1,11 +1,20 @@
 import { type DeclaredCommand, isTargetFlag } from '../../framework/command/command-tree.ts'
 import { CommandError, usageStatus } from '../../framework/command.ts'
 
-const needsNoNode = ['completion', 'connect up', 'version', 'volumes backup-password']
+const needsNoNode = [
+  'completion',
+  'connect up',
+  'login add',
+  'login credential',
+  'login tunnel',
+  'logout',
+  'version',
+  'volumes backup-password',
+]
 
 const alternatives: Record<string, string> = {
-  kubectl: 'install kubectl itself, and run skein connect up if you use a profile',
-  helm: 'install Helm itself, and run skein connect up if you use a profile',
+  kubectl: 'install kubectl itself, and run skein login if you use a profile',
+  helm: 'install Helm itself, and run skein login if you use a profile',
 }
 
 /** The client for laptops knows all commands, so that it can say why one of them does not work there. */

@@ -171,3 +171,12 @@ test('after a key rotation, the old CA in the file of skein connect up is not us
   const KUBECONFIG = `${save('overrides', { clusters: [{ name: 'a', cluster }] })}:${kubeconfigWith()}`
   expect(await (await (await connectToCluster({}, { KUBECONFIG })).fetch('/x')).json()).toMatchObject({ path: '/x' })
 })
+
+test('what kubectl accepts gets a warning: a stray field, and a leftover key beside a token', async () => {
+  const contexts = [{ name: 'a', context: { cluster: 'a', user: 'a', owner: 'me' } }]
+  const kubeconfig = kubeconfigWith({}, { token: 'secret', 'client-key': 'deleted.key' }, { contexts })
+  const warnings: string[] = []
+  const connection = await connectToCluster({ kubeconfig, warn: (message) => warnings.push(message) }, {})
+  expect(await (await connection.fetch('/x')).json()).toMatchObject({ authorization: 'Bearer secret' })
+  expect(warnings).toEqual([expect.stringContaining('owner is ignored'), expect.stringContaining('key is ignored')])
+})

@@ -6,8 +6,9 @@ import type { ClusterConnection, EntryChoice } from '../../framework/command/clu
 import { CommandError } from '../../framework/command.ts'
 import { credentialsOf } from './credentials.ts'
 import { endpointOf } from './endpoint.ts'
-import { selectContext } from './kubeconfig.ts'
+import { selectContext, type Warn } from './kubeconfig.ts'
 import { type Environment, kubeconfigFiles } from './kubeconfig-files.ts'
+import { throughLogin } from './login-entry.ts'
 import { ownCertificate } from './own-certificate.ts'
 import { profileTunnel } from './profile.ts'
 
@@ -16,19 +17,20 @@ import { profileTunnel } from './profile.ts'
  * Bun's fetch is not used, because it has no deadline for connecting alone.
  */
 export async function connectToCluster(
-  selection: { kubeconfig?: string; context?: string; entry?: EntryChoice },
+  selection: { kubeconfig?: string; context?: string; entry?: EntryChoice; warn?: Warn },
   env: Environment,
   connectTimeoutMs = 30_000,
 ): Promise<ClusterConnection> {
   const files = selection.kubeconfig === undefined ? kubeconfigFiles(env) : [selection.kubeconfig]
   if (files.length === 0) throw new CommandError('no kubeconfig was found: name one with --kubeconfig or KUBECONFIG')
-  const context = selectContext(files, selection.context)
+  const selected = selectContext(files, selection.context, selection.warn)
+  const context = throughLogin(selected)
   const endpoint = endpointOf(context.cluster, env)
   const { url } = endpoint
   const renew = () => credentialsOf(context.user, context.cluster, env)
   let latest = Promise.resolve(await renew())
   const tunnel = await profileTunnel(context, await latest, env, selection.entry)
-  const name = `${context.name} (${tunnel ? `the profile ${context.userFile.file}` : url.origin})`
+  const name = `${selected.name} (${tunnel ? `the profile ${context.userFile.file}` : url.origin})`
   const pem = context.user.contents('client-certificate')
   const closed = new AbortController()
   return {
@@ -102,7 +104,7 @@ function codeOf(error: unknown): string {
   return typeof code === 'string' ? code : name
 }
 
-function connectFailure(name: string, error: unknown): CommandError {
+export function connectFailure(name: string, error: unknown): CommandError {
   const failure = (text: string) => new CommandError(`cannot connect to ${name}: ${text}`)
   if (error instanceof CommandError || error instanceof OutboundError) return failure(error.message)
   const code = codeOf(error)

@@ -20,7 +20,9 @@ const fileLifetimeMs = 60_000
 export async function credentialsOf(user: Section, cluster: Section, env: Environment): Promise<Credentials> {
   if (user.section('auth-provider'))
     throw user.invalid('auth-provider is not supported: use an exec plugin, such as kubelogin')
-  user.allowOnly(
+  for (const field of ['password', 'username'])
+    if (user.text(field)) throw user.invalid(`the field ${field} is not supported: use a token or a certificate`)
+  user.noteUnknown(
     'client-certificate',
     'client-certificate-data',
     'client-key',
@@ -34,10 +36,13 @@ export async function credentialsOf(user: Section, cluster: Section, env: Enviro
     'as-user-extra',
     'extensions',
   )
-  let [cert, key] = [user.contents('client-certificate'), user.contents('client-key')]
+  let cert = user.contents('client-certificate')
   let token = user.contents('tokenFile') ?? user.text('token')
   let expiresMs = Date.now() + fileLifetimeMs
   const plugin = user.section('exec')
+  const hasLeftoverKey = !cert && (token ?? plugin) && (user.text('client-key') ?? user.text('client-key-data'))
+  if (hasLeftoverKey) user.note('the client key is ignored, because there is no client certificate: remove the key')
+  let key = hasLeftoverKey ? undefined : user.contents('client-key')
   if (plugin && !token && !cert) {
     const status = await runPlugin(plugin, cluster, env)
     token = status.text('token')
@@ -77,7 +82,7 @@ function impersonation(user: Section): Credentials['headers'] {
 
 /** Returns the status of the plugin's ExecCredential. There is no deadline, because a person may be signing in. */
 async function runPlugin(plugin: Section, cluster: Section, env: Environment): Promise<Section> {
-  plugin.allowOnly('apiVersion', 'command', 'args', 'env', 'installHint', 'provideClusterInfo', 'interactiveMode')
+  plugin.noteUnknown('apiVersion', 'command', 'args', 'env', 'installHint', 'provideClusterInfo', 'interactiveMode')
   const [apiVersion = '', command, mode = 'IfAvailable'] = ['apiVersion', 'command', 'interactiveMode'].map((key) =>
     plugin.text(key),
   )

@@ -23,7 +23,7 @@ const keepAliveMs = 15_000
 
 export function endpointOf(cluster: Section, env: Environment): Endpoint {
   // Responses are never compressed, which satisfies disable-compression.
-  cluster.allowOnly(
+  cluster.noteUnknown(
     'server',
     'certificate-authority',
     'certificate-authority-data',

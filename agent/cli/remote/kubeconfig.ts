@@ -8,12 +8,15 @@ import { extensionName } from '../../feature/network/connect/index.ts'
 import { CommandError } from '../../framework/command.ts'
 import { Fields } from '../../framework/fields/fields.ts'
 
+export type Warn = (message: string) => void
+
 /** A mapping in a kubeconfig, whose fields are validated when they are read. Null and empty strings count as absent. */
 export class Section extends Fields {
   constructor(
     readonly file: string,
     readonly title: string,
     fields: object,
+    private readonly warn: Warn = () => {},
   ) {
     super(fields, '', undefined, { error: ({ message }) => this.invalid(message) })
   }
@@ -22,18 +25,22 @@ export class Section extends Fields {
     return new CommandError([this.file, this.title, problem].filter(Boolean).join(': '))
   }
 
-  allowOnly(...known: string[]): void {
-    const other = this.names.find((key) => !known.includes(key) && this.has(key))
-    if (other !== undefined)
-      throw this.invalid(`the field ${other.slice(0, 40)} is not supported: correct or remove it`)
+  /** Reports something that kubectl accepts, but that may be a mistake. */
+  note(problem: string): void {
+    this.warn(this.invalid(problem).message)
+  }
+
+  noteUnknown(...known: string[]): void {
+    for (const key of this.names.filter((one) => !known.includes(one) && this.has(one)))
+      this.note(`the field ${key.slice(0, 40)} is ignored: correct or remove it`)
   }
 
   section(key: string, title = `${this.title}: ${key}`): Section | undefined {
-    return this.has(key) ? new Section(this.file, title, this.child(key).values) : undefined
+    return this.has(key) ? new Section(this.file, title, this.child(key).values, this.warn) : undefined
   }
 
   sections(key: string): Section[] {
-    return this.children(key).map(({ values }) => new Section(this.file, key, values))
+    return this.children(key).map(({ values }) => new Section(this.file, key, values, this.warn))
   }
 
   extension(name: string): unknown {
@@ -62,7 +69,7 @@ export interface SelectedContext {
   userFile: Section
 }
 
-function readKubeconfig(path: string): Section {
+function readKubeconfig(path: string, warn?: Warn): Section {
   let bytes: Buffer
   try {
     bytes = readFileSync(path)
@@ -84,12 +91,12 @@ function readKubeconfig(path: string): Section {
     throw new CommandError(`${path}: invalid YAML: check its aliases`)
   }
   if (!isObject(fields)) throw new CommandError(`${path} is not a kubeconfig: expected clusters, contexts and users`)
-  return new Section(path, '', fields)
+  return new Section(path, '', fields, warn)
 }
 
 /** As in kubectl, the first file that defines a name, or the current context, wins. */
-export function selectContext(paths: string[], wanted: string | undefined): SelectedContext {
-  const files = paths.map(readKubeconfig)
+export function selectContext(paths: string[], wanted: string | undefined, warn?: Warn): SelectedContext {
+  const files = paths.map((path) => readKubeconfig(path, warn))
   const missing = (kind: string, what: string): CommandError => {
     const names = files.flatMap((file) => file.sections(`${kind}s`).map((one) => one.text('name')))
     const advice = kind === 'context' ? 'choose one with --context' : 'correct the context'
@@ -107,7 +114,7 @@ export function selectContext(paths: string[], wanted: string | undefined): Sele
   const name = wanted ?? files.map((file) => file.text('current-context')).find(Boolean)
   if (name === undefined) throw missing('context', 'current context')
   const context = find('context', name)
-  context.allowOnly('cluster', 'user', 'namespace', 'extensions')
+  context.noteUnknown('cluster', 'user', 'namespace', 'extensions')
   let cluster = find('cluster', context.text('cluster'))
   const user = context.text('user') ? find('user', context.text('user')) : new Section(context.file, '', {})
   const userFile = files.find(({ file }) => file === user.file)!

@@ -32,3 +32,12 @@ test('a merged kubeconfig loses the old key, the old CA and the stolen node, and
 test('a context in another file is refused, because its CA would stay', () => {
   expect(() => withIssued(merged, 'elsewhere', issued, () => true)).toThrow('several files')
 })
+
+test("a renewal keeps the user's other extensions, and another user's profile at the top level", () => {
+  const ofUser = 'extensions: [{ name: theirs }, { name: skein-connect, extension: { seed: mine } }]'
+  const text = withIssued(merged.replace('client-key: me.key', ofUser), 'shop', issued, () => true)
+  expect(parse(text)).toMatchObject({
+    users: [{}, { user: { extensions: [{ name: 'theirs' }, { extension: { seed: 'new' } }] } }],
+    extensions: [{ extension: { seed: 'old' } }],
+  })
+})

@@ -1,16 +1,15 @@
 /** Replaces a user's certificate in a kubeconfig, and leaves the file's other users, clusters and comments as they are. */
-import { readFile, realpath, stat } from 'node:fs/promises'
 import { parse, parseDocument } from 'yaml'
-import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
 import { extensionName, type ProfileExtension } from '../../feature/network/connect/index.ts'
 import type { OwnCertificate } from '../../framework/command/cluster-connection.ts'
 import { CommandError } from '../../framework/command.ts'
+import { editKubeconfig } from './edit-kubeconfig.ts'
 
 type Entries<Key extends string, Value = Record<string, string>> = ({ name: string } & Record<Key, Value>)[]
 type KeepsNode = Parameters<OwnCertificate['replace']>[1]
 
 interface Kubeconfig {
-  users: Entries<'user'>
+  users: Entries<'user', Pick<Kubeconfig, 'extensions'>>
   clusters?: Entries<'cluster'>
   contexts?: Entries<'context'>
   extensions?: Entries<'extension', ProfileExtension>
@@ -23,16 +22,8 @@ export function ownCertificate(file: string, contextName: string, pem: string): 
     file,
     pem,
     async replace(issued, keepsNode) {
-      const path = await realpath(file)
-      const before = await readFile(path)
-      const owner = process.geteuid?.() === 0 ? await stat(path) : undefined
-      const write = (content: string | Buffer) =>
-        writeAtomically(path, content, { owner, temporary: `${path}.${process.pid}.new` }).catch(({ code }) => {
-          throw new CommandError(`${file} cannot be replaced (${code}): move it to a directory that you can write to`)
-        })
-      const text = before.toString(before[0] === 0xff ? 'utf16le' : 'utf8')
-      await write(withIssued(text, contextName, issued, keepsNode))
-      return () => write(before)
+      const before = await editKubeconfig(file, (text) => withIssued(text, contextName, issued, keepsNode))
+      return async () => void (await editKubeconfig(file, () => before))
     },
   }
 }
@@ -48,7 +39,8 @@ export function withIssued(text: string, contextName: string, issuedText: string
     for (const [key, value] of Object.entries(fields)) document.setIn([...path, key], value)
   }
   const userIndex = own.users.findIndex(({ name }) => name === selected.user)
-  update(['users', userIndex, 'user'], issued.users[0]!.user, 'client-certificate', 'client-key')
+  const { extensions: _extensions, ...credentials } = issued.users[0]!.user
+  update(['users', userIndex, 'user'], credentials, 'client-certificate', 'client-key')
   const ca = { [caKey]: issued.clusters![0]!.cluster[caKey] }
   for (const [index, { name }] of own.clusters.entries())
     if (own.contexts!.some(({ context }) => context.user === selected.user && context.cluster === name))
@@ -56,7 +48,13 @@ export function withIssued(text: string, contextName: string, issuedText: string
   const extension = issued.extensions?.[0]?.extension
   if (extension) {
     extension.directory.nodes = extension.directory.nodes.filter(keepsNode)
-    update(['extensions', own.extensions!.findIndex(({ name }) => name === extensionName)], { extension })
+    const ofUser = own.users[userIndex]!.user.extensions ?? []
+    const [inUser, inFile] = [ofUser, own.extensions].map((list) => list?.find(({ name }) => name === extensionName))
+    const entry = { name: extensionName, extension }
+    update(['users', userIndex, 'user'], { extensions: [...ofUser.filter((one) => one !== inUser), entry] })
+    // In a merged file, the extension at the top level may be another user's.
+    if (inFile && (!inUser || inUser.extension.seed === inFile.extension.seed))
+      update(['extensions', own.extensions!.indexOf(inFile)], { extension })
   }
   return document.toString({ lineWidth: 0 })
 }

@@ -15,7 +15,9 @@ export interface KubeconfigRequest {
   namespace?: string
   nowMs: number
   lifetimeMs: number
-  /** Data for other programs, which kubectl ignores. */
+  /** Puts the cluster's name into the names of the user's entry and of the site's context, so that they survive merging. */
+  qualifiesNames?: boolean
+  /** Data for other programs, which kubectl ignores. It is in the user's entry, and at the top level for release 0.4.0. */
   extensions?: { name: string; extension: object }[]
   /** Records the new client certificate. */
   record(certificatePem: string): Promise<void>
@@ -40,7 +42,9 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
   await request.record(certificate.certificatePem)
   const base64 = (text: string) => Buffer.from(text).toString('base64')
   const context = `${user}@${clusterName}`
-  const identity = { user, ...(request.namespace && { namespace: request.namespace }) }
+  const userEntry = request.qualifiesNames ? context : user
+  const extensions = request.extensions && { extensions: request.extensions }
+  const identity = { user: userEntry, ...(request.namespace && { namespace: request.namespace }) }
   const kubeconfig = {
     apiVersion: 'v1',
     kind: 'Config',
@@ -57,20 +61,22 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
     contexts: [{ name: context, context: { cluster: clusterName, ...identity } }],
     users: [
       {
-        name: user,
+        name: userEntry,
         user: {
           'client-certificate-data': base64(certificate.certificatePem),
           'client-key-data': base64(ecKeyPem(certificate.keyPem)),
+          ...extensions,
         },
       },
     ],
-    ...(request.extensions && { extensions: request.extensions }),
+    ...extensions,
   }
   if (request.siteServer !== undefined) {
     // kubectl sorts clusters by name, and scripts read the first one.
     const name = `${clusterName}-site`
     kubeconfig.clusters.push({ name, cluster: { ...kubeconfig.clusters[0]!.cluster, server: request.siteServer } })
-    kubeconfig.contexts.push({ name: 'site', context: { cluster: name, ...identity } })
+    for (const alias of request.qualifiesNames ? [`${context}-site`, 'site'] : ['site'])
+      kubeconfig.contexts.push({ name: alias, context: { cluster: name, ...identity } })
   }
   return `${writeYaml(kubeconfig)}\n`
 }

@@ -15,6 +15,8 @@ export interface RemoteTarget {
   connection(): Promise<ClusterConnection>
   /** Closes the connection, so that the next call reads the kubeconfig again. Without a choice, the last choice stays. */
   reconnect?(entry?: EntryChoice): Promise<void>
+  /** A sign-in link for a browser on this machine. Undefined unless the context is from `skein login`. */
+  dashboardLink?(): Promise<string | undefined>
 }
 
 /** A call has failed. `code` is an HTTP status: after 502 the outcome is unknown, and 503 may pass. */

@@ -57,7 +57,7 @@ test('a profile that cannot be saved is removed again', async () => {
 test.each(['utf8', 'utf16le'] as const)('a profile that Windows has saved as %s is read', async (encoding) => {
   const key = 'ab'.repeat(32)
   const directory = { nodes: [{ key, name: 's1', udp: [], webSocket: [] }], rendezvous: [] }
-  const users = [{ user: { 'client-certificate-data': 'aGk=', 'client-key-data': 'aGk=' } }]
+  const users = [{ name: 'a', user: { 'client-certificate-data': 'aGk=', 'client-key-data': 'aGk=' } }]
   const extensions = [{ name: extensionName, extension: { format: 1, seed: key, directory } }]
   writeFileSync(out, `\ufeffusers: ${JSON.stringify(users)}\r\nextensions: ${JSON.stringify(extensions)}\r\n`, encoding)
   expect(await readProfile(out)).toMatchObject({ directory })

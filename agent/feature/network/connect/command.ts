@@ -18,37 +18,40 @@ import type { ConnectReport } from './shared/report.ts'
 
 export const dateOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10)
 
-const up: Subcommand<{ exclude?: string; dns: boolean; dashboardPort?: string; cacheDir?: string }> = {
-  name: 'up',
-  summary: 'connect this machine to a cluster, until Ctrl-C',
-  description:
-    'It serves the API and the dashboard on loopback, and reconnects automatically. As root on Linux it also reaches Services; its routes and DNS rules disappear when it exits or is killed.',
-  examples: {
-    'skein connect up alice.kubeconfig': 'Reach the API and the dashboard.',
-    'sudo skein connect up alice.kubeconfig': "Reach the API, the dashboard and alice's Services.",
-  },
-  isServer: true,
-  declare(command) {
-    command
-      .argument('<file>', 'a profile from skein connect add')
-      .option('--exclude <ranges>', "address ranges that stay in this machine's own networks, separated by commas")
-      .option('--no-dns', "do not resolve the cluster's names")
-      .option('--dashboard-port <port>', 'local port of the dashboard (default: 6480, or a free port)')
-      .option(
-        '--cache-dir <directory>',
-        "where the list of the cluster's nodes is kept (default: the user's cache, or /var/cache/skein-connect for root)",
-      )
-  },
-  async run(flags, [file = ''], context) {
-    const port = flags.dashboardPort === undefined ? undefined : Number(flags.dashboardPort)
-    if (port !== undefined && !(Number.isInteger(port) && port >= 1 && port <= 65_535))
-      throw new CommandError('--dashboard-port must be a number from 1 to 65535', usageStatus)
-    const excluded = flags.exclude?.split(',').map(excludedRange) ?? []
-    const { runClient } = await import('./client/run.ts')
-    await runClient({ file, excluded, hasDns: flags.dns, dashboardPort: port, cacheDirectory: flags.cacheDir }, context)
-    return 0
-  },
-}
+const up: Subcommand<{ context?: string; exclude?: string; dns: boolean; dashboardPort?: string; cacheDir?: string }> =
+  {
+    name: 'up',
+    summary: 'connect this machine to a cluster, until Ctrl-C',
+    description:
+      'It serves the API and the dashboard on loopback, and reconnects automatically. As root on Linux it also reaches Services; its routes and DNS rules disappear when it exits or is killed.',
+    examples: {
+      'skein connect up alice.kubeconfig': 'Reach the API and the dashboard.',
+      'sudo skein connect up alice.kubeconfig': "Reach the API, the dashboard and alice's Services.",
+    },
+    isServer: true,
+    declare(command) {
+      command
+        .argument('<file>', 'a profile from skein user add')
+        .option('--context <name>', 'the context of the profile, if the file has several')
+        .option('--exclude <ranges>', "address ranges that stay in this machine's own networks, separated by commas")
+        .option('--no-dns', "do not resolve the cluster's names")
+        .option('--dashboard-port <port>', 'local port of the dashboard (default: 6480, or a free port)')
+        .option(
+          '--cache-dir <directory>',
+          "where the list of the cluster's nodes is kept (default: the user's cache, or /var/cache/skein-connect for root)",
+        )
+    },
+    async run(flags, [file = ''], context) {
+      const port = flags.dashboardPort === undefined ? undefined : Number(flags.dashboardPort)
+      if (port !== undefined && !(Number.isInteger(port) && port >= 1 && port <= 65_535))
+        throw new CommandError('--dashboard-port must be a number from 1 to 65535', usageStatus)
+      const excluded = flags.exclude?.split(',').map(excludedRange) ?? []
+      const { runClient } = await import('./client/run.ts')
+      const options = { file, excluded, hasDns: flags.dns, dashboardPort: port, cacheDirectory: flags.cacheDir }
+      await runClient({ ...options, context: flags.context }, context)
+      return 0
+    },
+  }
 
 const add: Subcommand<RunningNodeFlags & { out: string; group?: string[]; days: string }> = {
   name: 'add',
@@ -73,7 +76,7 @@ const add: Subcommand<RunningNodeFlags & { out: string; group?: string[]; days: 
     const lines = [
       `Created the profile ${shortId(id)} for ${user}, valid until ${dateOf(expiresMs)}.`,
       `${out} holds private keys. Copy it to the user's machine, and run there:`,
-      `  skein connect up ${basename(out)}`,
+      `  skein login ${basename(out)}`,
     ]
     return printResult(context, { id, user, expiresMs, file: out }, lines.join('\n'))
   },

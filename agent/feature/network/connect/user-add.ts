@@ -36,8 +36,8 @@ const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out
     const { id, expiresMs } = await saveProfile(flags, context, file, () => askNode(flags, addUserCall, request))
     const lines = [
       `Added ${user} with the role ${role} in ${namespace ? `the namespace ${namespace}` : 'the whole cluster'}.`,
-      `${file} holds private keys, and is valid until ${dateOf(expiresMs)}. On the user's machine, give it to skein with --kubeconfig.`,
-      `For kubectl and the dashboard, run there: skein connect up ${basename(file)}`,
+      `${file} holds private keys, and is valid until ${dateOf(expiresMs)}. Copy it to the user's machine, and run there:`,
+      `  skein login ${basename(file)}`,
     ]
     return printResult(context, { id, user, role, namespace, expiresMs, file }, lines.join('\n'))
   },

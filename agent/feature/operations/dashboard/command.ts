@@ -7,6 +7,7 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../../framework/command.ts'
+import { openBrowser } from './open-browser.ts'
 import { closeDashboardCall, type OpenedDashboard, openDashboardCall } from './rpc.ts'
 
 interface Flags extends RunningNodeFlags {
@@ -18,12 +19,11 @@ interface Flags extends RunningNodeFlags {
 
 const open: Subcommand<Flags> = {
   name: 'open',
-  needsNode: true,
-  summary: 'serve the web dashboard on a node, and print a sign-in link',
+  summary: 'open the web dashboard, or serve it on a node and print a sign-in link',
   description:
-    'The link works once, within five minutes. The node keeps serving the dashboard, also after a restart, until skein dashboard close.',
+    'After skein login, it opens the browser on this machine, signed in as you. On a node, or with --node, it prints a link that works once, within five minutes. The node then keeps serving the dashboard, also after a restart, until skein dashboard close.',
   examples: {
-    'skein dashboard': 'Print a link that signs in as an administrator.',
+    'skein dashboard': 'Open the browser on a laptop. On a node, print a link that signs in as an administrator.',
     'skein dashboard --listen 0.0.0.0': 'Serve the dashboard to other machines, by HTTPS on port 6480.',
     'skein dashboard --user ann --group shop': 'Print a link with the permissions of this user and group.',
   },
@@ -35,6 +35,7 @@ const open: Subcommand<Flags> = {
       .option('--close', 'the same as skein dashboard close')
   },
   async run(flags, _args, context) {
+    if (flags.remote && flags.remote.node === undefined) return openHere(flags, context)
     if (flags.close) {
       if ((flags.listen ?? flags.user ?? flags.group) !== undefined) {
         throw new CommandError('--close cannot be used with --listen, --user or --group', usageStatus)
@@ -64,6 +65,24 @@ export const command: CommandGroup = {
   declare: declareDataDirectory,
   subcommands: [open, close],
   defaultSubcommand: 'open',
+}
+
+async function openHere({ remote, listen, user, group, close }: Flags, context: CommandContext): Promise<number> {
+  if ((listen ?? user ?? group ?? close) !== undefined)
+    throw new CommandError('--listen, --user, --group and --close act on one node: name it with --node', usageStatus)
+  const link = await remote!.dashboardLink?.()
+  if (link === undefined)
+    throw new CommandError(
+      'this context is not a login: run skein login with a profile first, or get a link on one node with --node',
+      usageStatus,
+    )
+  if (context.output === 'json')
+    context.print(JSON.stringify({ links: [link] } satisfies OpenedDashboard, undefined, 2))
+  else {
+    const advice = openBrowser(link, process.env) ? 'If no browser opens, use this link' : 'Open this link in a browser'
+    context.print(`${link}\n\n${advice} on this machine. It signs you in once, within five minutes.`)
+  }
+  return 0
 }
 
 /** The user of the kubeconfig, so that changes in the dashboard are audited under that name too. */

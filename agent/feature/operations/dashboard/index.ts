@@ -1,4 +1,4 @@
 export type { LoopbackDashboard } from './dashboard.ts'
-export { credentialsIn, signWith } from './model/kubeconfig.ts'
-export { provenText } from './model/protocol.ts'
+export { signWith } from './model/kubeconfig.ts'
+export { provenText, sessionStorageKey } from './model/protocol.ts'
 export { provenCertificate } from './server/certificate-proof.ts'

@@ -5,6 +5,7 @@ import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import type { EntryChoice } from '../../../../framework/command/cluster-connection.ts'
 import { CommandError } from '../../../../framework/command.ts'
 import type { ApiAddress } from '../protocol/api-address.ts'
+import type { StreamRequest } from '../protocol/messages.ts'
 import { createDialler } from './dialler.ts'
 import { DirectoryCache, defaultCacheDirectory } from './directory-cache.ts'
 import { entryNodes } from './entry-nodes.ts'
@@ -15,8 +16,8 @@ import { Uplink } from './uplink.ts'
 export interface ApiTunnel {
   /** The keys of the nodes in the profile's file. */
   nodeKeys: string[]
-  /** Rejects with CommandError. */
-  dial(signal: AbortSignal): Promise<Duplex>
+  /** Connects to the API, unless another destination is given. Rejects with CommandError. */
+  dial(signal: AbortSignal, destination?: StreamRequest): Promise<Duplex>
   close(): Promise<void>
 }
 
@@ -50,11 +51,11 @@ export async function openApiTunnel(
   let running: Promise<void> | undefined
   return {
     nodeKeys: profile.directory.nodes.map(({ key }) => key),
-    async dial(signal) {
+    async dial(signal, destination = { type: 'tcp', ...api }) {
       // `open` reports a refusal too.
       running ??= uplink.run().catch(() => {})
       uplink.retryNow()
-      const opening = uplink.open({ type: 'tcp', ...api })
+      const opening = uplink.open(destination)
       const aborted = Promise.withResolvers<never>()
       using _ = addAbortListener(signal, () => aborted.reject(signal.reason))
       try {

@@ -3,9 +3,9 @@ import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import { keyPair } from 'hypercore-crypto'
 import { parse } from 'yaml'
 import { CommandError } from '../../../../framework/command.ts'
-import { credentialsIn } from '../../../operations/dashboard/index.ts'
 import { apiAddressOf } from '../protocol/api-address.ts'
 import { type Directory, extensionName, type ProfileExtension } from '../protocol/messages.ts'
+import { profileExtensionOf } from '../protocol/profile-entry.ts'
 
 export interface Profile {
   certificate: string
@@ -35,11 +35,11 @@ export interface ProfileParts extends Pick<Profile, 'certificate' | 'keyPem'> {
 
 export interface NamedCluster {
   name: string
-  cluster: { server: string }
+  cluster: { server: string; 'certificate-authority-data'?: string }
 }
 
 const invalid = (path: string, problem: string) =>
-  new CommandError(`${path} ${problem}: create a profile with skein connect add on a node`)
+  new CommandError(`${path} ${problem}: create a profile with skein user add on a node`)
 
 export function profileOf({ path, extension: { format, seed, directory }, ...credentials }: ProfileParts): Profile {
   if (format > 1) throw new CommandError(`${path} was created by a later release: upgrade skein on this machine`)
@@ -47,28 +47,66 @@ export function profileOf({ path, extension: { format, seed, directory }, ...cre
   return { ...credentials, keyPair: keyPair(Buffer.from(seed, 'hex')), directory }
 }
 
-/** Errors never quote the file, which holds private keys. */
-export async function readProfile(path: string): Promise<Profile & { apis: NamedCluster[] }> {
+/** One user's profile in a kubeconfig, which may also have other users and clusters. */
+export interface ProfileInFile extends Profile {
+  extension: ProfileExtension
+  namespace?: string
+  apis: NamedCluster[]
+}
+
+type Extensions = { name: string; extension: unknown }[]
+
+interface Kubeconfig {
+  'current-context'?: string
+  contexts?: { name: string; context: { user: string; cluster: string; namespace?: string } }[]
+  clusters?: NamedCluster[]
+  users: {
+    name: string
+    user?: { 'client-certificate-data'?: string; 'client-key-data'?: string; extensions?: Extensions }
+  }[]
+  extensions?: Extensions
+}
+
+type FoundProfile = Omit<ProfileInFile, 'keyPair' | 'directory'> & { contexts: string[]; isSelected: boolean }
+
+/** Reads the profile of `context`, or else of the current context, or the only one. Errors never quote the file's keys. */
+export async function readProfile(path: string, context?: string): Promise<ProfileInFile> {
   const bytes = await readFile(path).catch((error: Error) => {
     throw new CommandError(`the profile cannot be read: ${error.message}`)
   })
-  const credentials = credentialsIn(bytes)
   // Windows PowerShell redirects output as UTF-16.
-  const { extension, apis = [] } = sectionsIn(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'))
-  if (typeof credentials === 'string' || !('keyPem' in credentials) || !extension)
-    throw invalid(path, 'is not a profile')
-  return { ...profileOf({ ...credentials, path, extension }), apis }
+  const all = profilesIn(bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8'), context)
+  if (all.length === 0) throw invalid(path, 'is not a profile')
+  const found = all.find(({ isSelected }) => isSelected) ?? (all.length === 1 && !context ? all[0] : undefined)
+  if (!found) {
+    const problem = context ? `has no profile with the context ${context}` : 'has several profiles'
+    const names = all.flatMap(({ contexts }) => contexts).join(', ')
+    throw new CommandError(`${path} ${problem}: choose one with --context (contexts: ${names})`)
+  }
+  return { ...found, ...profileOf({ ...found, path }) }
 }
 
-function sectionsIn(text: string): { extension?: ProfileExtension; apis?: NamedCluster[] } {
+function profilesIn(text: string, wanted: string | undefined): FoundProfile[] {
+  const ownIn = (list?: Extensions): unknown => list?.find(({ name }) => name === extensionName)?.extension
+  const decoded = (base64?: string): string => Buffer.from(base64 ?? '', 'base64').toString()
   try {
-    const { extensions, clusters } = parse(text)
-    return {
-      extension: extensions.find(({ name }: { name: string }) => name === extensionName).extension,
-      apis: clusters?.filter(({ cluster }: NamedCluster) => apiAddressOf(cluster.server)),
-    }
+    const file: Kubeconfig = parse(text, { merge: true, logLevel: 'error' })
+    return file.users.flatMap(({ name, user }) => {
+      const [certificate, keyPem] = [decoded(user?.['client-certificate-data']), decoded(user?.['client-key-data'])]
+      const extensions = { ofFile: ownIn(file.extensions), ofUser: ownIn(user?.extensions) }
+      const extension = profileExtensionOf(certificate, { ...extensions, isOnlyUser: file.users.length === 1 })
+      if (!certificate || !keyPem || !extension) return []
+      const own = file.contexts?.filter(({ context }) => context?.user === name) ?? []
+      const selected = own.find((one) => one.name === (wanted ?? file['current-context']))
+      const apis = (file.clusters ?? []).filter(
+        (one) => apiAddressOf(one.cluster?.server) && own.some(({ context }) => context.cluster === one.name),
+      )
+      const namespace = (selected ?? own[0])?.context.namespace
+      const contexts = own.map((one) => one.name)
+      return { certificate, keyPem, extension, apis, namespace, contexts, isSelected: selected !== undefined }
+    })
   } catch {
     // The caller reports it.
-    return {}
+    return []
   }
 }

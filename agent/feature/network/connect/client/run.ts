@@ -17,6 +17,7 @@ import { Uplink } from './uplink.ts'
 
 interface ClientOptions {
   file: string
+  context?: string
   excluded: Cidr[]
   hasDns: boolean
   dashboardPort?: number
@@ -28,7 +29,7 @@ const defaultDashboardPort = 6480
 /** Runs until a signal arrives. Throws CommandError when the cluster refuses the profile. */
 export async function runClient(options: ClientOptions, context: CommandContext): Promise<void> {
   const { log } = context
-  const profile = await readProfile(options.file)
+  const profile = await readProfile(options.file, options.context)
   const canRoute = !isClientBuild && process.geteuid!() === 0
   if (!canRoute && options.excluded.length > 0) log.warn('--exclude has no effect, because no routes are added')
   if (!isWindows && statSync(options.file).mode & 0o004)

@@ -2,6 +2,7 @@ import { randomBytes, X509Certificate } from 'node:crypto'
 import { keyPair } from 'hypercore-crypto'
 import { clientCertificateOf } from '../../../../../api/auth/certificate-user.ts'
 import { isRevocable } from '../../../../../api/auth/revocations.ts'
+import { keySets } from '../../../../../mesh/identity/keys/key-sets.ts'
 import { dhtOf } from '../../../../../mesh/swarm/dht-choice.ts'
 import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
 import { createKubeconfig } from '../../../../cluster/certificate/kubeconfig.ts'
@@ -10,6 +11,7 @@ import { rootUserName } from '../../../../framework/author/command-author.ts'
 import { daysOf, recordIssued, shortId } from '../../../access/users/index.ts'
 import { apiPorts } from '../protocol/api-address.ts'
 import { extensionName, type ProfileExtension } from '../protocol/messages.ts'
+import { uniqueClusterName } from '../protocol/profile-entry.ts'
 import type { AddedProfile, ProfileRequest } from '../protocol/rpc.ts'
 import { directoryOf } from './directory.ts'
 import type { Needs } from './needs.ts'
@@ -28,19 +30,22 @@ export async function addProfile(
   if (user === rootUserName) throw new AdminRefusal(`${user} stands for root on a node: choose another user name`)
   const seed = randomBytes(32)
   const directory = directoryOf(node)
-  const extension: ProfileExtension = { format: 1, seed: seed.toString('hex'), directory }
+  const keyring = node.liveKeyring.current
+  // The first CA gives the same name after a key rotation.
+  const cluster = uniqueClusterName(keyring.clusterName, keySets(keyring)[0]!.authority.certificatePem)
+  const extension: ProfileExtension = { format: 1, cluster, seed: seed.toString('hex'), directory }
   const nowMs = node.mesh.clock.nowMs()
   const lifetimeMs = Math.round(daysOf(days) * 24 * 3600_000)
   const expiresMs = nowMs + lifetimeMs
   const notes: string[] = []
   if (directory.rendezvous.length === 0 && dhtOf(directory) === 'none')
     notes.push("the cluster has no rendezvous, so this profile works only where a node's address is directly reachable")
-  const { authority, clusterName } = node.liveKeyring.current
   const urlAt = (port: number) => `https://${formatEndpoint({ host: node.addresses.apiService, port })}`
   let id = ''
   const text = await createKubeconfig({
-    authority,
-    clusterName,
+    authority: keyring.authority,
+    clusterName: cluster,
+    qualifiesNames: true,
     user,
     groups,
     namespace,

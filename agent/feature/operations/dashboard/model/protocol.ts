@@ -1,8 +1,10 @@
 /**
  * The protocol between the dashboard and its node. Both come from one executable, so it need not be compatible across
- * releases.
+ * releases. Only signing in with a certificate must be, because `skein dashboard` on a laptop does that for the browser.
  */
 
+/** The key of the session's secret in the browser's local storage. */
+export const sessionStorageKey = 'session'
 /** The session's secret goes in this header, never in a cookie: browsers send those to every port of a host. */
 export const sessionHeader = 'x-skein-session'
 /**

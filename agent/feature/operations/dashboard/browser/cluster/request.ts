@@ -1,11 +1,11 @@
 import { parseExactJson } from '../../../../../../api/object/long-number.ts'
 import type { FieldError } from '../../model/field-position.ts'
-import { sessionHeader } from '../../model/protocol.ts'
+import { sessionHeader, sessionStorageKey } from '../../model/protocol.ts'
 import { remembered } from '../state/live.ts'
 import { texts } from '../text/texts.ts'
 
 /** Empty if nobody is signed in. Local storage is scoped to the origin including its port, unlike a cookie. */
-export const sessionSecret = remembered('session')
+export const sessionSecret = remembered(sessionStorageKey)
 
 export class RequestError extends Error {
   constructor(

@@ -85,7 +85,7 @@ export const texts = {
     byProvider: 'With single sign-on',
     continueWith: (name: string) => `Continue with ${name}`,
     byLink: 'With a link',
-    linkAdvice: 'Run this on the server, and open the link that it prints.',
+    linkAdvice: 'Run this on your laptop or on the server, and open the link that it prints.',
     byKubeconfig: 'With a kubeconfig',
     kubeconfigAdvice: 'Choose the file. Its private key stays in this browser.',
     byToken: 'With a token',
