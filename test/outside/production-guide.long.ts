@@ -3,7 +3,7 @@ import { expect, test } from 'bun:test'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
-import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
+import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { OutsideHost } from './outside-host.ts'
 import { serveSftp } from './sftp-server.ts'
@@ -45,9 +45,18 @@ test('the production guide passes its site check, and ends with only the risk th
   const token = await office.token('--uses', '2')
   for (const server of shop.servers) await server.up(['--join', token])
   await office.ask('user', 'add', 'alice', '--role', 'cluster-admin', '--out', outside.path('alice'))
-  await office.kubectl(['create', 'namespace', 'retail'])
-  await office.ask('site', 'home', 'shop')
-  await office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
+  const site = (name: string, home: boolean) => ({
+    apiVersion: 'skein.local/v1',
+    kind: 'Site',
+    metadata: { name },
+    spec: { home },
+  })
+  const retail = {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: 'retail', labels: { 'skein.local/site': 'shop' } },
+  }
+  await office.kubectl(['apply', '-f', '-'], { stdin: manifest(site('office', false), site('shop', true), retail) })
   await shop.create(claim('data', { resources: { requests: { storage: '16Mi' } } }), database)
   await untilRisks(
     'no-alert-destination no-backup-destination no-heartbeat protection-unmet recovery-key-on-server single-way-in volume-not-backed-up',
@@ -66,9 +75,6 @@ test('the production guide passes its site check, and ends with only the risk th
   )
   const { url, credentials } = await serveSftp(outside)
   await office.ask('backup', 'add-destination', url, '--credentials', outside.write('credentials', credentials))
-  await office.ask('backup', 'schedule', '--volumes')
-  await office.ask('backup', 'take')
-  await office.ask('volumes', 'backup')
   const serve = `Bun.serve({ port: 8099, fetch: () => new Response() })`
   undo.use(Bun.spawn(office.host.command([process.execPath, '-e', serve])))
   const receiver = outside.write('receiver', `http://51.10.0.${cluster.siteOf(office).number}:8099/`)

@@ -17,14 +17,14 @@ export interface GatePart {
 
 /** The rounds to play of each seed. With the situations and the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
 const drillRounds: Record<number, number[]> = {
-  19: [1, 5],
-  41: [1, 4, 5],
-  58: [2, 3, 4, 5],
-  82: [2, 5],
-  1037: [1, 3, 4],
-  1167: [2, 6],
-  1183: [1, 3, 4],
-  1375: [3, 5, 6],
+  19: [1, 11, 30],
+  41: [1, 27],
+  58: [1, 9],
+  82: [1, 41],
+  1037: [1, 2, 46],
+  1167: [1, 5, 16],
+  1183: [1, 52, 139],
+  1375: [1, 3],
 }
 
 const test = (path: string, minutes: number): Step => longStep(path, { minutes })
@@ -76,8 +76,7 @@ export const longGate: readonly GatePart[] = [
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
-      // Round 4 comes last, because it adds a third real host.
-      { ...drill(['100057', [1, 3, 9, 4]]), minutes: 14 },
+      { ...drill(['100057', [1, 9, 42, 58]]), minutes: 14 },
     ],
   },
   {
