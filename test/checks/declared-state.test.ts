@@ -35,10 +35,13 @@ test("each declaration of keys, CRDs and levels is listed in a manifest's state"
 
 test('only keyWriter commits to the store, only the installer writes CRDs, and only LevelGate raises a level', () => {
   expect(filesWith(/[sS]tore\s*\.commit\(/g)).toEqual(['agent/framework/state/store-keys.ts'])
-  // A SiteStack's CRDs belong to its user, so they cannot be declared.
+  // The CRDs of a SiteStack and Traefik's CRDs belong to the user, so they cannot be declared.
   expect(
     filesWith(/\(customresourcedefinitions\)\s*\.(create|update|patch)\(|\.create\(customresourcedefinitions/g),
-  ).toEqual(['agent/feature/sites/site-deployment/crds/install.ts'])
+  ).toEqual([
+    'agent/feature/applications/compose/node/routes.ts',
+    'agent/feature/sites/site-deployment/crds/install.ts',
+  ])
   expect(filesWith(/consensus\s*\.requireLevel\((?!.*isDryRun: true)/g)).toEqual(['agent/cluster/level-gate.ts'])
   // These write the first entries of a new or restored log.
   expect(filesWith(/\.raiseFeatureLevel\(/g)).toEqual([

@@ -35,6 +35,19 @@ test('an export of every setting applies to a new cluster in one pass, and expor
       stdin: exported,
     })
     expect(await target.kubectl(['get', 'crd', '-o', 'name'])).not.toMatch(/metallb|snapshot/)
+    // MetalLB's chart would refuse the CRD that a pool installs. This HelmChart waits for its Secret.
+    const spec = { chart: 'metallb', repo: 'https://charts.shop.test', authSecret: { name: 'absent' } }
+    const chart = {
+      apiVersion: 'helm.cattle.io/v1',
+      kind: 'HelmChart',
+      metadata: { name: 'lb', namespace: 'kube-system' },
+      spec,
+    }
+    await target.kubectl(['apply', '-f', '-'], { stdin: JSON.stringify(chart) })
+    const refused = target.kubectl(['apply', '--dry-run=server', '-f', '-'], { stdin: exported })
+    await expect(refused).rejects.toThrow('the HelmChart lb has not installed its CRD yet')
+    await target.kubectl(['delete', '-n', 'kube-system', 'helmchart', 'lb'])
+
     await target.kubectl(['apply', '-f', '-'], { stdin: exported })
     expect(await target.ask('export', '--secrets')).toBe(exported)
     const accepted = '--for=condition=Accepted'

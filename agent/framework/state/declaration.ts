@@ -44,13 +44,15 @@ export interface DeclaredSettings<T extends KubernetesObject = KubernetesObject>
   resource: ResourceRef<T>
   /** The object as a user would write it, or undefined if it is no setting. By default every object is exported. */
   exported?(object: T, view: ClusterView): T | undefined
+  /** It is then exported only with the Secrets. */
+  hasCredentials?(object: T): boolean
   /** The Secrets that the object needs, each as `NAMESPACE/NAME`. */
   secrets?(object: T, view: ClusterView): string[]
 }
 
 export const settingsOfKind = <T extends KubernetesObject>(
   resource: ResourceRef<T>,
-  details: Pick<DeclaredSettings<T>, 'exported' | 'secrets'> = {},
+  details: Omit<DeclaredSettings<T>, 'kind' | 'resource'> = {},
 ): DeclaredSettings => ({ kind: 'settings', resource, ...details })
 
 /** The request that creates the first object of a set of CRDs. */
@@ -70,6 +72,8 @@ export interface DeclaredCrds {
   installedBy?: string
   /** With it, the kinds are served before the CRDs exist. It installs them, and enables the feature, for an administrator's first object. */
   enable?(first: FirstObject): Promise<unknown>
+  /** Part of the name of the Helm chart that has CRDs of the same names. While a HelmChart installs it, no object enables the feature. */
+  leftToChart?: string
   /** The value of `--disable` with which the leader leaves them alone. */
   disabledBy?: string
 }

@@ -2,6 +2,7 @@ import { missingPermission } from '../../../api/admission/permissions/object-per
 import { RbacAuthorizer } from '../../../api/auth/rbac.ts'
 import { rbacSource } from '../../../api/auth/rbac-source.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { ApiObject } from '../../../api/object/object.ts'
 import { forbidden } from '../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../api/resource/admission.ts'
 import { customresourcedefinitions } from '../../../api/schema/generated/resources.ts'
@@ -23,10 +24,17 @@ export function firstObjectPlugin(
   const groups = new Set(all.flatMap(({ resources }) => resources.map(({ group }) => group)))
 
   async function enable(request: AdmissionRequest, declared: DeclaredCrds, crd: string): Promise<void> {
-    const { definition, object, context } = request
+    const { definition, object, context, view } = request
     const refusal = (why: string): Error => forbidden(definition, object?.metadata.name ?? '', why)
     const missing = missingPermission(authorizer, request, 'create', customresourcedefinitions, crd)
     if (missing) throw refusal(`the first ${definition.kind} installs its CRD, and ${missing}`)
+    const { leftToChart } = declared
+    const installs = ({ metadata, spec }: ApiObject): boolean =>
+      `${metadata.name} ${spec?.chart}`.includes(leftToChart!)
+    // A HelmChart in another namespace may not install CRDs.
+    const chart =
+      leftToChart && view.list({ group: 'helm.cattle.io', resource: 'helmcharts' }, 'kube-system').find(installs)
+    if (chart) throw refusal(`the HelmChart ${chart.metadata.name} has not installed its CRD yet: try again afterwards`)
     if (context.dryRun) return
     try {
       await declared.enable!({ kind: definition.kind, client: api.client('system:skein:crd-installer'), requireLevel })

@@ -133,6 +133,8 @@ const kindOrder = [
   ['ServiceAccount', 'Secret', 'ConfigMap', 'LimitRange', 'ResourceQuota', 'NetworkPolicy'],
   ['PriorityClass', 'RuntimeClass', 'StorageClass', 'IngressClass', 'Role', 'ClusterRole'],
   ['RoleBinding', 'ClusterRoleBinding', 'Service'],
+  // A first pool installs its CRD, unless MetalLB's chart is about to.
+  ['HelmChartConfig', 'HelmChart'],
   ['*'],
   ['APIService', 'MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'],
 ].flat()

@@ -34,6 +34,7 @@ export const bgpCrds: DeclaredCrds = {
   resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
   load: () => import('./model/crds.ts'),
   installedBy: 'Their first object, or `skein bgp enable`',
+  leftToChart: 'metallb',
   enable: async ({ client, requireLevel }) =>
     (await import('./admin.ts')).enableBgp({ client, requireLevel: () => requireLevel(bgpUse) }),
 }
@@ -53,6 +54,7 @@ export const state = (): Declaration[] => [
         poolNamespaces.includes(object.metadata.namespace ?? '') && view.get(configmaps, 'kube-system', enabledMarker)
           ? object
           : undefined,
+      hasCredentials: ({ spec }) => Boolean(spec?.password),
       secrets({ metadata, spec }) {
         const { name } = (spec?.passwordSecret ?? {}) as { name?: string }
         return name ? [`${metadata.namespace}/${name}`] : []

@@ -71,6 +71,7 @@ export const poolCrds: DeclaredCrds = {
   resources: [poolsRef, advertisementsRef],
   load: () => import('./controller/crds.ts'),
   installedBy: 'Their first object, or the first BGP peer',
+  leftToChart: 'metallb',
   enable: async ({ client }) => (await import('./admin.ts')).enablePools(client),
 }
 

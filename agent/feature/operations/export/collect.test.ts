@@ -44,3 +44,10 @@ test("a stack's own namespaces are left out, and a Node's settings are named", (
   expect(names.slice(0, -2)).toEqual(['adopted'])
   expect(omitted).toEqual(['skein.local/ingress="false" on the Node a'])
 })
+
+test('an object with a password is only named', () => {
+  const peer = { metadata: { name: 'router', namespace: 'metallb-system' }, spec: { password: 'hush' } }
+  const { names, omitted } = exported({ bgppeers: [peer], configmaps: [{ metadata: { name: 'skein-bgp-enabled' } }] })
+  expect(names).not.toContain('router')
+  expect(omitted).toEqual(['the BGPPeer metallb-system/router, which has a password'])
+})

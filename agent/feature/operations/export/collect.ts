@@ -66,9 +66,12 @@ export function collectSettings(
   const settings = declared.objects.filter(({ isManaged }) => !isManaged)
   const objects = settings.flatMap((one) => (one.kind === 'ConfigMap' ? configMapOf(one, view) : []))
   const secretKeys = new Set(settings.flatMap((one) => (one.kind === 'Secret' ? secretKeysOf(one, view) : [])))
-  for (const { resource, exported = (one: KubernetesObject) => one, secrets: secretsOf } of declared.settings) {
+  const confidential: ApiObject[] = []
+  for (const declaration of declared.settings) {
+    const { resource, exported = (one: KubernetesObject) => one, secrets: secretsOf, hasCredentials } = declaration
     for (const object of view.list(resource).flatMap((one) => (isUsers(one) && exported(one, view)) || [])) {
-      objects.push(tidy(resource, object))
+      const list = hasCredentials?.(object) ? confidential : objects
+      list.push(tidy(resource, object))
       for (const key of secretsOf?.(object, view) ?? []) secretKeys.add(key)
     }
   }
@@ -76,6 +79,7 @@ export function collectSettings(
     .list(secrets)
     .filter((one) => secretKeys.has(keyOf(one)) && !isDeleting(one))
     .map((one) => tidy(secrets, one))
+    .concat(confidential)
   const used = new Set([...objects, ...needed].map(({ metadata }) => metadata.namespace))
   used.delete(settingsNamespace)
   const spaces = view
@@ -85,7 +89,9 @@ export function collectSettings(
     .filter((one) => used.has(nameOf(one)) || hasSettings(one))
   const titleOf = (one: ApiObject): string => `${one.kind} ${keyOf(one)}`
   const inOrder = (some: ApiObject[]): ApiObject[] => some.sort((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1))
-  const omitted = inOrder(withSecrets ? [] : needed).map((one) => `the ${titleOf(one)} of type ${one.type}`)
+  const omitted = inOrder(withSecrets ? [] : needed).map(
+    (one) => `the ${titleOf(one)}${one.type ? ` of type ${one.type}` : ', which has a password'}`,
+  )
   return {
     items: [spaces, withSecrets ? needed : [], objects].flatMap(inOrder),
     omitted: [...omitted, ...nodeNotes(view)],

@@ -55,7 +55,7 @@ function reviewText(stack: string, all: ClusterObjects[]): string {
   return (waiting.length > 0 ? waiting : all)
     .flatMap(({ digest, approved, namespaces, objects }) => [
       ...objects.map((object) => `---\n${writeYaml(object)}`),
-      `# These objects were rendered for ${namespaces.join(', ')}. They affect the whole cluster.`,
+      `# These objects affect the whole cluster. They were requested from ${namespaces.join(', ')}, where editors can change the request.`,
       approved
         ? `# They are approved as ${digest}.`
         : `# To install them for all sites, run: skein rollouts ${stack} --approve ${digest}`,

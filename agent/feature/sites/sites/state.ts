@@ -12,8 +12,9 @@ export const bindingUse = levelUse(siteLogLevel, 'a bound namespace')
 
 /** `home` is always stated, because the first site of a new cluster starts as its home. */
 function exported(site: Site): Site {
-  const { lost: _, witnesses, arpTargets = witnesses, home = false, ...spec } = site.spec ?? {}
-  return { ...site, spec: { ...spec, arpTargets, home } }
+  const { lost: _, witnesses, home = false, ...spec } = site.spec ?? {}
+  // Admission copies `arpTargets` to its earlier name, which is the only one that release 0.4.0 accepts.
+  return { ...site, spec: { ...spec, witnesses: spec.arpTargets ? undefined : witnesses, home } }
 }
 
 export const state = (): Declaration[] => [siteCrds, bindingUse, settingsOfKind(sites, { exported })]

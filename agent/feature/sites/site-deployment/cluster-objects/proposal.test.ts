@@ -34,6 +34,10 @@ test('the digest is the same in each site and chart version, and changes with a 
 test.each([
   ['is a namespace', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'a' } }],
   ['cannot share it', { apiVersion: 'a/v1', kind: 'Hook', metadata: { name: 'a' }, service: { namespace: 'cluster' } }],
+  [
+    'cannot share it',
+    { ...binding('a', 'a', 'b'), subjects: [{ kind: 'Group', name: 'system:serviceaccounts:cluster' }] },
+  ],
   ['not in the chart', binding('cluster-a', 'cluster-admin', 'cluster')],
   ['cannot be read', { kind: 'Nameless' }],
 ])('a proposal is refused with "%s"', (message, object) => {

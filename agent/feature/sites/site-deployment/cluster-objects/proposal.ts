@@ -53,7 +53,9 @@ const usesNamespace = (value: unknown): boolean => JSON.stringify(value ?? null)
 
 function refusalOf(object: ApiObject, all: readonly ApiObject[]): string | undefined {
   if (object.apiVersion === 'v1' && object.kind === 'Namespace') return 'is a namespace, but each site has only its own'
-  const { subjects: _, ...binding } = object
+  // Only the ServiceAccounts of several sites can be merged.
+  const names = (subjects: unknown): unknown => [subjects].flat().map((one) => (one as Subject | undefined)?.name)
+  const binding = { ...object, subjects: names(object.subjects) }
   if (!usesNamespace(object.metadata.name) && usesNamespace(isBinding(object) ? binding : object))
     return "refers to one site's namespace, so the sites cannot share it"
   // Otherwise the name of a namespace could choose the role.

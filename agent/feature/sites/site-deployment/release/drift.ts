@@ -18,7 +18,7 @@ import { isDeleting, keyFor, nameOf, namespaceOf } from '../../../../control/obj
 import { SetAside } from '../../../../framework/object-work/budget.ts'
 import { quarantine } from '../../../../framework/object-work/quarantine.ts'
 import { type ManifestObject, parseManifest } from '../../../applications/manifests/index.ts'
-import { isInstalled, objectsFor, proposalName, readProposal } from '../cluster-objects/proposal.ts'
+import { isInstalled, objectsFor, proposalName, readProposal, titleOf } from '../cluster-objects/proposal.ts'
 import { resourceOf } from '../shared/resource-of.ts'
 import { StackError } from '../shared/stack.ts'
 import { firstDifference } from './difference.ts'
@@ -127,8 +127,13 @@ export class DriftCache {
     for (const object of this.#clusterObjects(namespace)) {
       const ref = resourceOf(object, informers.crdOutlines())
       drift.expiresMs = clock.nowMs() + unwatchedMs
-      if (ref?.namespaced === false && !(await this.#read(ref, undefined, nameOf(object))))
-        drift.missing.push({ kind: object.kind, name: nameOf(object) })
+      if (ref?.namespaced !== false) continue
+      // All sites add to the subjects of a binding.
+      const { subjects: _, ...body } = JSON.parse(JSON.stringify(object))
+      const live = await this.#read(ref, undefined, nameOf(object))
+      const path = live && firstDifference(body, live)
+      if (!live) drift.missing.push({ kind: object.kind, name: nameOf(object) })
+      else if (path) drift.changed.push(`${titleOf(object)} (${path})`)
     }
     return drift
   }
