@@ -1,4 +1,6 @@
 import { expect, test } from 'bun:test'
+import { userSetNames } from '../../agent/feature/operations/export/tidy.ts'
+import { nameCatalogue } from '../../scripts/reference-pages/label-catalogue.ts'
 import { nodeState } from '../kubectl/settings-checks.ts'
 import { readSource } from './source-files.ts'
 import { productFiles } from './syntax.ts'
@@ -67,4 +69,10 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'Volume 7 c984b84d',
     'VolumeSnapshot 1 6d5cf0b0',
   ])
+})
+
+test('skein export knows every label and annotation that users set on a Namespace', () => {
+  const entries = [...nameCatalogue['Labels that you set']!, ...nameCatalogue['Annotations that you set']!]
+  const names = entries.flatMap(([name, place]) => (place.includes('Namespace') ? name : []))
+  expect(userSetNames.Namespace).toEqual(names.sort())
 })

@@ -12,12 +12,12 @@ import {
   poolNamespaces,
   poolsRef,
 } from '../load-balancer/index.ts'
+import { bgpCrds } from './declared-crds.ts'
 import { readAdvertisement } from './model/advertisement.ts'
 import { attempt, InvalidField, quoted } from './model/fields.ts'
 import { enabledMarker, importAnnotation, peersRef, podClientsAnnotation, profilesRef } from './model/kinds.ts'
 import { readPassword, readPeer, slowFailoverAdvice } from './model/peer.ts'
 import type { NewPeer } from './rpc.ts'
-import { bgpCrds } from './settings.ts'
 
 export interface AdminSources {
   client: Client

@@ -7,8 +7,9 @@ import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
 import { type Declaration, type DeclaredCrds, levelUse, settingsOfKind } from '../../../framework/state/declaration.ts'
 import { configMap, secret } from '../../../framework/state/objects.ts'
-import { bgpAdvertisementsRef, installedMetalLb, poolNamespaces } from '../load-balancer/light-index.ts'
-import { communitiesRef, enabledMarker, peersRef, profilesRef } from './model/kinds.ts'
+import { installedMetalLb, poolNamespaces } from '../load-balancer/light-index.ts'
+import { bgpCrds } from './declared-crds.ts'
+import { enabledMarker } from './model/kinds.ts'
 import { planName } from './model/plan.ts'
 
 async function findingsOf(object: ApiObject): Promise<Finding[]> {
@@ -29,11 +30,8 @@ async function findingsOf(object: ApiObject): Promise<Finding[]> {
     : []
 }
 
-export const bgpCrds: DeclaredCrds = {
-  kind: 'crds',
-  resources: [peersRef, profilesRef, bgpAdvertisementsRef, communitiesRef],
-  load: () => import('./model/crds.ts'),
-  installedBy: 'Their first object, or `skein bgp enable`',
+const crdsOnDemand: DeclaredCrds = {
+  ...bgpCrds,
   leftToChart: 'metallb',
   enable: async ({ client, requireLevel }) =>
     (await import('./admin.ts')).enableBgp({ client, requireLevel: () => requireLevel(bgpUse) }),
@@ -46,7 +44,7 @@ export const state = (): Declaration[] => [
   bgpUse,
   configMap(enabledMarker, { isManaged: true, about: 'Exists once BGP is enabled.' }),
   secret(planName, { isManaged: true, about: 'The BGP configuration that the nodes apply.' }),
-  bgpCrds,
+  crdsOnDemand,
   ...bgpCrds.resources.map((ref) =>
     settingsOfKind(ref as ResourceRef<ApiObject>, {
       // Objects that were never enabled would be enabled in a new cluster.

@@ -14,8 +14,8 @@ import {
   poolsRef,
 } from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
+import { poolCrds } from './declared-crds.ts'
 import type { NewPool, PoolList } from './rpc.ts'
-import { poolCrds } from './settings.ts'
 
 const namespace = poolNamespaces[0]!
 

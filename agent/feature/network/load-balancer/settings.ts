@@ -13,14 +13,8 @@ import { configMap, managedConfigMap } from '../../../framework/state/objects.ts
 import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName, parseApiAddress } from '../../../network/ownership/api-address.ts'
-import {
-  advertisementsRef,
-  allocationToSite,
-  type IPAddressPool,
-  poolNamespaces,
-  poolsRef,
-  siteOfPool,
-} from './controller/kinds.ts'
+import { allocationToSite, type IPAddressPool, poolNamespaces, poolsRef, siteOfPool } from './controller/kinds.ts'
+import { poolCrds } from './declared-crds.ts'
 
 /** Each key is the name of a node, and holds that node's `--api-address` values. */
 const apiAddresses = systemConfigMapCheck(apiAddressName, (data) =>
@@ -66,17 +60,14 @@ const poolSites: SiteReference<IPAddressPool> = {
   patch: (entries) => ({ spec: { serviceAllocation: allocationToSite(entries.at(-1)!.site) } }),
 }
 
-export const poolCrds: DeclaredCrds = {
-  kind: 'crds',
-  resources: [poolsRef, advertisementsRef],
-  load: () => import('./controller/crds.ts'),
-  installedBy: 'Their first object, or the first BGP peer',
+const crdsOnDemand: DeclaredCrds = {
+  ...poolCrds,
   leftToChart: 'metallb',
   enable: async ({ client }) => (await import('./admin.ts')).enablePools(client),
 }
 
 export const state = (): Declaration[] => [
-  poolCrds,
+  crdsOnDemand,
   ...poolCrds.resources.map((ref) =>
     settingsOfKind(ref, {
       exported: (object) => (poolNamespaces.includes(object.metadata?.namespace ?? '') ? object : undefined),

@@ -1,9 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { ClusterView } from '../../../../api/resource/definition.ts'
-import { nameCatalogue } from '../../../../scripts/reference-pages/label-catalogue.ts'
 import { nodeState } from '../../../../test/kubectl/settings-checks.ts'
 import { collectSettings } from './collect.ts'
-import { userSetNames } from './tidy.ts'
 
 const declared = await nodeState()
 
@@ -18,12 +16,6 @@ function exported(objects: Record<string, { metadata: { name: string } & Record<
   const { items, omitted } = collectSettings(declared, view as unknown as ClusterView, false)
   return { names: items.map((one) => (one as { metadata: { name: string } }).metadata.name), items, omitted }
 }
-
-test('the export knows every label and annotation that users set on a Namespace', () => {
-  const entries = [...nameCatalogue['Labels that you set']!, ...nameCatalogue['Annotations that you set']!]
-  const names = entries.flatMap(([name, place]) => (place.includes('Namespace') ? name : []))
-  expect(userSetNames.Namespace).toEqual(names.sort())
-})
 
 test('what is not in force in an upgraded cluster is not switched on in a new one', () => {
   const { names, items } = exported({

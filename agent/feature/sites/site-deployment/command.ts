@@ -3,7 +3,8 @@ import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { CommandError, type CommandModule } from '../../../framework/command.ts'
-import { approveCall, type ClusterObjects, type Rollout, reviewCall, rolloutsCall } from './rpc.ts'
+import { approveCall, type Rollout, reviewCall, rolloutsCall } from './rpc.ts'
+import type { ClusterObjects } from './shared/stack.ts'
 
 export const command: CommandModule<RunningNodeFlags & { namespace?: string; review?: boolean; approve?: string }> = {
   description:

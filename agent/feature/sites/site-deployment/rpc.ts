@@ -1,6 +1,7 @@
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
 import type { SiteDeploymentStatus } from './shared/kind.ts'
+import type { ClusterObjects } from './shared/stack.ts'
 
 export interface Rollout extends Partial<SiteDeploymentStatus> {
   /** Absent from nodes of earlier releases, which know only SiteDeployments. */
@@ -19,14 +20,6 @@ export const rolloutsCall = adminCall('site-rollouts', {})
     select: (all: Rollout[], namespace) => all.filter((one) => one.namespace === namespace),
   })
   .returns<Rollout[]>()
-
-export interface ClusterObjects {
-  digest: string
-  approved: boolean
-  /** Those of the sites that have asked for the objects. */
-  namespaces: string[]
-  objects: object[]
-}
 
 export const reviewCall = adminCall('site-stack-review', { stack: field.string })
   .reads()

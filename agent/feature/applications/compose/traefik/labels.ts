@@ -1,18 +1,8 @@
 /** Sorts the Traefik labels of one service into routers, services and middlewares. */
+import type { Labels, Options } from './label-types.ts'
 import { addFrontends, frontendKey } from './version-1.ts'
 
-/** Values by their dotted path in lower case, such as `tls.certresolver`. */
-export type Options = Map<string, string>
-
-export interface Labels {
-  enable?: string
-  routers: Map<string, Options>
-  services: Map<string, Options>
-  middlewares: Map<string, Options>
-  /** Why none of its routers can be served. */
-  obstacle?: string
-  notes: string[]
-}
+export type { Labels, Options }
 
 /** A service of the Compose file, as Traefik sees it. */
 export interface Container {

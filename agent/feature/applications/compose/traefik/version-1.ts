@@ -1,5 +1,5 @@
 /** Rewrites the frontends of Traefik 1 as routers, services and middlewares. */
-import type { Labels, Options } from './labels.ts'
+import type { Labels, Options } from './label-types.ts'
 
 /** The first group is the name of a segment. */
 export const frontendKey = /^(?:([^.]+)\.)??(frontend\..+|backend(?:\..+)?|port|protocol|weight|domain)$/

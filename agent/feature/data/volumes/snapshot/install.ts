@@ -7,8 +7,8 @@ import { clusterroles } from '../../../../../api/schema/generated/resources.ts'
 import { installCrds } from '../../../../control/controller-runtime/crd-installer.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { isDefaultClass } from './binding.ts'
+import { snapshotCrds } from './declared-crds.ts'
 import { defaultClassAnnotation, snapshotApiVersion, snapshotClasses, snapshotGroup, volumeSnapshots } from './kinds.ts'
-import { snapshotCrds } from './state.ts'
 
 const verbsByRole = {
   view: ['get', 'list', 'watch'],

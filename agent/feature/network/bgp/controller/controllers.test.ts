@@ -4,9 +4,9 @@ import { clusterrolebindings, deployments, secrets } from '../../../../../api/sc
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
 import { bgpAdvertisementsRef, enablePools } from '../../load-balancer/index.ts'
 import { addPeer, enableBgp, removePeer } from '../admin.ts'
+import { bgpCrds } from '../declared-crds.ts'
 import { communitiesRef, peersRef, type WithConditions } from '../model/kinds.ts'
 import { planName, readBgpPlan } from '../model/plan.ts'
-import { bgpCrds } from '../settings.ts'
 import { controllers } from './controllers.ts'
 
 const namespace = 'metallb-system'

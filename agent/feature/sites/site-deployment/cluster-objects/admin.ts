@@ -6,8 +6,7 @@ import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v
 import { nameOf } from '../../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { maxLines, settingsNamespace } from '../../../../framework/settings.ts'
-import type { ClusterObjects } from '../rpc.ts'
-import { StackError, stackOf } from '../shared/stack.ts'
+import { type ClusterObjects, StackError, stackOf } from '../shared/stack.ts'
 import { approvalLine, approvalsName, approvalsSchema, isApproved } from './approvals.ts'
 import { proposalName, readProposal } from './proposal.ts'
 

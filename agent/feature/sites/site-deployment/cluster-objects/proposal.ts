@@ -49,6 +49,12 @@ function contentOf({ apiVersion, kind, metadata, status: _, ...fields }: ApiObje
   return { apiVersion, kind, metadata: { name: metadata.name, labels, annotations }, ...fields }
 }
 
+/** Replaces the namespace, except inside a longer word. */
+const withVariable = (text: string, namespace: string): string =>
+  text.replaceAll(namespace, (found, at: number) =>
+    /[a-z0-9]/.test(`${text[at - 1] ?? ''}${text[at + found.length] ?? ''}`) ? found : namespaceVariable,
+  )
+
 const usesNamespace = (value: unknown): boolean => JSON.stringify(value ?? null).includes(namespaceVariable)
 
 function refusalOf(object: ApiObject, all: readonly ApiObject[]): string | undefined {
@@ -69,9 +75,8 @@ function parse({ metadata, binaryData }: ConfigMap): Proposal | string {
   const packed = Buffer.from(binaryData?.['objects.json.gz'] ?? '', 'base64')
   const rendered: ApiObject[] = JSON.parse(gunzipSync(packed, { maxOutputLength: maxBytes }).toString())
   if (rendered.length > maxObjects) return `the limit is ${maxObjects} cluster-scoped objects`
-  const namespace = new RegExp(`(?<![a-z0-9])${metadata!.namespace}(?![a-z0-9])`, 'g')
   const objects = rendered
-    .map((one) => mapText(contentOf(one), (text) => text.replace(namespace, () => namespaceVariable)))
+    .map((one) => mapText(contentOf(one), (text) => withVariable(text, metadata!.namespace!)))
     .sort((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1))
   for (const object of objects) {
     const refusal = refusalOf(object, objects)

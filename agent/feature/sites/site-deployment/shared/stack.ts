@@ -54,3 +54,12 @@ export const crdRole = (stack: string): string => `skein:site-stack:${stack}`
 
 /** The stack cannot be installed until the user changes something. */
 export class StackError extends Error {}
+
+/** Cluster-scoped objects that a stack's sites have asked for. */
+export interface ClusterObjects {
+  digest: string
+  approved: boolean
+  /** Those of the sites that have asked for the objects. */
+  namespaces: string[]
+  objects: object[]
+}
