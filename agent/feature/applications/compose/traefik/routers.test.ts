@@ -18,7 +18,7 @@ function service(name: string, labels: string[], keys = ''): string {
   return `  ${name}: { image: ${name}, restart: always, labels: ${JSON.stringify(all)}, ${keys} }\n`
 }
 const web = (...labels: string[]) => service('web', ['enable=true', ...labels])
-const traefik = (flags: string[], ports = '"80:80", "443:443"') =>
+const traefik = (flags: string[] | string, ports = '"80:80", "443:443"') =>
   `  proxy: { image: "traefik:v3", ports: [${ports}], volumes: ["/run/docker.sock:/s"], command: ${JSON.stringify(flags)} }\n`
 const entryPoints = ['--entrypoints.web.address=:80', '--entryPoints.tls.address=:443']
 
@@ -140,6 +140,12 @@ test.each([
   ],
   ['entry point', web(...wide) + traefik(['--entrypoints.web.address=192.0.2.1:80'])],
   ['crowdsec@file', web(...wide) + traefik([...entryPoints, '--entrypoints.web.http.middlewares=crowdsec@file'])],
+  [
+    'first@file',
+    web(...wide, auth) +
+      traefik([entryPoints[0]!, ...['first@file', 'auth'].map((one) => `--entrypoints.web.http.middlewares=${one}`)]),
+  ],
+  ['last@file', web(...wide, auth) + traefik(`${entryPoints[0]} --entrypoints.web.http.middlewares="auth, last@file"`)],
   ['cannot be read', web(...wide) + traefik(['--configFile=/missing.yml'])],
   ['constraints', web(...wide) + traefik(['--providers.docker.constraints=Label(`a`,`b`)'])],
   ['traefik.enable=true', service('web', wide) + traefik(['--providers.docker.exposedByDefault=false'])],

@@ -46,15 +46,22 @@ export function staticOptionsOf(service: Mapping, host: Host): Options | undefin
   return new Map(variables.map(([name, value]) => [name.toLowerCase().split('_').slice(1).join('.'), String(value)]))
 }
 
+const wordsIn = (line: string): string[] =>
+  (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) => word.replace(/["']/g, ''))
+
 function flagsOf(command: Tree | undefined): Options {
-  const words = typeof command === 'string' ? command.replace(/["']/g, '').split(/\s+/) : listOf(command).map(String)
-  return new Map(
-    words.flatMap((word, index) => {
-      const [, key, value] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? []
-      const next = words[index + 1]
-      return key ? [[key.toLowerCase(), value ?? (next && !next.startsWith('-') ? next : 'true')] as const] : []
-    }),
-  )
+  const words = typeof command === 'string' ? wordsIn(command) : listOf(command).map(String)
+  const flags: Options = new Map()
+  for (const [index, word] of words.entries()) {
+    const [, written, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? []
+    if (!written) continue
+    const [key, next] = [written.toLowerCase(), words[index + 1]]
+    const value = attached ?? (next && !next.startsWith('-') ? next : 'true')
+    // Traefik joins the values of a repeated flag that takes a list.
+    const earlier = key.endsWith('.middlewares') ? flags.get(key) : undefined
+    flags.set(key, earlier ? `${earlier},${value}` : value)
+  }
+  return flags
 }
 
 function fileOptions(name: string, read: () => string): Options | undefined {
