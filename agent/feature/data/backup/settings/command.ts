@@ -47,7 +47,10 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
     await askNode(flags, addDestinationCall, { address, credentials, nodes: flags.nodes?.split(',') })
     const { data, isPractice } = await askNode(flags, showSettingsCall)
     if (isPractice) return printResult(context, { address }, `this practice cluster only reads ${address}`)
-    const volumes = data.volumes === undefined ? '; to back up volumes too, run skein backup schedule --volumes' : ''
+    const volumes =
+      data.volumes === undefined
+        ? '; to back up volumes outside bound namespaces too, run skein backup schedule --volumes'
+        : ''
     return printResult(context, { address }, `snapshots are copied to ${address} from now on${volumes}`)
   },
 }

@@ -55,6 +55,8 @@ export interface LocalVolume {
   isUncovered?: boolean
   /** It is backed up unless an administrator has turned volume backups off. */
   isOnByDefault?: boolean
+  /** It is on by default, and existed when the cluster got a destination. Its first backup does not wait for the next snapshot. */
+  predatesDestination?: boolean
 }
 
 export const isScheduled = (volume: LocalVolume, enabled: boolean | undefined): boolean =>
@@ -121,9 +123,10 @@ function recordOf(annotation = ''): BackupRecord | undefined {
 }
 
 /** Whether the cluster's newest snapshot is newer than the last backup. A time in the future must not stop backups. */
-export function isDue({ lastBackupMs = 0, createdMs }: LocalVolume, snapshotMs: number, nowMs: number): boolean {
+export function isDue(volume: LocalVolume, snapshotMs: number, nowMs: number): boolean {
+  const { lastBackupMs = 0, createdMs, predatesDestination = false } = volume
   const past = (ms: number) => (ms > nowMs + 60_000 ? 0 : ms)
-  return past(lastBackupMs) < snapshotMs && past(createdMs) <= snapshotMs
+  return past(lastBackupMs) < snapshotMs && (predatesDestination || past(createdMs) <= snapshotMs)
 }
 
 /**

@@ -78,7 +78,7 @@ export async function start(node: Needs): Promise<Started> {
         volumes.list(),
         (key) => claims.get(key),
         (name) => replicated?.get(name),
-      ).map((volume) => ({ ...volume, isOnByDefault: byDefault?.has(volume) }))),
+      ).map((volume) => ({ ...volume, ...byDefault?.of(volume) }))),
   }
   const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
   const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
@@ -103,7 +103,7 @@ export async function start(node: Needs): Promise<Started> {
   for (const informer of informers) informer.addHandler({ added: wake, updated: wake, deleted: wake })
   void node.replicatedData.started.then(() => {
     if (stopping.signal.aborted) return
-    byDefault = watchDefaultSelection(client, log, wake)
+    byDefault = watchDefaultSelection(client, context.clock, log, wake)
     replicated = createInformer(client, replicatedVolumes, { log })
     replicated.addHandler({ added: wake, updated: wake, deleted: wake })
   })

@@ -15,6 +15,12 @@ test('a backup is due once for each snapshot, also after a wrong clock', () => {
   ])
 })
 
+test('a volume that is newer than the snapshot waits for the next one, unless a destination was just added', () => {
+  const cases = [{}, { predatesDestination: true }, { predatesDestination: true, lastBackupMs: 3 * dayMs }]
+  const due = cases.map((more) => isDue(volume({ createdMs: 2 * dayMs, ...more }), dayMs, 3 * dayMs))
+  expect(due).toEqual([false, true, false])
+})
+
 test("only an earlier server's volumes are restored automatically", () => {
   const cases = [{}, { holder: 'old' }, { holder: 'new' }, { createdMs: dayMs }]
   expect(cases.map((more) => isInherited(volume(more), { key: 'new', joinedMs: dayMs }))).toEqual([
