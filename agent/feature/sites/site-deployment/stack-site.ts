@@ -3,6 +3,7 @@ import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
 import {
   clusterroles,
+  configmaps,
   jobs,
   namespaces,
   persistentvolumeclaims,
@@ -23,6 +24,7 @@ import {
   readyConditionOf,
   stackChartAnnotations,
 } from '../../applications/helm/index.ts'
+import { isInstalled, proposalName } from './cluster-objects/proposal.ts'
 import { withAdvice } from './helm-advice.ts'
 import { type Drift, noDrift } from './release/drift.ts'
 import { failureOf, type Health, isOutdated, releaseHealth } from './release/health.ts'
@@ -155,6 +157,9 @@ export class StackSite {
     // The new version may have corrected their configuration.
     for (const job of this.#list(jobs).filter(failureOf))
       await this.writer.delete(jobs, job, { propagationPolicy: 'Background' })
+    // The refusal of an earlier version's cluster-scoped objects would hide the result of this version.
+    const proposal = this.#get(configmaps, namespace, proposalName)
+    if (proposal && !isInstalled(proposal)) await this.writer.delete(configmaps, proposal)
     const now = new Date(this.context.clock.nowMs()).toISOString()
     // Pods may have started with the changed configuration, so they must restart when Helm restores it.
     if (this.drift.hasChangedConfiguration) await this.#annotateNamespace({ [restoredAtAnnotation]: now })
