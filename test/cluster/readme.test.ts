@@ -185,7 +185,7 @@ describe('the commands of README and docs', () => {
       skein: `
 case "$1 $2" in 'witness install' | 'witness start') exec ${server.executable} "$@" ;; esac
 case $1 in
-  version | help | completion) exec ${server.executable} "$@" ;;
+  version | help | completion | login | logout) exec ${server.executable} "$@" ;;
   uninstall) exec ${server.executable} "$@" --data-dir ${server.dataDirectory} --cgroup-root /${server.host.name} ;;
   *) exec ${server.executable} "$@" --data-dir ${server.dataDirectory} ;;
 esac`,
