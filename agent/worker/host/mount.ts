@@ -12,6 +12,7 @@ const libc = dlopen('libc.so.6', {
   umount2: { args: [FFIType.cstring, FFIType.i32], returns: FFIType.i32 },
   syscall: { args: Array.from({ length: 6 }, () => FFIType.i64), returns: FFIType.i64 },
   mkfifo: { args: [FFIType.cstring, FFIType.u32], returns: FFIType.i32 },
+  poll: { args: [FFIType.ptr, FFIType.u64, FFIType.i32], returns: FFIType.i32 },
   __errno_location: { args: [], returns: FFIType.ptr },
 }).symbols
 
@@ -146,6 +147,18 @@ export function mountsBelow(directories: readonly string[]): string[] {
     .map((line) => decoded(line.split(' ')[1]))
     .filter((target) => directories.some((directory) => target.startsWith(`${directory}/`)))
     .reverse()
+}
+
+const pollPriority = 2
+let mountTable: number | undefined
+let mountChanges = 0
+
+/** Changes with each mount and unmount, but not if a directory is renamed. It costs far less than reading the table. */
+export function mountTableVersion(): number {
+  mountTable ??= openSync('/proc/self/mounts', 'r')
+  // A failed call counts as a change.
+  if (libc.poll(new Int32Array([mountTable, pollPriority]), 1, 0) !== 0) mountChanges++
+  return mountChanges
 }
 
 /** Decodes a path from the kernel's mount table, which was read as latin1. */

@@ -48,5 +48,6 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
   await restarted.mount('b', volume([]), false)
   expect(restarted.podsOf('v').sort()).toEqual(['a', 'b'])
   for (const uid of ['a', 'b']) restarted.release(uid)
+  expect([mounts.podsOf('v'), restarted.podsOf('v')]).toEqual([[], []])
   expect([readdirSync(join(root, 'pods')), readdirSync(data)]).toEqual([[], ['file']])
 })

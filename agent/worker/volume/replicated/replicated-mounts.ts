@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
-import { mount, mountFlags, mountsBelow, unmount } from '../../host/mount.ts'
+import { mount, mountFlags, mountsBelow, mountTableVersion, unmount } from '../../host/mount.ts'
 import type { Threshold } from '../../model/eviction-thresholds.ts'
 import { SetupError } from '../driver/setup-error.ts'
 import type { VolumePath, VolumeUsage } from '../driver/volume-path.ts'
@@ -58,6 +58,7 @@ export class ReplicatedMounts {
   provider: VolumeProvider | undefined
   readonly #podsDirectory: string
   readonly #kubeletPods: string
+  #mounts: { version: number; paths: string[] } | undefined
 
   constructor({ directory, kubelet }: { directory: string; kubelet: { path: string } }) {
     this.#podsDirectory = directory
@@ -79,7 +80,9 @@ export class ReplicatedMounts {
 
   /** The UIDs of the pods that have the volume mounted. */
   podsOf(volume: string): string[] {
-    return mountsBelow([this.#kubeletPods]).flatMap((path) => {
+    const version = mountTableVersion()
+    if (this.#mounts?.version !== version) this.#mounts = { version, paths: mountsBelow([this.#kubeletPods]) }
+    return this.#mounts.paths.flatMap((path) => {
       const uid = path.slice(this.#kubeletPods.length).split('/')[1]!
       return path === this.#targetOf(uid, volume) ? uid : []
     })

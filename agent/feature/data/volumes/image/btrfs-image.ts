@@ -1,20 +1,14 @@
 import { chmod, lstat, mkdir, readdir, readFile, rename, statfs } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import { ownTurn } from '../../../../../mesh/concurrency/own-turn.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import type { Image, ImageUsage, Snapshot } from './image.ts'
 import { ImageFile } from './image-file.ts'
 import { succeeds } from './program.ts'
 import { type Btrfs, limitSize, type Qgroup } from './size-limit.ts'
-import {
-  checkedName,
-  listArguments,
-  mayDiffer,
-  parseCreationMs,
-  parseSubvolumes,
-  type Subvolume,
-} from './subvolumes.ts'
+import { checkedName, listArguments, mayDiffer, parseSubvolumes, type Subvolume } from './subvolumes.ts'
 
 const subvolumeInode = 256
 /** Older kernels keep the qgroup of a deleted snapshot. */
@@ -29,7 +23,6 @@ export class BtrfsImage extends ImageFile implements Image {
   readonly dataPath = join(this.top, 'data')
   readonly incomingPath = join(this.top, 'incoming')
   readonly #snapshotsPath = join(this.top, 'snapshots')
-  #known = new Map<string, Snapshot>()
   #hasData = false
   #deletions = 0
   #qgroup: Qgroup | undefined
@@ -38,6 +31,7 @@ export class BtrfsImage extends ImageFile implements Image {
 
   readonly #btrfs: Btrfs = async (...args) => {
     const { btrfs } = await this.programs()
+    await ownTurn()
     // The command would otherwise act on the host's filesystem.
     if (!this.isMounted) throw new Error(`the image of ${this.record.volume} is not mounted`)
     return runDiskProgram([...btrfs, ...args])
@@ -88,22 +82,14 @@ export class BtrfsImage extends ImageFile implements Image {
   }
 
   async snapshots(): Promise<Snapshot[]> {
-    const found = new Map<string, Snapshot>()
+    const listed = parseSubvolumes(await this.#btrfs(...listArguments, '-s', this.top))
     // btrfs lists a snapshot that is being created before its path can be opened.
-    const complete = await readdir(this.#snapshotsPath).catch((): string[] => [])
-    for (const { path: relative, uuid, receivedUuid } of await this.#list()) {
-      if (!relative.startsWith('snapshots/')) continue
-      const [name, path] = [basename(relative), join(this.top, relative)]
-      try {
-        const createdAtMs =
-          this.#known.get(uuid)?.createdAtMs ?? parseCreationMs(await this.#btrfs('subvolume', 'show', path))
-        found.set(uuid, { name, path, uuid, receivedUuid, createdAtMs })
-      } catch (error) {
-        if (complete.includes(name) && (await has(this.#snapshotsPath, name))) throw error
-      }
-    }
-    this.#known = found
-    return [...found.values()]
+    const complete = new Set(listed.length > 0 ? await readdir(this.#snapshotsPath) : [])
+    return listed.flatMap(({ path, uuid, receivedUuid, createdAtMs }) => {
+      const name = basename(path)
+      if (path !== `snapshots/${name}` || !complete.has(name)) return []
+      return { name, path: join(this.top, path), uuid, receivedUuid, createdAtMs: createdAtMs! }
+    })
   }
 
   async snapshot(name: string): Promise<Snapshot> {

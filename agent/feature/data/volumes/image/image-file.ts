@@ -1,11 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
-import { mountsBelow } from '../../../../worker/host/mount.ts'
 import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
 import { isMemoryCard } from './memory-card.ts'
@@ -35,8 +34,10 @@ export class ImageFile {
     this.top = join(directory, 'mount')
   }
 
+  /** btrfs answers from memory, even if its device hangs. Reading the mount table would take longer with each volume. */
   get isMounted(): boolean {
-    return mountsBelow([this.directory]).includes(this.top)
+    const [top, parent] = [this.top, this.directory].map((path) => statSync(path, { throwIfNoEntry: false }))
+    return top !== undefined && parent !== undefined && top.dev !== parent.dev
   }
 
   get isOpen(): boolean {

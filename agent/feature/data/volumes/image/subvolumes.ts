@@ -9,18 +9,20 @@ export interface Subvolume {
   uuid: string
   parentUuid?: string
   receivedUuid?: string
+  /** Only in a list of snapshots (`-s`). */
+  createdAtMs?: number
 }
 
 export const listArguments = ['subvolume', 'list', '-c', '-q', '-R', '-u']
 
 const listLine =
-  /^ID \d+ gen (\d+) cgen (\d+) top level 5 parent_uuid (\S+) +received_uuid (\S+) +uuid (\S+) +path (\S+)$/
+  /^ID \d+ gen (\d+) cgen (\d+) top level 5 (?:otime (\S+) (\S+) )?parent_uuid (\S+) +received_uuid (\S+) +uuid (\S+) +path (\S+)$/
 
 /** The subvolumes of the top level, oldest first. Those that a pod created inside `data` are left out. */
 export function parseSubvolumes(output: string): Subvolume[] {
   const optional = (uuid: string | undefined) => (uuid === '-' ? undefined : uuid)
   return output.split('\n').flatMap((line) => {
-    const [, generation, created, parent, received, uuid, path] = listLine.exec(line) ?? []
+    const [, generation, created, day, time, parent, received, uuid, path] = listLine.exec(line) ?? []
     if (!path || !uuid) return []
     return {
       path,
@@ -29,6 +31,7 @@ export function parseSubvolumes(output: string): Subvolume[] {
       uuid,
       parentUuid: optional(parent),
       receivedUuid: optional(received),
+      createdAtMs: day ? Date.parse(`${day}T${time}Z`) : undefined,
     }
   })
 }
@@ -37,12 +40,6 @@ export function parseSubvolumes(output: string): Subvolume[] {
 export function mayDiffer(data: Subvolume, snapshot: Subvolume): boolean {
   if (snapshot.parentUuid === data.uuid) return data.generation > snapshot.createdGeneration
   return data.parentUuid !== snapshot.uuid || data.generation > data.createdGeneration
-}
-
-/** From `btrfs subvolume show` in UTC. */
-export function parseCreationMs(output: string): number {
-  const [, day, time] = /Creation time:\s+(\S+) (\S+)/.exec(output) ?? []
-  return Date.parse(`${day}T${time}Z`)
 }
 
 /** Names of volumes and snapshots become paths, and some come from other nodes. */
