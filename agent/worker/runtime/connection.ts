@@ -1,4 +1,5 @@
-import { type Client, Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect'
+import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf'
+import { type CallOptions, type Client, Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect'
 import { createGrpcTransport } from '@connectrpc/connect-node'
 import { timedRuntimeCall } from '../metrics/kubelet-metrics.ts'
 import { ImageService, RuntimeService } from './generated/cri/api_pb.ts'
@@ -7,6 +8,7 @@ import { Content } from './generated/github.com/containerd/containerd/api/servic
 import { Leases } from './generated/github.com/containerd/containerd/api/services/leases/v1/leases_pb.ts'
 import { Snapshots } from './generated/github.com/containerd/containerd/api/services/snapshots/v1/snapshots_pb.ts'
 import { Tasks } from './generated/github.com/containerd/containerd/api/services/tasks/v1/tasks_pb.ts'
+import { query } from './query.ts'
 import { SocketSession } from './socket-session.ts'
 
 /** The services of a container runtime behind its unix socket. */
@@ -31,26 +33,37 @@ export const containerdHeaders = { 'containerd-namespace': 'k8s.io' }
 /** For `tasks.kill`. */
 export const sigkill = 9
 
-/** The calls of the CRI that have an end. */
-function timed(succeededMs: Map<string, number>): Interceptor {
-  return (next) => async (request) => {
-    if (request.stream || (request.service !== RuntimeService && request.service !== ImageService)) return next(request)
-    const response = await timedRuntimeCall(request.method.name, () => next(request))
-    succeededMs.set(request.method.name, performance.now())
-    return response
-  }
-}
-
 /** Does not connect yet: the first call does, and every call after a lost connection does again. */
 export function connectRuntime(socketPath: string): RuntimeConnection {
   const sessionManager = new SocketSession(socketPath)
   const succeededMs = new Map<string, number>()
-  const interceptors = [timed(succeededMs)]
+  const timed = async <T>(method: string, call: () => Promise<T>): Promise<T> => {
+    const response = await timedRuntimeCall(method, call)
+    succeededMs.set(method, performance.now())
+    return response
+  }
+  const timeUnaryCriCalls: Interceptor = (next) => (request) =>
+    request.stream || (request.service !== RuntimeService && request.service !== ImageService)
+      ? next(request)
+      : timed(request.method.name, () => next(request))
+  const interceptors = [timeUnaryCriCalls]
   const transport = createGrpcTransport({ baseUrl: sessionManager.authority, sessionManager, interceptors })
+  /** For the methods that are called periodically. Connect handles the calls that have other options than a timeout. */
+  const polled =
+    <I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>) =>
+    async (input: MessageInitShape<I>, { timeoutMs, signal, headers }: CallOptions = {}) =>
+      timeoutMs && !signal && !headers
+        ? timed(method.name, () => query(sessionManager, method, input, timeoutMs))
+        : (await transport.unary(method, signal, timeoutMs, headers, input)).message
   return {
     socketPath,
-    runtime: createClient(RuntimeService, transport),
-    images: createClient(ImageService, transport),
+    runtime: {
+      ...createClient(RuntimeService, transport),
+      status: polled(RuntimeService.method.status),
+      listPodSandbox: polled(RuntimeService.method.listPodSandbox),
+      listContainers: polled(RuntimeService.method.listContainers),
+    },
+    images: { ...createClient(ImageService, transport), listImages: polled(ImageService.method.listImages) },
     tasks: createClient(Tasks, transport),
     containers: createClient(Containers, transport),
     content: createClient(Content, transport),
