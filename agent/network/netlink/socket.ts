@@ -12,7 +12,7 @@ import {
 import { decodeMessages, encodeMessage, flags, type Message, types } from './message.ts'
 
 /** Protocol numbers of netlink families. */
-export const families = { route: 0, netfilter: 12 }
+export const families = { route: 0, socketDiagnostics: 4, netfilter: 12 }
 
 /** The kernel's refusal of a request. */
 export class NetlinkError extends Error {
@@ -39,11 +39,12 @@ const options = { receiveBuffer: 8, receiveTimeout: 20, addMembership: 1 }
  */
 export class NetlinkSocket {
   readonly #fd: number
-  readonly #buffer = new Uint8Array(256 * 1024)
+  readonly #buffer: Uint8Array
   #sequence = 1
 
   /** `open` may open the socket in another network namespace. */
-  constructor(family: number, open = openSocket) {
+  constructor(family: number, open = openSocket, bufferBytes = 256 * 1024) {
+    this.#buffer = new Uint8Array(bufferBytes)
     const closeOnExec = 0x80000
     const raw = 3
     const netlinkDomain = 16
