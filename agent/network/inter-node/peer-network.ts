@@ -13,7 +13,7 @@ import type { TunnelTraffic } from '../tunnel/wire-bytes.ts'
 import { cleartextSenders, type SenderLocation, senderLocationOf } from './cleartext-senders.ts'
 import { MemberPaths } from './member-paths.ts'
 import type { NetworkLinks } from './network-links.ts'
-import { chooseUnprobedTransport, type Peer, peerOf, type TransportKind } from './peer.ts'
+import { chooseUnprobedTransport, isByKernel, type Peer, peerOf, type TransportKind } from './peer.ts'
 import { defaultIdleAfterMs } from './peer-activity.ts'
 import type { PeerPath } from './peer-path.ts'
 import { PeerRoutes } from './peer-routes.ts'
@@ -68,6 +68,8 @@ export class PeerNetwork {
   #isStale = true
   /** The transports that the kernel's routes were last set to. */
   #routed = ''
+  /** All paths are idle and routed to the TUN device, which reports their first packet. */
+  #isAsleep = false
   #senders = cleartextSenders(new Map())
 
   constructor(options: PeerNetworkOptions) {
@@ -193,7 +195,7 @@ export class PeerNetwork {
       this.#judge()
     const { instance, nodeAddress, secondaryAddress } = this.#options
     for (const address of [nodeAddress, secondaryAddress?.()])
-      if (address)
+      if (address && !this.#isAsleep)
         paths.useRanges(readUsedRanges(this.#netfilter, tableName(instance), elapsedMs, familyOfText(address)))
     if (this.#ticks % sampleTicks !== 0) return
     for (const path of paths.watched) {
@@ -223,9 +225,12 @@ export class PeerNetwork {
       return transport === undefined ? [] : [[peer.name, transport] as const]
     })
     const text = JSON.stringify(transports)
+    const isParked = ({ isIdle, transport }: PeerPath) => isIdle && transport !== undefined && !isByKernel(transport)
+    this.#isAsleep = false
     try {
       if (isRefresh || text !== this.#routed) this.#routes.set(this.#peers, new Map(transports))
       this.#routed = text
+      this.#isAsleep = this.#paths?.all.values().every(isParked) ?? false
     } finally {
       this.#options.changed()
     }

@@ -15,11 +15,14 @@ export const minConntrackSettings = (processors: number) =>
     tcp_timeout_close_wait: 3600,
   }) as const
 
+/** The least values by the settings' paths. */
+export const conntrackLimits = (): [string, number][] =>
+  Object.entries(minConntrackSettings(availableParallelism())).map(([name, value]) => [`${folder}_${name}`, value])
+
 /** Raises the settings that are too low. Returns a message for each one that cannot be changed, as in a container. */
 export function raiseConntrackLimits(): string[] {
-  return Object.entries(minConntrackSettings(availableParallelism())).flatMap(([name, value]) => {
+  return conntrackLimits().flatMap(([path, value]) => {
     try {
-      const path = `${folder}_${name}`
       if (Number(readSysctl(path)) < value) setSysctl(path, `${value}`, 'to support many long-lived connections')
       return []
     } catch (error) {

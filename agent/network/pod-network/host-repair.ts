@@ -15,10 +15,10 @@ import { probeAddresses } from '../address/probe-addresses.ts'
 import { probeName, tunnelName } from '../netlink/device-names.ts'
 import { bootProtocol, type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { isCniDevice, readCniDevices } from './cni-devices.ts'
-import { raiseConntrackLimits } from './connection-tracking.ts'
+import { conntrackLimits, raiseConntrackLimits } from './connection-tracking.ts'
 import { enableIpv6Forwarding, ensureServiceDevice, ipv6Forwarding, keepRouterAdvertisements } from './ipv6-host.ts'
-import { enableLoopbackRouting } from './loopback.ts'
-import { readSysctl, setSysctl } from './sysctl.ts'
+import { enableLoopbackRouting, loopbackRouting } from './loopback.ts'
+import { OpenSysctls, readSysctl, setSysctl } from './sysctl.ts'
 
 /** The addresses are of one family. A dual-stack node has a `HostRepair` for each. */
 export interface HostRepairOptions {
@@ -34,6 +34,8 @@ export interface HostRepairOptions {
 
 /** A device that has no CNI result after this many lookups belongs to another program. */
 const maxLookups = 40
+const ipv4Forwarding = 'net/ipv4/ip_forward'
+const forwardingOf = (device: string): string => `net/ipv4/conf/${device}/forwarding`
 
 /**
  * Puts back what the pod network needs of the host when another program has reset it: `sysctl --system`, a network manager
@@ -51,6 +53,8 @@ export class HostRepair {
   #lookups = new Map<number, number>()
   /** Devices that packets of pods come in by. */
   #devices: string[] = []
+  readonly #sysctls = new OpenSysctls()
+  readonly #conntrackLimits = conntrackLimits()
 
   constructor(netlink: RouteNetlink, options: HostRepairOptions) {
     this.#netlink = netlink
@@ -61,24 +65,31 @@ export class HostRepair {
   /** Cheap enough for every few seconds. Throws when forwarding cannot be turned on. */
   settings(): void {
     const { stateDirectory } = this.#options
+    const sysctls = this.#sysctls
     if (this.#family === 'IPv4') {
-      this.#turnOn('net/ipv4/ip_forward')
+      if (sysctls.read(ipv4Forwarding) !== 1) this.#turnOn(ipv4Forwarding)
       // systemd-networkd resets it for single devices.
-      for (const name of this.#devices) this.#letForward(name)
+      for (const name of this.#devices) if (sysctls.read(forwardingOf(name)) !== 1) this.#letForward(name)
       // Where the kernel refuses this or the limits below, the start has logged it.
-      enableLoopbackRouting(stateDirectory)
-    } else if (readSysctl(ipv6Forwarding) === '0') {
+      if (sysctls.read(loopbackRouting) !== 1) enableLoopbackRouting(stateDirectory)
+    } else if (sysctls.read(ipv6Forwarding) !== 1 && readSysctl(ipv6Forwarding) === '0') {
       this.#repair(ipv6Forwarding.replaceAll('/', '.'), () => enableIpv6Forwarding(this.#netlink, stateDirectory))
     }
-    raiseConntrackLimits()
+    if (!this.#conntrackLimits.every(([path, least]) => sysctls.read(path) >= least)) raiseConntrackLimits()
     // A CNI result is written after the device's last change.
     if (this.#awaitsCniResult()) this.routes()
+  }
+
+  close(): void {
+    this.#sysctls.close()
   }
 
   /** To be called when devices, addresses or routes have changed. Throws NetlinkError. */
   routes(): void {
     const { nodeAddress, serviceCidr, instance } = this.#options
     const netlink = this.#netlink
+    // Otherwise the files of devices that are gone would stay open.
+    this.#sysctls.close()
     const links = netlink.links()
     for (const { name, index, isUp } of links)
       if (!isUp && ['lo', tunnelName(instance)].includes(name))
@@ -154,7 +165,7 @@ export class HostRepair {
   }
 
   #letForward(device: string): void {
-    const path = `net/ipv4/conf/${device}/forwarding`
+    const path = forwardingOf(device)
     // It may have gone since it was listed.
     if (existsSync(`/proc/sys/${path}`)) this.#turnOn(path)
   }

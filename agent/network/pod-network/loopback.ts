@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readSysctl, setSysctl } from './sysctl.ts'
 
-const setting = 'net/ipv4/conf/all/route_localnet'
+export const loopbackRouting = 'net/ipv4/conf/all/route_localnet'
 /** This file exists if the setting was off before Skein turned it on. */
 const noteName = 'loopback-was-kept-in'
 
@@ -12,9 +12,9 @@ const noteName = 'loopback-was-kept-in'
  */
 export function enableLoopbackRouting(stateDirectory: string): string[] {
   try {
-    if (readSysctl(setting) === '1') return []
+    if (readSysctl(loopbackRouting) === '1') return []
     writeFileSync(join(stateDirectory, noteName), '')
-    setSysctl(setting, '1', 'for NodePorts and hostPorts to work at 127.0.0.1')
+    setSysctl(loopbackRouting, '1', 'for NodePorts and hostPorts to work at 127.0.0.1')
     return []
   } catch (error) {
     return [(error as Error).message]
@@ -25,6 +25,6 @@ export function enableLoopbackRouting(stateDirectory: string): string[] {
 export function disableLoopbackRouting(stateDirectory: string): void {
   const note = join(stateDirectory, noteName)
   if (!existsSync(note)) return
-  setSysctl(setting, '0', 'to block remote access to programs that listen at 127.0.0.1')
+  setSysctl(loopbackRouting, '0', 'to block remote access to programs that listen at 127.0.0.1')
   rmSync(note)
 }

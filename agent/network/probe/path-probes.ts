@@ -68,6 +68,8 @@ export class PathProbes {
     this.#stopTicks = undefined
     this.#options.access.offerTarget(undefined)
     this.#closePods()
+    this.#repair.close()
+    this.#secondaryRepair?.close()
     this.#changes.close()
     this.#netlink.close()
   }
