@@ -16,3 +16,8 @@ export function msUntilNextInterval(nowMs: number, intervalMs: number): number {
  */
 export const msUntilNextTick = (intervalMs: number): number =>
   Math.ceil(msUntilNextInterval(performance.now(), intervalMs))
+
+/** The interval of the sweep: the one tick on which safety nets look for what events have missed. */
+export const sweepMs = 60_000
+
+export const msUntilNextSweep = (): number => msUntilNextTick(sweepMs)

@@ -1,9 +1,10 @@
 import { join } from 'node:path'
 import type { Container, NodeStatus, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { canonicalQuantity, quantityValue } from '../../../api/schema/quantity.ts'
+import { sweepMs } from '../../../mesh/clock/interval-boundary.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { cgroupPageSize, hugePagesIn, readHugePages, totalOf } from '../host/huge-pages.ts'
-import { readMeminfoBytes } from '../host/kernel-files.ts'
+import { meminfoBytes, readMeminfoBytes, readText } from '../host/kernel-files.ts'
 import { HardwareUnavailableError, RejectionError } from '../model/admission-error.ts'
 import { allContainers } from '../model/state.ts'
 import { allocatableOf, capacityOf, type MachineInfo } from '../node/node-object.ts'
@@ -38,6 +39,7 @@ export class HardwareManager {
   /** Only one pod allocates at a time. */
   readonly #turn = new Semaphore(1)
   #hugePages = readHugePages()
+  #hugePagesReadMs = performance.now()
   #endService: (() => void) | undefined
 
   /** Throws when the settings do not suit the machine. */
@@ -92,9 +94,15 @@ export class HardwareManager {
   /** Reads the machine and returns a patch for the node's status. `told` is the current status. */
   status(told: NodeStatus | undefined) {
     const { machine } = this.#parts
-    this.#hugePages = readHugePages()
+    const meminfo = readText('/proc/meminfo')
+    // The sweep finds pages that were replaced by as many bytes of another size.
+    const hasOtherTotal = meminfoBytes(meminfo, 'Hugetlb') !== totalOf(this.#hugePages)
+    if (hasOtherTotal || performance.now() - this.#hugePagesReadMs >= sweepMs) {
+      this.#hugePages = readHugePages()
+      this.#hugePagesReadMs = performance.now()
+    }
     const devices = this.devices.counts(Object.keys(told?.capacity ?? {}))
-    const swapBytes = readSwapBytes()
+    const swapBytes = meminfoBytes(meminfo, 'SwapTotal')
     return {
       capacity: { ...capacityOf(machine), ...this.#hugePageAmounts(), ...devices.capacity },
       allocatable: { ...this.allocatable(), ...devices.allocatable },

@@ -21,5 +21,9 @@ export function listKernelDirectory(folder: string, { onlyFolders = false } = {}
 
 /** Reads one field of a `meminfo` file. */
 export function readMeminfoBytes(file: string, field: 'MemTotal' | 'SwapTotal'): number {
-  return (Number.parseInt(readText(file).split(`${field}:`)[1] ?? '', 10) || 0) * 1024
+  return meminfoBytes(readText(file), field)
+}
+
+export function meminfoBytes(text: string, field: 'MemTotal' | 'SwapTotal' | 'Hugetlb'): number {
+  return (Number.parseInt(text.split(`${field}:`)[1] ?? '', 10) || 0) * 1024
 }

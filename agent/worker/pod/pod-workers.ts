@@ -2,7 +2,7 @@ import type { Informer } from '../../../api/client/informer.ts'
 import { keyOf } from '../../../api/client/reflector.ts'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
+import { msUntilNextSweep } from '../../../mesh/clock/interval-boundary.ts'
 import type { GatedWorker, LocalPod } from '../../framework/state/pod-gates.ts'
 import type { FolderContent } from '../manifest/manifest-folder.ts'
 import { isMirror, isStaticUid } from '../model/static-pod.ts'
@@ -12,7 +12,6 @@ import type { WorkerContext } from './context/worker-context.ts'
 import { PodWorker } from './pod-worker.ts'
 import type { PodNeighbors } from './resize/pod-resizer.ts'
 
-const housekeepingIntervalMs = 60_000
 /** The retry interval until a leader is reachable; each attempt also waits for a leader. */
 const retryMs = 2_000
 
@@ -194,7 +193,7 @@ export class PodWorkers implements GatedWorker {
     this.#timer = undefined
     const isDone = await this.#removeOrphans()
     if (this.#stopped) return
-    this.#timer = setTimeout(() => void this.#keepHouse(), isDone ? msUntilNextTick(housekeepingIntervalMs) : retryMs)
+    this.#timer = setTimeout(() => void this.#keepHouse(), isDone ? msUntilNextSweep() : retryMs)
   }
 
   /**

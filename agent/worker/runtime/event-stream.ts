@@ -1,10 +1,9 @@
-import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
+import { msUntilNextSweep } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { timedRelist } from '../metrics/kubelet-metrics.ts'
 import { type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { listPodFingerprints, podLabels } from './pod-state.ts'
 
-const relistIntervalMs = 30_000
 const reconnectDelayMs = 250
 
 /**
@@ -41,7 +40,7 @@ export class RuntimeEvents {
     this.#timer = setTimeout(() => {
       this.#relistLater()
       void this.relist()
-    }, msUntilNextTick(relistIntervalMs))
+    }, msUntilNextSweep())
   }
 
   async stop(): Promise<void> {

@@ -1,7 +1,7 @@
 import { readFile, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
+import { msUntilNextSweep, sweepMs } from '../../../../mesh/clock/interval-boundary.ts'
 import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
@@ -18,7 +18,6 @@ import { fullName, type ListedImage, selectImages } from '../listing.ts'
 import { repositoryOf } from '../pull-access.ts'
 import { imagesToRemove, type KnownImage, rollbackImages } from './policy.ts'
 
-const intervalMs = 60_000
 const call = { timeoutMs: 60_000 }
 
 export interface ImageGcOptions extends Omit<IntegrityOptions, 'mounts' | 'signal'> {
@@ -57,10 +56,10 @@ export class ImageGarbageCollector {
   readonly #reconcilers = (['collect', 'verify'] as const).map(
     (job) =>
       new Reconciler({
-        reconcile: () => this[job]().then(() => msUntilNextTick(intervalMs)),
+        reconcile: () => this[job]().then(msUntilNextSweep),
         failed: (error) =>
           this.#options.log.debug('a periodic image check failed', { job, error: runtimeMessage(error) }),
-        retry: intervalMs,
+        retry: sweepMs,
       }),
   )
 
@@ -71,7 +70,7 @@ export class ImageGarbageCollector {
   }
 
   start(): void {
-    for (const reconciler of this.#reconcilers) reconciler.wakeAfter(intervalMs)
+    for (const reconciler of this.#reconcilers) reconciler.wakeAfter(sweepMs)
   }
 
   async stop(): Promise<void> {
