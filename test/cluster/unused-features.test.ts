@@ -1,4 +1,7 @@
-/** A feature that is not in use loads no code, and runs no timer or informer. CONTRIBUTING.md says how to declare its use. */
+/**
+ * A feature that is not in use loads no code, and runs no timer or informer. CONTRIBUTING.md says how to declare its use.
+ * The same idle nodes show that no other code polls more often than idle-timers.ts allows.
+ */
 import '../lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
@@ -8,6 +11,7 @@ import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import type { FeatureActivity } from '../memory/feature-probe.ts'
+import { expectOnlyListedTimers, windowMs } from './idle-timers.ts'
 
 /** Folders of agent/feature that may run timers and informers in an empty cluster. */
 const mayWork = {
@@ -35,15 +39,22 @@ const maxUnusedBytes = 32_000
 const foldersOf = (list: Record<string, string>): string[] => Object.values(list).flatMap((names) => names.split(' '))
 const except = (folders: string[], allowed: string[]): string[] => folders.filter((one) => !allowed.includes(one))
 
+const probeSocketOf = (server: Server): string => join(server.directory, 'probe.sock')
+
 /** Makes the server run from source, because the executable's names are minified. */
 async function attachProbe(server: Server): Promise<() => Promise<FeatureActivity>> {
   const probe = join(import.meta.dir, '../memory/feature-probe.ts')
   const fromSource = [process.execPath, `--preload=${probe}`, join(import.meta.dir, '../../agent/main.ts')]
   await Bun.write(server.executable, `#!/bin/sh\nexec ${fromSource.map(Bun.$.escape).join(' ')} "$@"\n`)
-  const unix = join(server.directory, 'probe.sock')
+  const unix = probeSocketOf(server)
   // With the settings in place, the agent does not execute itself again.
   server.env = { ...runtimeSettings, FEATURE_PROBE: unix }
   return async () => (await (await fetch('http://localhost/', { unix })).json()) as FeatureActivity
+}
+
+async function timerRunsOf(server: Server): Promise<Record<string, number>> {
+  const response = await fetch(`http://localhost/?timers=${windowMs}`, { unix: probeSocketOf(server) })
+  return (await response.json()) as Record<string, number>
 }
 
 function expectOnlyListed({ loaded, working, loadedBytes }: FeatureActivity, alsoWorking: string[] = []): void {
@@ -69,6 +80,13 @@ test('full peers and edge nodes run only the listed features, and the others sta
     expect(idleEdge.working).toContain('edge')
     expectOnlyListed(idleEdge, ['edge'])
 
+    await Bun.sleep(windowMs)
+    expect(await timerRunsOf(peer)).toContainKey('agent/network/probe/path-probes.ts')
+    await Promise.all([
+      expectOnlyListedTimers('full peer', () => timerRunsOf(peer)),
+      expectOnlyListedTimers('edge node', () => timerRunsOf(edge)),
+    ])
+
     await peer.ask('dns', 'list')
     await peer.kubectl(['annotate', 'node', 's2', `${ingressNamespacesAnnotation}=default`])
     await peer.kubectl(['create', 'ingress', 'shop', '--class=other', '--rule=shop.internal/=shop:80,tls=shop-tls'])
@@ -83,4 +101,4 @@ test('full peers and edge nodes run only the listed features, and the others sta
   } finally {
     await lab.close()
   }
-}, 180_000)
+}, 330_000)

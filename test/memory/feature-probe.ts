@@ -1,4 +1,5 @@
 /** Preloaded into a node that runs from source. Reports on the socket $FEATURE_PROBE what each folder of agent/feature has done. */
+import { announceTimer, callingFile, countTimers, timerRuns } from './timer-census.ts'
 
 /** The names of folders, such as `helm`. */
 export interface FeatureActivity {
@@ -33,11 +34,12 @@ function patch(file: RegExp, insertions: Record<string, string>): void {
 }
 
 if (Bun.isMainThread && process.argv[2] === 'start') {
-  Error.stackTraceLimit = 12
-  Object.assign(globalThis, { probe: { caller, note } })
+  Error.stackTraceLimit = 14
+  Object.assign(globalThis, { probe: { caller, note, callingFile, announceTimer } })
   patch(/api\/client\/reflector\.ts$/, { 'informer.start()': 'probe.note(probe.caller())' })
   patch(/agent\/framework\/reconciler\.ts$/, {
-    'this.#options = options': 'this.folder = probe.caller()',
+    'this.#options = options': 'this.folder = probe.caller(); this.file = probe.callingFile()',
+    'this.#notBeforeMs) - performance.now())': 'probe.announceTimer(this.file)',
     'wakeAfter(delayMs: number): void {': 'if (delayMs > 0) probe.note(this.folder)',
   })
   for (const name of ['setTimeout', 'setInterval'] as const) {
@@ -47,9 +49,12 @@ if (Bun.isMainThread && process.argv[2] === 'start') {
     }
     Object.assign(globalThis, { [name]: new Proxy(globalThis[name], { apply }) })
   }
+  countTimers()
   Bun.serve({
     unix: process.env.FEATURE_PROBE!,
-    fetch() {
+    fetch({ url }) {
+      const windowMs = new URL(url).searchParams.get('timers')
+      if (windowMs) return Response.json(timerRuns(Number(windowMs)))
       const all = Object.keys(require.cache)
       const loadedBytes: FeatureActivity['loadedBytes'] = {}
       for (const [folder, files] of Map.groupBy(all, (file) => folderIn(file)))
