@@ -18,6 +18,24 @@ afterAll(() => {
   rmSync(stateDirectory, { recursive: true })
 })
 
+test('settings are restored each time, also on a device that was replaced by one of the same name', () => {
+  const repair = new HostRepair(netlink, { ...ranges, instance: 'test', stateDirectory, log: silentLogger })
+  const addUplink = 'ip link add uplink up type veth; ip route add default dev uplink'
+  const names = ['net.ipv4.ip_forward', 'net.ipv4.conf.uplink.forwarding', 'net.ipv4.conf.all.route_localnet']
+  const expectRestored = (name: string, value: string) => {
+    host.sh(`sysctl -qw ${name}=0`)
+    host.enter(() => repair.settings())
+    expect(host.sh(`sysctl -n ${name}`)).toBe(`${value}\n`)
+  }
+  host.sh(addUplink)
+  host.enter(() => repair.routes())
+  for (const name of [...names, ...names]) expectRestored(name, '1')
+  host.sh(`ip link del uplink; ${addUplink}`)
+  for (const name of [names[1]!, names[1]!]) expectRestored(name, '1')
+  repair.close()
+  host.sh('ip link del uplink')
+})
+
 test("forwarding is turned on for a new pod's device, and not for those of other programs", () => {
   const repair = new HostRepair(netlink, { ...ranges, instance: 'test', stateDirectory, log: silentLogger })
   const look = () =>
@@ -53,21 +71,4 @@ test('routes that were removed before the agent saw them are restored, also if t
     '',
     '10.42.0.255',
   ])
-})
-
-test('settings are restored each time, also on a device that was replaced by one of the same name', () => {
-  const repair = new HostRepair(netlink, { ...ranges, instance: 'test', stateDirectory, log: silentLogger })
-  const addUplink = 'ip link add uplink up type veth; ip route add default dev uplink'
-  const names = ['net.ipv4.ip_forward', 'net.ipv4.conf.uplink.forwarding', 'net.ipv4.conf.all.route_localnet']
-  const expectRestored = (name: string, value: string) => {
-    host.sh(`sysctl -qw ${name}=0`)
-    host.enter(() => repair.settings())
-    expect(host.sh(`sysctl -n ${name}`)).toBe(`${value}\n`)
-  }
-  host.sh(addUplink)
-  host.enter(() => repair.routes())
-  for (const name of [...names, ...names]) expectRestored(name, '1')
-  host.sh(`ip link del uplink; ${addUplink}`)
-  for (const name of [names[1]!, names[1]!]) expectRestored(name, '1')
-  repair.close()
 })
