@@ -87,6 +87,49 @@ describe('an httpGet', () => {
     expect(await get('/round').catch((error: Error) => error.message)).toEndWith('/round": stopped after 10 redirects')
   })
 
+  /** Sends the parts one by one, and never closes the connection. */
+  async function getParts(parts: string[]): Promise<unknown> {
+    const closed = Promise.withResolvers<void>()
+    const open = async (socket: Bun.Socket) => {
+      for (const part of parts) await Bun.sleep(1).then(() => socket.write(part))
+    }
+    const socket = { open, data() {}, close: () => closed.resolve() }
+    const listener = Bun.listen({ hostname: '127.0.0.1', port: 0, socket })
+    ends.push(() => listener.stop(true))
+    const result = await httpGet({ port: listener.port }, container, asking).catch(({ message }) => message)
+    await closed.promise
+    return result
+  }
+
+  const away = 'HTTP/1.1 302 Found\r\nlocation: http://localhost/\r\n'
+  test.each([
+    ['a head in single bytes', [...'HTTP/1.1 503 No\r\nA: b\r\n\r\n'], { status: 503 }],
+    ['no reason phrase', ['HTTP/1.1 200\r\n\r\n'], { status: 200 }],
+    ['early hints', ['HTTP/1.1 103 Hints\r\nLink: a\r\n\r\n', 'HTTP/1.1 204 OK\r\n\r\n'], { status: 204 }],
+    ['a large body', [`HTTP/1.1 200 OK\r\n\r\n${'a'.repeat(100_000)}`], { status: 200 }],
+    ['a body of a given length', [`${away}Content-Length: 3\r\n\r\n`, 'é', 'a'], { body: 'éa' }],
+    ['chunks', [`${away}Transfer-Encoding: chunked\r\n\r\n2\r\na`, 'b\r\n1;x\r\nc\r\n0\r\n'], { body: 'abc' }],
+  ])('reads a response with %s, and closes the connection', async (_, parts, expected) => {
+    expect(await getParts(parts)).toMatchObject(expected)
+  })
+
+  test('refuses another protocol, an endless head, a head that is cut off, and line breaks in a header', async () => {
+    expect(await getParts(['SSH-2.0-OpenSSH\r\n'])).toEndWith('malformed HTTP response')
+    expect(await getParts([`HTTP/1.1 200 OK\r\n${'A: b\r\n'.repeat(5000)}`])).toEndWith('exceed 16384 bytes')
+    const { port } = answering('HTTP/1.1 200 OK\r\nA: b')
+    const failureOf = (action: HTTPGetAction) => httpGet(action, container, asking).catch(({ message }) => message)
+    expect(await failureOf({ port })).toEndWith('EOF')
+    expect(await failureOf({ port, httpHeaders: [{ name: 'A', value: 'b\r\nC: d' }] })).toContain('invalid header')
+  })
+
+  test('reaches a pod at an IPv6 address', async () => {
+    const fetch = ({ headers }: Request) =>
+      new Response('', { status: headers.get('host')!.startsWith('[::1]:') ? 200 : 400 })
+    const server = Bun.serve({ hostname: '::1', port: 0, fetch })
+    ends.push(() => server.stop(true))
+    expect((await httpGet({ port: server.port! }, container, { ...asking, podIP: '::1' })).status).toBe(200)
+  })
+
   test('says in time that nothing comes', async () => {
     const silent = Bun.listen({ hostname: '127.0.0.1', port: 0, socket: { data() {} } })
     ends.push(() => silent.stop(true))

@@ -1,6 +1,7 @@
-import { type IncomingMessage, request as requestHttp } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import type { Container, HTTPGetAction } from '../../../api/schema/generated/types/core-v1.ts'
+import { type OpenResponse, plainRequest } from './plain-request.ts'
 
 const maxRedirects = 10
 const maxBodyLength = 1024
@@ -44,7 +45,7 @@ export class HttpGetError extends Error {
 }
 
 /**
- * Does an httpGet of a probe or hook. Straight to the server: by node:http, since Bun's fetch obeys HTTP_PROXY. Redirects
+ * Does an httpGet of a probe or hook. Straight to the server, whatever HTTP_PROXY says. Redirects
  * are followed while they stay on the host that was asked first. Upstream: pkg/probe/http.
  */
 export async function httpGet(
@@ -58,12 +59,12 @@ export async function httpGet(
   let url = first
   for (let count = 0; ; count++) {
     const answer = await answerOf(url, headers, signal)
-    const status = answer.statusCode ?? 0
-    const location = [301, 302, 303, 307, 308].includes(status) ? answer.headers.location : undefined
+    const { status } = answer
+    const location = [301, 302, 303, 307, 308].includes(status) ? answer.location : undefined
     const next = location ? URL.parse(location, url.href) : undefined
     const isAway = next && (next.hostname !== first.hostname || !/^https?:$/.test(next.protocol))
-    const body = isAway && !action.host ? await beginningOf(answer) : undefined
-    answer.destroy()
+    const body = isAway && !action.host ? await answer.beginning(maxBodyLength) : undefined
+    answer.close()
     if (!location) return { status, isRedirect: false }
     if (!next) throw failure(url, 'failed to parse Location header')
     if (isAway) return { status, isRedirect: true, body }
@@ -92,21 +93,22 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: HttpGetOptions[
   ]
 }
 
-async function beginningOf(answer: IncomingMessage): Promise<string> {
+async function beginningOf(answer: IncomingMessage, length: number): Promise<string> {
   let text = ''
   try {
     for await (const chunk of answer.setEncoding('utf8')) {
       text += chunk
-      if (text.length >= maxBodyLength) break
+      if (text.length >= length) break
     }
   } catch {
     // Its head has decided the probe.
   }
-  return text.slice(0, maxBodyLength)
+  return text.slice(0, length)
 }
 
-/** Resolves with the answer's head; the caller destroys it. */
-function answerOf(url: URL, headers: readonly [string, string][], signal: AbortSignal): Promise<IncomingMessage> {
+function answerOf(url: URL, headers: readonly [string, string][], signal: AbortSignal): Promise<OpenResponse> {
+  if (url.protocol === 'http:')
+    return plainRequest(url, headers, signal).catch(({ message }: Error) => Promise.reject(failure(url, message)))
   const byName = new Map<string, string[]>()
   for (const [name, value] of headers) byName.set(name, [...(byName.get(name) ?? []), value])
   const one = ([name, values]: [string, string[]]) => [name, values.length === 1 ? values[0]! : values] as const
@@ -119,9 +121,14 @@ function answerOf(url: URL, headers: readonly [string, string][], signal: AbortS
     insecureHTTPParser: true,
   }
   return new Promise((resolve, reject) => {
-    const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, (answer) => {
+    const request = requestHttps(url, options, (answer) => {
       answer.on('error', () => {})
-      resolve(answer)
+      resolve({
+        status: answer.statusCode ?? 0,
+        location: answer.headers.location,
+        beginning: (length) => beginningOf(answer, length),
+        close: () => answer.destroy(),
+      })
     })
     request.on('error', (error: NodeJS.ErrnoException) => {
       const isPlain = error.code === 'ERR_SSL_WRONG_VERSION_NUMBER'
