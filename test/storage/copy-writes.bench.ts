@@ -1,12 +1,12 @@
 /**
  * What a `copied` volume writes to the disks of its two servers, with one synced append of 200 bytes a second. Each server has
- * its own ext4 device. EVERY replaces the pace of `skein-protected` with a fixed interval, and DURATION sets the length of the
- * measurement, both in seconds.
+ * its own ext4 device. EVERY replaces the pace of `skein-protected` with a fixed interval. DURATION sets the length of the
+ * measurement, and SETTLE that of the writing before it. All are in seconds.
  */
 import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { CopyScene } from '../../agent/feature/data/volumes/copy/test/copy-scene.ts'
+import { CopyScene, type SceneNode } from '../../agent/feature/data/volumes/copy/test/copy-scene.ts'
 import { releaseImages } from '../../agent/feature/data/volumes/image/loop.ts'
 import { output } from '../lab/command.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
@@ -33,7 +33,14 @@ async function append(count: number): Promise<void> {
   }
 }
 
+/** The number of the last committed transaction. */
+async function generationOf(node: SceneNode): Promise<number> {
+  const superblock = await output(['btrfs', 'inspect-internal', 'dump-super', `${node.image().directory}/image`])
+  return Number(/^generation\s+(\d+)/m.exec(superblock)![1])
+}
+
 const sample = async () => ({
+  generations: await Promise.all(nodes.map(generationOf)),
   sequence: (await copy.report()).newest?.sequence ?? 0,
   disks: await Promise.all(nodes.map(({ directory }) => writesBelow(directory))),
 })
@@ -47,7 +54,7 @@ try {
   await scene.create('v', { sizeBytes: 2 ** 28, policy: { everySeconds, failover: 'auto' } })
   await primary.copyNow(copy.name)
   if (!process.env.EVERY) scene.bind()
-  await append(25)
+  await append(Number(process.env.SETTLE ?? 25))
   const before = await sample()
   await append(seconds)
   const after = await sample()
@@ -57,6 +64,7 @@ try {
     const gigabytes = (((last.bytes - first.bytes) / seconds) * 86_400) / 1e9
     const flushes = ((last.flushes - first.flushes) / seconds) * 60
     figures.push(`${role} GB/day ${gigabytes.toFixed(1)}`, `${role} flushes/minute ${flushes.toFixed(0)}`)
+    figures.push(`${role} commits ${after.generations[index]! - before.generations[index]!}`)
   }
   console.log(`copy-writes: ${figures.join(', ')}`)
 } finally {

@@ -79,6 +79,7 @@ export async function measureStream(
 
 /** A pod may create subvolumes, for example with Docker's btrfs driver. Snapshots leave them out. */
 export async function assertNoNestedSubvolume(programs: Programs, image: Image): Promise<void> {
+  if (!(await image.mayHaveNestedSubvolume())) return
   const [line] = (await runBtrfs(programs, 'subvolume', 'list', '-o', image.dataPath)).split('\n')
   if (!line) return
   const path = JSON.stringify(line.slice(line.indexOf(' path ') + ' path '.length).replace(/^data\//, ''))

@@ -1,5 +1,5 @@
 /** The main paths, on real images. The rarer ones are in copies.long.ts. */
-import { expect, setDefaultTimeout, test } from 'bun:test'
+import { expect, setDefaultTimeout, spyOn, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { readLedger } from './ledger.ts'
@@ -49,6 +49,22 @@ test('a primary that returns after a failover keeps what it wrote, and catches u
   expect(scene.events).toEqual(['VolumeDiverged'])
   expect(s2.sentBytes).toBeLessThan(50_000)
   await scene.until('it is reported', async () => (await s1.report()).diverged?.length === 1)
+})
+
+test('a copy starts one program on each server', async () => {
+  await scene.create('v', { policy: { everySeconds: 3600 } })
+  using spawn = spyOn(Bun, 'spawn')
+  let commands: string[] = []
+  // The first copies may overlap with the programs that set the volume up.
+  for (let round = 0; round < 10 && commands.length !== 2; round++) {
+    spawn.mockClear()
+    writeFileSync(s1.path('word'), `${round}`)
+    await s1.copyNow('s2')
+    await s2.untilHas('word', `${round}`)
+    await scene.until('the old version is deleted', () => [s1, s2].every((node) => node.snapshots('').length === 1))
+    commands = spawn.mock.calls.map(([command]) => String(command).replace(',-q', '').split(',', 2).join(' '))
+  }
+  expect(commands.sort()).toEqual(['btrfs receive', 'btrfs send'])
 })
 
 test('a broken transfer to another site resumes', async () => {

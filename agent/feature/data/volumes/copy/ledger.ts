@@ -1,7 +1,7 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { writeAtomically } from '../../../../../mesh/file/atomic-file.ts'
 import type { Version } from '../decision/lineage.ts'
+import { readBlockFile, writeBlockFile } from '../image/block-file.ts'
 import type { Image } from '../image/image.ts'
 import type { CopyRecord } from './decisions.ts'
 import type { Freshness } from './lag.ts'
@@ -30,7 +30,7 @@ export const snapshotNames = (image: Image): Promise<string[]> => readdir(snapsh
 const fileOf = (image: Image): string => join(dirname(image.dataPath), 'copies.json')
 
 export function readText(image: Image): Promise<string> {
-  return readFile(fileOf(image), 'utf8').catch((error: NodeJS.ErrnoException) => {
+  return readBlockFile(fileOf(image)).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
     return '{"versions":[]}'
   })
@@ -46,5 +46,5 @@ export async function readLedger(image: Image): Promise<Ledger> {
 }
 
 export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
-  await writeAtomically(fileOf(image), JSON.stringify(ledger))
+  await writeBlockFile(fileOf(image), JSON.stringify(ledger))
 }

@@ -8,13 +8,12 @@ import type { Image, ImageUsage, Snapshot } from './image.ts'
 import { ImageFile } from './image-file.ts'
 import { succeeds } from './program.ts'
 import { type Btrfs, limitSize, type Qgroup } from './size-limit.ts'
-import { checkedName, listArguments, mayDiffer, parseSubvolumes, type Subvolume } from './subvolumes.ts'
+import { programCalls, type SubvolumeCalls, systemCalls } from './subvolume-calls.ts'
+import { checkedName, listArguments, mayDiffer, parseSubvolumes, subvolumeInode } from './subvolumes.ts'
 
-const subvolumeInode = 256
 /** Older kernels keep the qgroup of a deleted snapshot. */
 const deletionsPerCleanUp = 50
-/** The deletion then reaches the disk with the next transaction, within 30 s. */
-const withoutCommit: string[] = []
+const withoutCommit = { commits: false }
 
 const has = async (directory: string, name: string): Promise<boolean> => (await readdir(directory)).includes(name)
 
@@ -35,6 +34,11 @@ export class BtrfsImage extends ImageFile implements Image {
     // The command would otherwise act on the host's filesystem.
     if (!this.isMounted) throw new Error(`the image of ${this.record.volume} is not mounted`)
     return runDiskProgram([...btrfs, ...args])
+  }
+
+  /** Their paths are below the top level, and do not exist while the image is not mounted. */
+  get #calls(): SubvolumeCalls {
+    return this.record.isLayered ? programCalls(this.#btrfs) : systemCalls
   }
 
   mount(device?: string): Promise<void> {
@@ -108,8 +112,8 @@ export class BtrfsImage extends ImageFile implements Image {
     return this.deleteSnapshot(name, withoutCommit)
   }
 
-  async deleteSnapshot(name: string, flags?: string[]): Promise<void> {
-    await this.#delete(this.#snapshotsPath, checkedName(name), flags)
+  async deleteSnapshot(name: string, options?: { commits: boolean }): Promise<void> {
+    await this.#delete(this.#snapshotsPath, checkedName(name), options)
     if (this.#hasData && ++this.#deletions % deletionsPerCleanUp === 0) {
       await succeeds(this.#btrfs('qgroup', 'clear-stale', this.top))
     }
@@ -120,14 +124,17 @@ export class BtrfsImage extends ImageFile implements Image {
     // This spares a busy volume the commit below.
     if (last?.name === name && (await this.#qgroup!.reservedBytes()) > last.reservedBytes) return true
     const differs = async () => {
-      const all = await this.#list()
-      const [data, snapshot] = ['data', `snapshots/${name}`].map((wanted) => all.find(({ path }) => path === wanted))
+      const [data, snapshot] = await this.#calls.find(this.top, ['data', `snapshots/${checkedName(name)}`], false)
       return !data || !snapshot || mayDiffer(data, snapshot)
     }
     if (await differs()) return true
     // Generations count only committed transactions.
     await this.#sync()
     return differs()
+  }
+
+  mayHaveNestedSubvolume(): Promise<boolean> {
+    return this.#calls.mayHaveNested(this.dataPath)
   }
 
   async acceptIncoming(name: string): Promise<void> {
@@ -137,10 +144,8 @@ export class BtrfsImage extends ImageFile implements Image {
   }
 
   async acceptVersion(name: string): Promise<void> {
-    const all = await this.#list('-r')
-    const [received, existing] = ['incoming', 'snapshots'].map((folder) =>
-      all.find(({ path }) => path === `${folder}/${name}`),
-    )
+    const paths = ['incoming', 'snapshots'].map((folder) => `${folder}/${checkedName(name)}`)
+    const [received, existing] = await this.#calls.find(this.top, paths, true)
     if (!received?.receivedUuid) throw new Error(`snapshot ${name} was not received completely`)
     // A read-only subvolume cannot move to another directory. A read-only snapshot of it keeps the received UUID.
     if (!(await has(this.#snapshotsPath, name))) await this.#snapshotOf(join(this.incomingPath, name), name)
@@ -163,18 +168,15 @@ export class BtrfsImage extends ImageFile implements Image {
   }
 
   async #snapshotOf(source: string, name: string): Promise<void> {
-    await this.#btrfs('subvolume', 'snapshot', '-r', source, this.#pathOf(name))
+    await this.#calls.snapshot(source, this.#pathOf(name))
   }
 
-  async #delete(directory: string, name: string, flags: string[] = ['--commit-after']): Promise<void> {
+  async #delete(directory: string, name: string, { commits } = { commits: true }): Promise<void> {
     if (!(await has(directory, name))) return
     const path = join(directory, name)
-    if ((await lstat(path)).ino === subvolumeInode) await this.#btrfs('subvolume', 'delete', ...flags, path)
-    else await new OwnDirectory(directory).remove(path)
-  }
-
-  async #list(...filters: string[]): Promise<Subvolume[]> {
-    return parseSubvolumes(await this.#btrfs(...listArguments, ...filters, this.top))
+    if ((await lstat(path)).ino !== subvolumeInode) await new OwnDirectory(directory).remove(path)
+    else if (commits) await this.#btrfs('subvolume', 'delete', '--commit-after', path)
+    else await this.#calls.discard(path)
   }
 
   #pathOf(snapshot: string): string {
@@ -182,6 +184,6 @@ export class BtrfsImage extends ImageFile implements Image {
   }
 
   async #sync(): Promise<void> {
-    await runDiskProgram(['sync', '-f', this.incomingPath])
+    await this.#calls.sync(this.incomingPath)
   }
 }

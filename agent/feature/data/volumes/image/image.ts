@@ -102,6 +102,8 @@ export interface Image {
   deleteSnapshot(name: string): Promise<void>
   /** Whether `data` may differ from a snapshot that was taken of it, or from which it was created. Writes nothing if idle. */
   hasChangedSince(name: string): Promise<boolean>
+  /** False if `data` certainly contains no other subvolume. */
+  mayHaveNestedSubvolume(): Promise<boolean>
   /** Moves a completely received subvolume from `incoming/` to `snapshots/`. Rejects an incomplete one. */
   acceptIncoming(name: string): Promise<void>
   clearIncoming(): Promise<void>

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
@@ -36,32 +36,42 @@ test('a full volume can be snapshotted, emptied and grown, and stays allocated',
   expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(imageBytesFor(64 * mib))
 }, 60_000)
 
-test('detects unflushed changes, and accepts only whole snapshots', async () => {
-  const [primary, copy] = await Promise.all([images.mounted('a'), images.mounted('b')])
-  await primary.createData()
-  await primary.resize(32 * mib)
-  const stream = join(images.directory, 'stream')
-  let parent: string[] = []
-  for (const name of ['one', 'two']) {
-    write(primary, name)
-    expect(await primary.hasChangedSince('one')).toBe(true)
-    const { path, uuid } = await primary.snapshot(name)
-    await runDiskProgram(['btrfs', 'send', '-f', stream, ...parent, path])
-    await runDiskProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
-    await copy.acceptIncoming(name)
-    expect((await copy.snapshots()).at(-1)).toMatchObject({ receivedUuid: uuid })
-    expect(read(primary)).toBe(name)
-    expect(await primary.hasChangedSince(name)).toBe(false)
-    parent = ['-p', path]
-  }
-  await runDiskProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
-  expect(await messageOf(copy.acceptIncoming('three'))).toContain('not received completely')
-  expect(await messageOf(copy.deleteSnapshot('../data'))).toContain('not a valid name')
-  await copy.createData('two')
-  await copy.resize(32 * mib)
-  expect([read(copy), await copy.hasChangedSince('two')]).toEqual(['two', false])
-  expect((await copy.snapshots())[0]!.createdAtMs).toBeGreaterThan(0)
-}, 60_000)
+test.each([false, true])(
+  'detects unflushed changes, and accepts only whole snapshots; layered: %p',
+  async (isLayered) => {
+    const [primary, copy] = await Promise.all([images.mounted('a'), images.mounted('b')])
+    for (const image of [primary, copy]) await image.note({ isLayered })
+    await primary.createData()
+    await primary.resize(32 * mib)
+    const stream = join(images.directory, 'stream')
+    let parent: string[] = []
+    for (const name of ['one', 'two']) {
+      write(primary, name)
+      expect(await primary.hasChangedSince('one')).toBe(true)
+      const { path, uuid } = await primary.snapshot(name)
+      await runDiskProgram(['btrfs', 'send', '-f', stream, ...parent, path])
+      await runDiskProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
+      await copy.acceptIncoming(name)
+      expect((await copy.snapshots()).at(-1)).toMatchObject({ receivedUuid: uuid })
+      expect(read(primary)).toBe(name)
+      expect(await primary.hasChangedSince(name)).toBe(false)
+      parent = ['-p', path]
+    }
+    await runDiskProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
+    expect(await messageOf(copy.acceptIncoming('three'))).toContain('not received completely')
+    mkdirSync(join(copy.incomingPath, 'four'))
+    expect(await messageOf(copy.acceptIncoming('four'))).toContain('not received completely')
+    expect(await primary.mayHaveNestedSubvolume()).toBe(isLayered)
+    await runDiskProgram(['btrfs', 'subvolume', 'create', join(primary.dataPath, 'nested')])
+    expect(await primary.mayHaveNestedSubvolume()).toBe(true)
+    expect(await messageOf(copy.deleteSnapshot('../data'))).toContain('not a valid name')
+    await copy.createData('two')
+    await copy.resize(32 * mib)
+    expect([read(copy), await copy.hasChangedSince('two')]).toEqual(['two', false])
+    expect((await copy.snapshots())[0]!.createdAtMs).toBeGreaterThan(0)
+  },
+  60_000,
+)
 
 test('a restart adopts the mount and drops an unfinished replacement; a finished one keeps unsent data', async () => {
   const first = await images.mounted('a', { epoch: 2 })

@@ -13,6 +13,9 @@ export interface Subvolume {
   createdAtMs?: number
 }
 
+/** Of a subvolume's top directory. */
+export const subvolumeInode = 256
+
 export const listArguments = ['subvolume', 'list', '-c', '-q', '-R', '-u']
 
 const listLine =
