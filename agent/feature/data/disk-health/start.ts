@@ -1,8 +1,19 @@
 import type { Started } from '../../../framework/feature.ts'
 import { DiskHealth } from './disk-health.ts'
+import { FlashWear } from './flash-wear.ts'
 
-/** Warns about disks of this machine that show signs of failure. */
+const dayMs = 86_400_000
+
+/** Warns about disks of this machine that show signs of failure, or wear out quickly. */
 export async function start(): Promise<Started> {
-  const health = new DiskHealth()
-  return { warnings: () => health.warnings(), stop: async () => health.close() }
+  const [health, wear] = [new DiskHealth(), new FlashWear()]
+  void wear.sample()
+  const timer = setInterval(() => void wear.sample(), dayMs).unref()
+  return {
+    warnings: async () => [...(await health.warnings()), ...wear.warnings()],
+    async stop() {
+      clearInterval(timer)
+      health.close()
+    },
+  }
 }

@@ -1,3 +1,4 @@
+import { sizeText } from '../../../../api/schema/size-text.ts'
 import { defineWarning } from '../../../framework/warning.ts'
 
 export const fileSystemReadOnly = defineWarning(
@@ -47,6 +48,23 @@ export const diskFailing = defineWarning(
     subject: disk,
     text: `the disk ${disk} of this node begins to fail (${signs.join(', ')})`,
     remedy: 'back up its data, and replace it',
+  }),
+)
+
+export const diskWear = defineWarning(
+  {
+    code: 'disk-wear',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    part: 'risk',
+    summary: 'A flash disk is written at a rate that may wear it out within three years.',
+    remedy: 'Write less, or use a larger disk or one with a higher endurance.',
+  },
+  (disk: string, bytesPerDay: number, months: number) => ({
+    subject: disk,
+    text: `the disk ${disk} of this node is written at ${sizeText(bytesPerDay)} a day, which may wear out a new one in ${months} ${months === 1 ? 'month' : 'months'}`,
+    remedy: 'write less, or use a larger disk or one with a higher endurance',
   }),
 )
 
