@@ -37,7 +37,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/network/ingress/haproxy/servers.ts': [1, "HAProxy's runtime API"],
   'agent/feature/data/volumes/copy/btrfs-stream.ts': [1, 'the output of btrfs'],
   'agent/feature/data/volumes/copy/scrub.ts': [1, 'the output of btrfs'],
-  'agent/feature/data/volumes/image/subvolumes.ts': [2, 'the output of btrfs'],
+  'agent/feature/data/volumes/image/subvolumes.ts': [1, 'the output of btrfs'],
   'agent/network/host-firewall/firewalld.ts': [1, "firewall-cmd's output"],
   'agent/worker/image/images.ts': [2, 'containerd names a corrupt layer only in its message'],
   'agent/worker/image/pull-errors.ts': [3, "containerd gives a registry's outage and its refusal the same code"],
