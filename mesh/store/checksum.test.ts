@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from 'bun:test'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { Checkpoints, compareChecksums } from './checksum.ts'
+import { Checkpoints, compareChecksums, StateChecksum } from './checksum.ts'
 import { ChecksumExchange } from './replicated/checksum-exchange.ts'
 import { State } from './state.ts'
 import { put } from './test/put.ts'
@@ -20,6 +20,15 @@ test('it follows every change, and is that of the entries alone', () => {
   expect(restored.checksum).toBe(state.checksum)
   state.apply(20, 1, put('a', null))
   expect(state.checksum).toBe(empty)
+})
+
+test('it equals the checksum of release 0.4.0, with which nodes compare it', () => {
+  const sum = new StateChecksum()
+  for (const length of [0, 3, 4, 3301, 16_384, 40_002]) {
+    const value = Uint8Array.from({ length }, (_, at) => at * at + (at >> 8))
+    sum.add({ key: 'a', value, revision: 2, created: 1, expiresMs: 0 })
+  }
+  expect(sum.value).toBe(657_389_679)
 })
 
 test('each kind of difference shows', () => {

@@ -20,6 +20,20 @@ export class StateChecksum {
   }
 }
 
+/**
+ * Values are read through this copy, as little-endian words. A view of the value would need its `buffer`, for which JavaScriptCore
+ * creates an object that stays.
+ */
+const chunkWords = new Int32Array(4096)
+const chunk = new Uint8Array(chunkWords.buffer)
+const { copy } = Buffer.prototype
+
+function withChunk(start: number, words: number): number {
+  let hash = start | 0
+  for (let at = 0; at < words; at++) hash = Math.imul(hash ^ chunkWords[at]!, 0x01000193) ^ (hash >>> 15)
+  return hash
+}
+
 /** FNV-1a over what an entry is, then mixed (the end of MurmurHash3), since sums of plain FNV differ too little. */
 function checksumOf({ key, value, revision, created, expiresMs }: StateEntry): number {
   let hash = 0x811c9dc5
@@ -29,10 +43,10 @@ function checksumOf({ key, value, revision, created, expiresMs }: StateEntry): n
     hash = Math.imul(hash ^ Math.floor(number / 2 ** 32), 0x01000193)
   }
   const words = value.byteLength >>> 2
-  // Without a DataView: asked for its `buffer`, JavaScriptCore makes an object of its own for each value, and it stays.
-  for (let at = 0; at < 4 * words; at += 4) {
-    const word = value[at]! | (value[at + 1]! << 8) | (value[at + 2]! << 16) | (value[at + 3]! << 24)
-    hash = Math.imul(hash ^ word, 0x01000193) ^ (hash >>> 15)
+  for (let done = 0; done < words; done += chunkWords.length) {
+    const count = Math.min(words - done, chunkWords.length)
+    copy.call(value, chunk, 0, 4 * done, 4 * (done + count))
+    hash = withChunk(hash, count)
   }
   for (let at = 4 * words; at < value.byteLength; at++) hash = Math.imul(hash ^ value[at]!, 0x01000193)
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
