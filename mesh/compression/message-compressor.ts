@@ -12,6 +12,9 @@ const minBytes = 48
 const maxDeflatedBytes = 32 * 1024
 const zstdOptions = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
 
+/** Whether `pack` neither uses nor changes the dictionary, so that its result is valid for every channel. */
+export const packsAlone = (message: Uint8Array): boolean => message.byteLength > maxDeflatedBytes
+
 /** Whether a message may hold a secret. Its compressed size could reveal the secret to somebody who controls other data. */
 export type IsSecret = (message: Uint8Array) => boolean
 
@@ -31,7 +34,7 @@ export class MessageCompressor {
   /** The result is at most one byte longer than the message, and must be delivered. Pass false where bandwidth is free. */
   pack(message: Uint8Array, compresses = true): Buffer {
     if (!compresses || message.byteLength < minBytes || this.#isSecret(message)) return marked(stored, message)
-    const isLarge = message.byteLength > maxDeflatedBytes
+    const isLarge = packsAlone(message)
     const packed = isLarge
       ? zstdCompressSync(message, zstdOptions)
       : deflateRawSync(message, { dictionary: this.#history })

@@ -1,4 +1,4 @@
-import { type IsSecret, MessageCompressor, MessageDecompressor } from '../compression/message-compressor.ts'
+import { type IsSecret, MessageCompressor, MessageDecompressor, packsAlone } from '../compression/message-compressor.ts'
 import { type Channel, maxMessageBytes } from '../link/links.ts'
 import { decodeBundle, encodeBundle } from './bundle.ts'
 import type { Handshake } from './handshake.ts'
@@ -16,6 +16,8 @@ const maxBundleBytes = 12 * 1024
 const compressedMark = Uint8Array.of(254)
 /** Heartbeats and their responses are shorter than this, and are not compressed. */
 const minCompressedBytes = 64
+/** The leader sends the same large datagram to each follower. */
+const compressedDatagrams = new WeakMap<Uint8Array, Uint8Array>()
 
 /** The datagrams of Raft with one peer, for one session of the link: bundled, and compressed outside the local network. */
 export class RaftSession {
@@ -66,6 +68,11 @@ export class RaftSession {
 
   #write(message: Uint8Array): void {
     const compresses = this.handshake?.isQuiet && !this.isLocal && message.byteLength >= minCompressedBytes
-    this.#channel.send(compresses ? Buffer.concat([compressedMark, this.#compressor.pack(message)]) : message)
+    this.#channel.send(compresses ? this.#compressed(message) : message)
+  }
+
+  #compressed(message: Uint8Array): Uint8Array {
+    const compress = (): Uint8Array => Buffer.concat([compressedMark, this.#compressor.pack(message)])
+    return packsAlone(message) ? compressedDatagrams.getOrInsertComputed(message, compress) : compress()
   }
 }

@@ -14,7 +14,7 @@ import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
 import type { Durations } from './durations.ts'
 import { handOverLeadership } from './leadership-transfer.ts'
-import { listenToPeers, sendRaftMessage } from './member-datagrams.ts'
+import { listenToPeers, raftSender } from './member-datagrams.ts'
 import type { MemberLogOptions } from './member-log-options.ts'
 import { openLogs } from './open-logs.ts'
 import { type FeedPolicy, FeedSender } from './operations/feed-sender.ts'
@@ -313,7 +313,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
       maxKeptBytes,
       transport,
       limits: { maxEntryBytes },
-      send: (message) => sendRaftMessage(transport, message),
+      send: raftSender(transport),
       operations: this.#operations,
       apply: (entries) => this.#delivery.apply(entries),
       install: (snapshot) => this.#delivery.install(snapshot.index),

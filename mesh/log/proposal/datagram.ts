@@ -2,6 +2,7 @@ import { copyOf } from '../codec/copy-of.ts'
 import { Damaged } from '../codec/damaged.ts'
 import { UpgradeNeeded } from '../codec/feature-level.ts'
 import { getFloat64, putFloat64 } from '../codec/float64.ts'
+import { sharedPartOf } from '../codec/shared-part.ts'
 
 /** What became of a forwarded proposal. The position is the wire format: append only. */
 const outcomes = ['committed', 'not committed', 'overloaded', 'unknown', 'too large'] as const
@@ -32,12 +33,12 @@ export function encodeDatagram(datagram: Datagram): Uint8Array {
   return bytes
 }
 
-/** Throws Damaged or UpgradeNeeded. */
+/** A Raft message may share memory with `bytes`. Throws Damaged or UpgradeNeeded. */
 export function decodeDatagram(bytes: Uint8Array): Datagram {
   if (bytes[0] === undefined) throw new Damaged('an empty datagram')
   const kind = kinds[bytes[0]]
   if (kind === undefined) throw new UpgradeNeeded('a datagram', bytes[0])
-  if (kind === 'raft') return { kind, message: copyOf(bytes, 1) }
+  if (kind === 'raft') return { kind, message: sharedPartOf(bytes, 1) }
   if (bytes.byteLength < headerBytes) throw new Damaged(`a ${kind} of ${bytes.byteLength} bytes is too short`)
   const number = getFloat64(bytes, 1)
   if (!Number.isSafeInteger(number)) throw new Damaged(`a ${kind} with number ${number}`)
