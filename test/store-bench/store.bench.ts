@@ -3,7 +3,7 @@
  * from another process. Before that three whole nodes through the API, beside three kube-apiservers with etcd.
  *
  *     scripts/bench store [--pairs 5] [--seconds 3] [--count 100000] [--kills 5] [--only skein|etcd|nodes]
- *                         [--upstream DIRECTORY-WITH-KUBE-APISERVER-AND-ETCD]
+ *                         [--before EXECUTABLE] [--upstream DIRECTORY-WITH-KUBE-APISERVER-AND-ETCD]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,6 +22,7 @@ const { values } = parseArgs({
     pairs: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '3' },
     only: { type: 'string' },
+    before: { type: 'string' },
     upstream: { type: 'string' },
     count: { type: 'string', default: '100000' },
     kills: { type: 'string', default: '5' },
@@ -32,8 +33,14 @@ const seconds = Number(values.seconds)
 const kills = Number(values.kills)
 
 if (values.only === undefined || values.only === 'nodes') {
-  const loads = { GET: getsByHttp2, update: updates, 'create by 256': creates(256, 3000) }
-  console.log(`store: three nodes, ${await compare({ servers: 3, runs: pairs, loads, upstream: values.upstream })}`)
+  const loads = {
+    GET: getsByHttp2,
+    update: updates,
+    'create by 1': creates(1, 300),
+    'create by 256': creates(256, 3000),
+  }
+  const { before, upstream } = values
+  console.log(`store: three nodes, ${await compare({ servers: 3, runs: pairs, loads, before, upstream })}`)
   if (values.only) process.exit(0)
 }
 

@@ -34,7 +34,9 @@ export async function compare({ servers, runs, loads, before, upstream }: Compar
     const ratios: string[] = []
     for (const [name, load] of Object.entries(loads)) {
       console.log(name)
-      ratios.push(`${name} ${ratioOf(await measure(contenders, load, runs))}`)
+      const medians = await measure(contenders, load, runs)
+      const [rate, cpu] = [ratioOf(medians.map((one) => one.perSecond)), ratioOf(medians.map((one) => 1 / one.cpuMs))]
+      ratios.push(`${name} ${rate} (per CPU second ${cpu})`)
     }
     console.log(`memory: ${contenders.map((one) => `${one.name} ${residentMb(one).toFixed(0)} MB`).join(', ')}`)
     ratios.push(`memory ${ratioOf(contenders.map(residentMb))}`)
@@ -48,8 +50,13 @@ export const pin = (pid: number, cores: number | string) =>
   output(['taskset', '--all-tasks', '--cpu-list', '--pid', `${cores}`, `${pid}`])
 const ratioOf = (figures: number[]) => (figures[0]! / figures.at(-1)!).toFixed(2)
 
-/** Gives the requests a second of each. */
-async function measure(contenders: Contender[], load: Load, runs: number): Promise<number[]> {
+interface Medians {
+  perSecond: number
+  /** Of a request, summed over all servers. */
+  cpuMs: number
+}
+
+async function measure(contenders: Contender[], load: Load, runs: number): Promise<Medians[]> {
   const results = new Map(contenders.map((contender) => [contender, [] as (Run & { cpuMs: number })[]]))
   for (let round = 0; round < runs; round++) {
     for (const contender of round % 2 === 0 ? contenders : contenders.toReversed()) {
@@ -67,6 +74,6 @@ async function measure(contenders: Contender[], load: Load, runs: number): Promi
     const refused = all.reduce((sum, run) => sum + run.refused, 0)
     const times = `p99 ${median('p99Ms').toFixed(0)} ms, ${median('cpuMs').toFixed(2)} ms of processor each`
     console.log(`  ${name}: ${median('perSecond').toFixed(1)}/s, ${times}, ${refused} refused`)
-    return median('perSecond')
+    return { perSecond: median('perSecond'), cpuMs: median('cpuMs') }
   })
 }
