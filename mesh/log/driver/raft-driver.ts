@@ -9,6 +9,7 @@ import { Raft, type RaftStatus } from '../../raft/raft.ts'
 import { Refusal } from '../../raft/refusal.ts'
 import { DeadlineTimer } from '../../raft/timer/deadline-timer.ts'
 import { Durations } from '../durations.ts'
+import { Gathering } from '../gathering.ts'
 import type { RaftLog } from '../raft-log/raft-log.ts'
 import { pathsOf, type Transport } from '../transport.ts'
 import { afterTimeout } from './after-timeout.ts'
@@ -52,8 +53,6 @@ const defaultTickMs = 100
 const minElectionTicks = defaultLimits.electionTicks
 /** The log is told what is committed along with a write, and no more often: that costs a write of two cores. */
 const tellCommittedMs = 250
-/** For so long proposals wait for further ones, while each turn of the loop brings some: a write costs more than an entry in it. */
-const maxBatchingMs = 5
 
 /** Does what the core asks for: disk, messages, applying; turns time and messages into its inputs. */
 export class RaftDriver {
@@ -64,9 +63,9 @@ export class RaftDriver {
   readonly writeDurations = new Durations()
   readonly #timer: DeadlineTimer
   #electionTicks: number
-  #isScheduled = false
-  /** In this turn of the loop. */
-  #hasProposed = false
+  readonly #gathering: Gathering
+  /** The inputs of `beforeWrite` belong to the turn that is ending, and schedule no other. */
+  #isEndingTurn = false
   #beforeWrite: (() => void) | undefined
   #writes: Effects[] = []
   #isWriting = false
@@ -82,6 +81,11 @@ export class RaftDriver {
   private constructor(options: RaftDriverOptions, entries: Entry[]) {
     const { id, log, applied, random, limits, clock, tickMs = defaultTickMs } = options
     this.#options = options
+    this.#gathering = new Gathering({
+      clock,
+      flush: () => this.#endTurn(),
+      isUrgent: () => this.#unasked !== undefined,
+    })
     const { base, hardState, committed } = log
     const paths = pathsOf(options.transport, tickMs)
     this.#raft = new Raft({ id, base, entries, hardState, applied, committed, random, limits, paths })
@@ -114,7 +118,7 @@ export class RaftDriver {
       this.#run(() => {
         const proposed = this.#raft.propose(data, mayWait)
         if (proposed instanceof Refusal) return resolve(proposed)
-        this.#hasProposed = true
+        if (!this.#isEndingTurn) this.#gathering.proposed()
         this.#proposals.set(proposed.index, { term: proposed.term, settle: resolve })
       })
       if (this.#stopped !== undefined) resolve('unknown')
@@ -124,8 +128,7 @@ export class RaftDriver {
   /** Counts as a proposal. Calls `propose` once when proposals stop arriving, so that its entries join the next write. */
   beforeWrite(propose: () => void): void {
     this.#beforeWrite = propose
-    this.#hasProposed = true
-    this.#schedule()
+    this.#gathering.proposed()
   }
 
   /**
@@ -135,7 +138,7 @@ export class RaftDriver {
   readIndex(): Promise<Index> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped)
     this.#unasked ??= Promise.withResolvers()
-    this.#schedule()
+    this.#gathering.schedule()
     return this.#unasked.promise
   }
 
@@ -221,7 +224,7 @@ export class RaftDriver {
     try {
       this.#timer.pass()
       const result = act()
-      this.#schedule()
+      if (!this.#isEndingTurn) this.#gathering.schedule()
       return result
     } catch (error) {
       this.fail(error as Error)
@@ -229,23 +232,11 @@ export class RaftDriver {
     }
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return
-    this.#isScheduled = true
-    setImmediate(this.#endTurn, this.#options.clock.monotonicMs() + maxBatchingMs)
-  }
-
-  readonly #endTurn = (latestMs: number): void => {
-    const gathers = this.#hasProposed && !this.#unasked && this.#options.clock.monotonicMs() < latestMs
-    this.#hasProposed = false
-    if (gathers) {
-      setImmediate(this.#endTurn, latestMs)
-      return
-    }
+  #endTurn(): void {
+    this.#isEndingTurn = true
     this.#beforeWrite?.()
     this.#beforeWrite = undefined
-    this.#hasProposed = false
-    this.#isScheduled = false
+    this.#isEndingTurn = false
     try {
       this.#timer.pass()
       if (this.#unasked) this.#reads.push({ ticket: this.#raft.readIndex(), ...this.#unasked })

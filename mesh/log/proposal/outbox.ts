@@ -1,4 +1,6 @@
+import type { Clock } from '../../clock/clock.ts'
 import type { NodeId } from '../../raft/entry.ts'
+import { Gathering } from '../gathering.ts'
 
 /** What may wait in a link before a proposal: half a second of an uplink of 1 Mbit/s. */
 const maxQueuedBytes = 64 * 1024
@@ -12,16 +14,19 @@ const lookAgainMs = 5
 export class Outbox {
   readonly #queuedBytes: (to: NodeId) => number
   readonly #waiting = new Map<() => void, NodeId>()
+  /** The leader can commit together only what reaches it together. */
+  readonly #gathering: Gathering
   #timer: ReturnType<typeof setTimeout> | undefined
 
-  constructor(queuedBytes: (to: NodeId) => number) {
+  constructor(clock: Clock, queuedBytes: (to: NodeId) => number) {
+    this.#gathering = new Gathering({ clock, flush: () => this.#sendSome() })
     this.#queuedBytes = queuedBytes
   }
 
-  /** Calls `send` when it is its turn, mostly at once. One that waits already keeps its place. */
+  /** Calls `send` when it is its turn, mostly when proposals stop arriving. One that waits already keeps its place. */
   add(to: NodeId, send: () => void): void {
     this.#waiting.set(send, to)
-    this.#sendSome()
+    this.#gathering.proposed()
   }
 
   remove(send: () => void): void {

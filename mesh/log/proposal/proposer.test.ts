@@ -102,8 +102,13 @@ test('beyond 64 MiB a proposal is sent when others are committed, whole and in o
   proposer.leadershipChanged('leader')
   const sizes = [30, 30, 3, 2, 1].map((megabytes) => megabytes * 1024 * 1024)
   const proposed = sizes.map((size) => proposer.propose(new Uint8Array(size), deadlineMs))
+  const untilSent = async (count: number) => {
+    while (sent.length < count) await new Promise(setImmediate)
+  }
+  await untilSent(3)
   expect(sent.map(({ bytes }) => bytes)).toEqual(sizes.slice(0, 3))
   for (let next = 0; next < sizes.length; next++) {
+    await untilSent(next + 1)
     proposer.answered(sent[next]!.number, 'committed')
     await proposed[next]
   }

@@ -45,7 +45,7 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options
-    this.#outbox = new Outbox(options.queuedBytes ?? (() => 0))
+    this.#outbox = new Outbox(options.clock, options.queuedBytes ?? (() => 0))
   }
 
   /** What was sent to the last leader is not waited for any longer. */
