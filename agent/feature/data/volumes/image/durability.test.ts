@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { within } from '../../../../../mesh/clock/deadline.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import { SmallDisk } from '../../../../../test/lab/small-disk.ts'
@@ -64,7 +65,8 @@ test('calls that hang on one image do not hold up another', async () => {
   await runDiskProgram(['fsfreeze', '--freeze', image.dataPath])
   const hanging = Promise.all(names.map((name) => image.takeVersion(name)))
   try {
-    await other.takeVersion('one')
+    // The test's own timeout would leave the filesystem frozen.
+    await within(60_000, other.takeVersion('one'), () => new Error('the other image is held up'))
     expect(Bun.peek.status(hanging)).toBe('pending')
   } finally {
     await runDiskProgram(['fsfreeze', '--unfreeze', image.dataPath])
