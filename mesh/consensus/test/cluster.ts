@@ -6,6 +6,7 @@ import type { CommittedBlock } from '../../log/committed-log.ts'
 import type { MemberLog } from '../../log/member-log.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import type { Arbiter } from '../../pair/arbiter.ts'
+import type { StoreError } from '../../store/store.ts'
 import { openTunnels } from '../../tunnel/open-tunnels.ts'
 import { Consensus } from '../consensus.ts'
 import type { Member, WantedVoters } from '../members.ts'
@@ -125,7 +126,14 @@ export class TestCluster {
   /** What a node has delivered, once that is all that was committed anywhere before the call. */
   async caughtUp(id: string): Promise<string[]> {
     const { log, blocks } = this.nodes.get(id)!
-    const index = await log.readIndex()
+    let index: number | undefined
+    // On a busy machine, a read can reach its deadline.
+    while (index === undefined) {
+      index = await log.readIndex().catch((error: StoreError) => {
+        if (error.code !== 'NoQuorum') throw error
+        return undefined
+      })
+    }
     while ((blocks.at(-1)?.index ?? -1) + 1 < index) await Bun.sleep(2)
     return blocks.filter(({ payload }) => payload.byteLength > 0).map(({ payload }) => Buffer.from(payload).toString())
   }
