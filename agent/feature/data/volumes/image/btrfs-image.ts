@@ -38,7 +38,7 @@ export class BtrfsImage extends ImageFile implements Image {
 
   /** Their paths are below the top level, and do not exist while the image is not mounted. */
   get #calls(): SubvolumeCalls {
-    return this.record.isLayered ? programCalls(this.#btrfs) : systemCalls
+    return this.record.isLayered || this.isOnOwnDisk ? programCalls(this.#btrfs) : systemCalls
   }
 
   mount(device?: string): Promise<void> {

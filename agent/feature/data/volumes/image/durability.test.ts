@@ -9,7 +9,8 @@ import { SmallDisk } from '../../../../../test/lab/small-disk.ts'
 import { readBlockFile, writeBlockFile } from './block-file.ts'
 import type { Image } from './image.ts'
 import { releaseImages } from './loop.ts'
-import { type RealImages, realImages } from './test/real-images.ts'
+import { DiskImageStore } from './store.ts'
+import { hostPrograms, type RealImages, realImages } from './test/real-images.ts'
 
 setDefaultTimeout(120_000)
 let images: RealImages
@@ -73,4 +74,15 @@ test('calls that hang on one image do not hold up another', async () => {
   }
   await hanging
   expect((await image.snapshots()).map(({ name }) => name).sort()).toEqual(names.sort())
+})
+
+test("on another disk than the agent's, a program takes the snapshot, because a blocked thread would prevent a restart", async () => {
+  const failing = async () => ({ ...(await hostPrograms()), btrfs: ['false'] })
+  const snapshot = async (agentDirectory: string) => {
+    const store = await DiskImageStore.open(images.directory, failing, agentDirectory)
+    return store.get('a')!.takeVersion('one')
+  }
+  expect(String(await failureOf(snapshot(join(images.directory, '..'))))).toContain('false')
+  await snapshot(images.directory)
+  expect((await image.snapshots()).map(({ name }) => name)).toEqual(['one'])
 })

@@ -30,6 +30,8 @@ export class ImageFile {
     readonly directory: string,
     public record: Readonly<ImageRecord>,
     protected readonly programs: () => Promise<BtrfsPrograms>,
+    /** That disk can hang while the agent's disk works. */
+    protected readonly isOnOwnDisk: boolean,
   ) {
     this.top = join(directory, 'mount')
   }

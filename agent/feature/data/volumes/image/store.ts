@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir } from 'node:fs/promises'
+import { mkdir, readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
@@ -31,13 +31,23 @@ export class DiskImageStore implements ImageStore {
   private constructor(
     private readonly own: OwnDirectory,
     private readonly programs: () => Promise<BtrfsPrograms>,
+    private readonly isOnOwnDisk: boolean,
   ) {}
 
-  /** Deletes what a crash left unfinished. Mounts nothing. */
-  static async open(directory: string, programs: () => Promise<BtrfsPrograms>): Promise<DiskImageStore> {
+  /**
+   * Deletes what a crash left unfinished. Mounts nothing.
+   *
+   * @param agentDirectory is on the disk without which the agent cannot run.
+   */
+  static async open(
+    directory: string,
+    programs: () => Promise<BtrfsPrograms>,
+    agentDirectory = directory,
+  ): Promise<DiskImageStore> {
     await mkdir(dirname(directory), { recursive: true, mode: 0o750 })
     await mkdir(directory, { recursive: true, mode: 0o700 })
-    const store = new DiskImageStore(new OwnDirectory(directory), programs)
+    const isOnOwnDisk = (await stat(directory)).dev !== (await stat(agentDirectory)).dev
+    const store = new DiskImageStore(new OwnDirectory(directory), programs, isOnOwnDisk)
     const names = (await readdir(directory)).filter((name) => serialOf(name) > 0)
     for (const name of names.sort((a, b) => serialOf(a) - serialOf(b))) await store.#load(name)
     return store
@@ -116,7 +126,7 @@ export class DiskImageStore implements ImageStore {
 
   async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {
     const folder = join(this.own.path, `${checkedName(record.volume)}.${++this.#serial}`)
-    const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs)
+    const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs, this.isOnOwnDisk)
     try {
       await writeRecord(folder, image.record)
       await allocateFile(imageFileIn(folder), imageBytesFor(record.sizeBytes))
@@ -144,7 +154,7 @@ export class DiskImageStore implements ImageStore {
     if (record.isUnfinished) return this.#delete(folder)
     const replaced = this.#images.get(record.volume)
     if (replaced) await this.#keepAsOrphan(replaced)
-    this.#images.set(record.volume, new BtrfsImage(folder, record, this.programs))
+    this.#images.set(record.volume, new BtrfsImage(folder, record, this.programs, this.isOnOwnDisk))
   }
 
   async #keepAsOrphan(image: BtrfsImage): Promise<void> {

@@ -45,7 +45,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const { mesh, localApi, siteLogs, replicatedUsers: users, holderReports: reports } = node
   const { nodeName } = node.assignment
   const log = node.log.child('volumes')
-  const images = await DiskImageStore.open(node.directory.volumeImages, lazyPrograms(node))
+  const images = await DiskImageStore.open(node.directory.volumeImages, lazyPrograms(node), node.directory.root)
   // Not the site's client: a branch has only copies of what the site's log decides.
   const client = localApi.client('system:skein:volume-holder')
   const informer = createInformer(client, replicatedVolumes, { log })
