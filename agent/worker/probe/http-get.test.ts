@@ -31,6 +31,13 @@ function answering(text: string | ((request: string) => string)) {
 const redirect = (location: string) => `HTTP/1.1 302 Found\r\nLocation: ${location}\r\nContent-Length: 0\r\n\r\n`
 
 describe('an httpGet', () => {
+  test('sends the address for an empty Host header, and skips empty lines before the response', async () => {
+    const { port, asked } = answering('\r\nHTTP/1.1 200 OK\r\n\r\n')
+    const httpHeaders = ['', 'second'].map((value) => ({ name: 'Host', value }))
+    expect((await httpGet({ port, httpHeaders }, container, asking)).status).toBe(200)
+    expect(asked[0]!.split('\r\n').filter((line) => line.startsWith('Host'))).toEqual([`Host: 127.0.0.1:${port}`])
+  })
+
   test("tells the beginning of what a redirect says, unless it is another host's", async () => {
     const { port } = answering(`HTTP/1.1 302 Found\r\nLocation: http://localhost/\r\n\r\n${'a'.repeat(5000)}`)
     expect((await httpGet({ port }, container, asking)).body).toBe('a'.repeat(1024))

@@ -84,12 +84,15 @@ function urlOf({ host, port, path = '/', scheme = 'HTTP' }: HTTPGetAction, conta
 
 function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: HttpGetOptions['purpose']): [string, string][] {
   const given = httpHeaders.map(({ name, value }): [string, string] => [name, value])
+  const isHost = (name: string): boolean => name.toLowerCase() === 'host'
   const has = (wanted: string) => given.some(([name]) => name.toLowerCase() === wanted)
   return [
     ...(has('user-agent') ? [] : [['User-Agent', `kube-${purpose}/1.37`] as [string, string]]),
     ...(has('accept') ? [] : [['Accept', '*/*'] as [string, string]]),
     // Asked for empty, it is left out.
-    ...given.filter(([name, value]) => name.toLowerCase() !== 'accept' || value !== ''),
+    ...given.filter(([name, value]) => !isHost(name) && (name.toLowerCase() !== 'accept' || value !== '')),
+    // As in Go, the first counts, and an empty one stands for the address.
+    ...given.filter(([name]) => isHost(name)).filter(([, value], at) => at === 0 && value !== ''),
   ]
 }
 

@@ -47,6 +47,7 @@ function requestOf(url: URL, given: readonly [string, string][]): Buffer {
 async function readHead(exchange: Exchange): Promise<{ status: number; fields: Map<string, string> }> {
   for (;;) {
     const first = await exchange.line()
+    if (first === '') continue
     const status = Number(/^HTTP\/\d\.\d {1,8}(\d{3})(?: |$)/.exec(first)?.[1])
     if (Number.isNaN(status)) throw new Error('malformed HTTP response')
     const fields = new Map<string, string>()
