@@ -21,11 +21,7 @@ export function checkFixedAddresses(active: Map<string, Setting>, root: Setting,
         const isPrivate =
           !identityOf(network, key).isExternal && /^(?:bridge|overlay)$/.test(network.get('driver').text() ?? 'bridge')
         sources ??= sourcesOf(active, plan, project)
-        const mention = new RegExp(
-          `(?<![\\d.])${RegExp.escape(address)}(?!${isIP(address) === 6 ? '[\\da-f]' : '\\d'})`,
-          'i',
-        )
-        const users = sources.filter(([, text]) => mention.test(text)).map(([place]) => place)
+        const users = sources.filter(([, text]) => mentions(text, address)).map(([place]) => place)
         if (users.length > 0)
           setting.unsupported(`pods have no fixed address, but ${users[0]} uses this one; use the name ${name} there`)
         else if (!isPrivate)
@@ -38,6 +34,13 @@ export function checkFixedAddresses(active: Map<string, Setting>, root: Setting,
           )
       }
   }
+}
+
+/** Not as a part of a longer address. */
+function mentions(text: string, address: string): boolean {
+  const digit = isIP(address) === 6 ? /^[\da-f]/ : /^\d/
+  const parts = text.toLowerCase().split(address.toLowerCase())
+  return parts.some((after, at) => at > 0 && !/[\d.]/.test(parts[at - 1]!.slice(-1)) && !digit.test(after))
 }
 
 function textsIn(tree: Tree | undefined, place: string): Source[] {

@@ -36,9 +36,17 @@ export const unknownTraefik: Traefik = {
   readsDeployLabels: true,
 }
 
+const knownOptions =
+  'address asdefault reuseport http.middlewares redirect.entrypoint tls tls.certificates compress'.split(' ')
+const knownGroups = 'http2 http3 transport forwardedheaders proxyprotocol observability'.split(' ')
+const knownHttpGroups = 'tls redirections sanitizepath maxheaderbytes'.split(' ')
+
 /** Any other option of an entry point may restrict access. */
-const knownOption =
-  /^(?:address|asdefault|reuseport|http\.middlewares|redirect\.entrypoint|tls|tls\.certificates|compress|(?:http\.(?:tls|redirections|encode\w+|sanitizepath|maxheaderbytes)|http[23]|transport|forwardedheaders|proxyprotocol|observability)(?:\..+)?)$/
+function isKnownOption(key: string): boolean {
+  const [group = '', inner = ''] = key.split('.')
+  const isOfHttp = group === 'http' && (knownHttpGroups.includes(inner) || /^encode\w+$/.test(inner))
+  return isOfHttp || knownOptions.includes(key) || knownGroups.includes(group)
+}
 
 export const below = (options: Options, prefix: string): Options =>
   new Map([...options].flatMap(([key, value]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [])))
@@ -56,7 +64,7 @@ export function traefikOf(options: Options, ports: ContainerPort[] | undefined):
       .map(({ hostPort }) => hostPort) ?? [port]
     const scheme = published.includes(443) ? 'https' : published.includes(80) ? 'http' : undefined
     entryPoints.set(name, {
-      scheme: [...own.keys()].every((key) => knownOption.test(key)) ? scheme : undefined,
+      scheme: [...own.keys()].every(isKnownOption) ? scheme : undefined,
       options: own,
     })
   }

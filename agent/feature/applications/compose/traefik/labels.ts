@@ -32,8 +32,9 @@ export const localName = (reference: string): string | undefined =>
 
 /** Traefik ignores the case of keys. The name of a header keeps its spelling. */
 function pathOf(key: string): string {
-  const [, start = key, header = ''] = /^(.*\.custom(?:request|response)headers\.)(.+)$/i.exec(key) ?? []
-  return start.toLowerCase().slice('traefik.'.length) + header
+  const found = [...key.matchAll(/\.custom(?:request|response)headers\./gi)].at(-1)
+  const end = found ? found.index + found[0].length : key.length
+  return key.slice('traefik.'.length, end).toLowerCase() + key.slice(end)
 }
 
 export function readLabels(service: string, entries: [key: string, value: string][]): Labels {

@@ -1,6 +1,7 @@
 /** Reduces a router's rule to the hosts and paths that an Ingress can express. */
 import { isIP } from 'node:net'
 import { canonicalHost } from '../../../../../api/object/host-claims.ts'
+import { dnsLabel } from '../../../../../api/schema/validation/rule/format.ts'
 import { attempt, type Matcher, parseRule } from '../../../network/ingress/index.ts'
 
 export interface Match {
@@ -24,7 +25,7 @@ const remedy = 'use only Host, Path and PathPrefix with plain values, or replace
 const anyHostPattern = /^(?:\^?\.[+*]\$?|\{\w+:\.[+*]\})$/
 /** Leaves room for the router in the name of an Ingress. */
 const maxHostLength = 160
-const hostName = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)*$/
+const isHostName = (host: string): boolean => host.split('.').every((label) => dnsLabel(label).length === 0)
 
 const isPlainPath = (path: string): boolean =>
   /^\/[\w./~@:+=,-]{0,1000}$/.test(path) && !/\/\/|\/\.\.?(?:\/|$)/.test(path)
@@ -37,7 +38,7 @@ export function readRule(text: string): Rule {
   for (const matchers of alternatives) {
     const match = matchOf(matchers, rule)
     const { host = 'any' } = match
-    if (isIP(host) || !hostName.test(host) || host.length > maxHostLength) rule.omittedHosts.push(host)
+    if (isIP(host) || !isHostName(host) || host.length > maxHostLength) rule.omittedHosts.push(host)
     else rule.matches.push(match)
   }
   return rule

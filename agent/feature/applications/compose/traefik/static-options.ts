@@ -15,7 +15,7 @@ const textAt = (tree: Tree | undefined, key: string): string => {
 }
 
 export const runsTraefik = (service: Mapping): boolean =>
-  /(?:^|\/)traefik(?::[^/]*|@.*)?$/.test(textAt(service, 'image'))
+  textAt(service, 'image').split('/').at(-1)!.split(/[:@]/)[0] === 'traefik'
 
 export const mountsDockerSocket = (service: Mapping): boolean =>
   listOf(service.get('volumes')).some((mount) => textAt(mount, 'source').endsWith('/docker.sock'))

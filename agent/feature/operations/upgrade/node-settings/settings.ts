@@ -42,8 +42,11 @@ export const scopeText = (scope: Scope, target: string): string =>
 const forms = { all: 'KEY=VALUE', sites: 'SITE KEY=VALUE', nodes: 'NODE KEY=VALUE' }
 
 export function parseLine(scope: Scope, text: string, reject: Reject): Line | undefined {
-  const [, target = '', key, value = ''] = /^(?:([^\s=]+)\s+)?([\w-]{1,64})=(.*)$/s.exec(text) ?? []
-  if (key === undefined || (target === '') !== (scope === 'all')) return reject(`expected ${forms[scope]}`)
+  const equals = text.indexOf('=')
+  const words = text.slice(0, Math.max(equals, 0)).split(/\s+/)
+  const [key, target, value] = [words.pop()!, words[0] ?? '', text.slice(equals + 1)]
+  const hasTarget = scope === 'all' ? words.length === 0 : words.length === 1 && target !== ''
+  if (!hasTarget || key.length > 64 || !/^[\w-]+$/.test(key)) return reject(`expected ${forms[scope]}`)
   const labels = scope === 'nodes' ? target.split('.') : [target]
   if (scope !== 'all' && !labels.every((label) => siteNamePattern.test(label)))
     return reject(`${key}: expected a name of lower-case letters, digits and dashes before it`)
