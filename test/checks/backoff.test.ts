@@ -42,6 +42,7 @@ function handWrittenBackoffs(file: string, text: string): string[] {
 /** Files that grow a duration for another purpose than a retry. */
 const exceptions: Record<string, string> = {
   'mesh/clock/backoff.ts': 'the implementation',
+  'mesh/log/gathering.ts': 'widens the window of a group commit with the load, not with failures',
   'mesh/swarm/dht/request-timeout.ts': 'derives a timeout from measured response times, not from failures',
   'agent/control/controller/cronjob/cronjob.ts': 'widens the window in which the last scheduled time is searched',
   'agent/feature/sites/site-deployment/release/removal.ts': 'doubles the number of sites in a wave',
