@@ -80,6 +80,7 @@ test('full peers and edge nodes run only the listed features, and the others sta
     expect(idleEdge.working).toContain('edge')
     expectOnlyListed(idleEdge, ['edge'])
 
+    // The test is about what does not happen in a whole window, so no event can end this wait.
     await Bun.sleep(windowMs)
     expect(await timerRunsOf(peer)).toContainKey('agent/network/probe/path-probes.ts')
     await Promise.all([

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Code, ConnectError } from '@connectrpc/connect'
 import { connectNodeAdapter } from '@connectrpc/connect-node'
+import { failureOf } from '../../../test/lab/failure.ts'
 import { connectRuntime } from './connection.ts'
 import { RuntimeService } from './generated/cri/api_pb.ts'
 
@@ -28,7 +29,6 @@ const server = createServer(
 await new Promise<void>((resolve) => server.listen(join(directory, 's'), resolve))
 const connection = connectRuntime(join(directory, 's'))
 const list = (id: string, timeoutMs = 60_000) => connection.runtime.listContainers({ filter: { id } }, { timeoutMs })
-const failureOf = (call: Promise<unknown>) => call.catch((error) => error)
 
 afterAll(() => {
   connection.close()
