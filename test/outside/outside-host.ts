@@ -46,12 +46,13 @@ export class OutsideHost {
     return this.host.run(['curl', '-sS', '--noproxy', '*', '--max-time', '20', ...args])
   }
 
-  /** Writes `tls.crt` and `tls.key` for this host's address, and `ca.crt` of an authority of its own. */
-  async certify(): Promise<void> {
+  /** Writes `tls.crt` and `tls.key` for this host's address and `dnsNames`, and `ca.crt` of an authority of its own. */
+  async certify(dnsNames: string[] = []): Promise<void> {
     const [nowMs, lifetimeMs] = [Date.now(), 24 * 3600_000]
     const authority = await createCa('outside', nowMs, lifetimeMs)
     const own = await issueCertificate(authority, {
       commonName: 'host',
+      dnsNames,
       addresses: [this.address],
       uses: ['server'],
       nowMs,

@@ -1,106 +1,173 @@
-/** The layout and settings of docs/start/production.md, with a smaller application, and SFTP in place of S3. */
-import { expect, test } from 'bun:test'
-import { rm } from 'node:fs/promises'
+/** Runs docs/start/production.md as it is written, on real hosts, and checks the result of each step. */
+import '../lab/needs-root.ts'
+import { afterAll, expect } from 'bun:test'
 import { join } from 'node:path'
 import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
-import { Shop } from '../lab/sites/shop.ts'
-import { OutsideHost } from './outside-host.ts'
-import { serveSftp } from './sftp-server.ts'
+import { testIf } from '../lab/conditional.ts'
+import { checksumOf } from '../lab/sites/upgrade-scene.ts'
+import { until } from '../lab/until.ts'
+import { type HostName, readGuide, readSteps } from './guide/page.ts'
+import { follow } from './guide/reader.ts'
+import { World } from './guide/world.ts'
 
-const labels = { app: 'db' }
-const { spec } = scriptPod('db', 'while date >/data/file; do sleep 5; done', {
-  mounts: [{ name: 'data', mountPath: '/data' }],
-  volumes: [claimed('data')],
-})
-const database = {
-  apiVersion: 'apps/v1',
-  kind: 'StatefulSet',
-  metadata: { name: 'db' },
-  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+const patienceMs = 420_000
+const servers = ['server-1', 'server-2', 'server-3'] as const
+const world = new World()
+afterAll(() => world.close(), 300_000)
+
+const laptop = (script: string): Promise<string> => world.output('laptop', script)
+const sql = (statement: string): string => `kubectl -n shop exec db-0 -- psql -U postgres -Atc '${statement}'`
+const database = (path: string): Promise<string> => laptop(`kubectl -n shop get pod db-0 -o 'jsonpath={${path}}'`)
+const containerId = (): Promise<string> => database('.status.containerStatuses[0].containerID')
+/** Its exit code is not 0 during an incident. */
+const healthText = async (): Promise<string> => (await world.run('laptop', 'skein health')).stdout
+
+/** Repeats a script on the laptop until it succeeds and prints what is wanted. */
+async function untilPrints(script: string, wanted: RegExp): Promise<void> {
+  let printed = ''
+  const isPrinted = async (): Promise<boolean> => {
+    const { exitCode, stdout, stderr } = await world.run('laptop', script)
+    printed = stdout + stderr
+    return exitCode === 0 && wanted.test(stdout)
+  }
+  await until(`${script} prints ${wanted}`, isPrinted, patienceMs).finally(() => console.log(printed))
 }
 
-test('the production guide passes its site check, and ends with only the risk that it explains', async () => {
-  await using undo = new AsyncDisposableStack()
-  const shop = await Shop.open('guide', { nodes: 3, publicMembers: 1, siteNames: ['shop'] })
-  undo.defer(() => shop.close())
-  const { office, cluster } = shop
-  const outside = await OutsideHost.open(cluster.lab, ['openssh-client', 'libwrap0'])
-  undo.defer(() => outside.close())
-  const health = (...flags: string[]) => office.skein(['health', ...flags, '--data-dir', office.dataDirectory])
-  async function untilRisks(expected: string): Promise<void> {
-    const isListed = async (): Promise<boolean> => {
-      await Bun.sleep(2000)
-      const { risks, unknown } = JSON.parse((await health('--output', 'json')).stdout) as ClusterHealth
-      const codes = risks!.filter(({ accepted }) => !accepted).map(({ code }) => code)
-      return unknown.length === 0 && codes.sort().join(' ') === expected
+async function untilHealth(what: string, holds: (health: ClusterHealth) => boolean): Promise<void> {
+  const isSo = async (): Promise<boolean> => {
+    const { stdout } = await world.run('laptop', 'skein health --output json')
+    return stdout.startsWith('{') && holds(JSON.parse(stdout))
+  }
+  await until(what, isSo, patienceMs).finally(async () => console.log(await healthText()))
+}
+
+const risksOf = ({ risks }: ClusterHealth): string[] => risks!.flatMap(({ code, accepted }) => (accepted ? [] : code))
+
+const untilRisks = (...codes: string[]): Promise<void> =>
+  untilHealth(
+    `the risks are [${codes}]`,
+    (health) => health.unknown.length === 0 && Bun.deepEquals(risksOf(health).sort(), codes),
+  )
+
+const untilStandby = (): Promise<void> => untilPrints('skein site check shop', /Standby: ready/)
+const untilHealthy = (): Promise<void> => untilPrints('skein health', /^.*\bhealthy\b.*3\/3 nodes up, 3\/3 voters up/)
+
+async function expectExecutable(path: string): Promise<void> {
+  const checksum = await checksumOf(path)
+  for (const server of servers) {
+    const running = '/proc/$(systemctl show --value -p MainPID skein)/exe'
+    const sums = await world.output(server, `sha256sum /usr/local/bin/skein ${running} | cut -d' ' -f1`)
+    expect([server, sums]).toEqual([server, `${checksum}\n${checksum}\n`])
+  }
+}
+
+async function acceptRisk(): Promise<void> {
+  const accept = 'skein status --acknowledge single-way-in --subject'
+  expect((await world.run('laptop', `${accept} other`)).stderr).toContain('single-way-in server-1')
+  await laptop(`${accept} server-1`)
+  await untilHealthy()
+}
+
+async function cutPower(): Promise<void> {
+  const primary = (await database('.spec.nodeName')) as HostName
+  const standby = primary === 'server-2' ? 'server-3' : 'server-2'
+  const earlier = world.requestsTo('/chat').length
+  await laptop(sql('insert into orders values (2)'))
+  await world.hosts[primary].powerOff()
+  await untilPrints('kubectl -n shop get pod db-0 -o wide', new RegExp(`1/1 +Running .* ${standby} `))
+  // Both servers have DRBD, so the last write is there.
+  await untilPrints(sql('select count(*) from orders'), /^2$/m)
+  await untilHealth(`${primary} is down`, ({ incidents }) =>
+    incidents.some(({ kind, subject }) => kind === 'node-down' && subject === primary),
+  )
+  const isAlerted = (): boolean => world.requestsTo('/chat').slice(earlier).join().includes(primary)
+  await until('the alert arrives', isAlerted, patienceMs)
+  await untilHealth('the missing standby is a risk', (health) => risksOf(health).some((code) => /^standby-/.test(code)))
+  await world.hosts[primary].boot()
+  await untilStandby()
+  await untilHealthy()
+}
+
+let containerBeforeUpgrade: string
+
+/** By the step's number. */
+const results: Record<string, () => Promise<void>> = {
+  async 1() {
+    for (const server of servers) expect(await world.hosts[server].status()).toMatchObject({ ready: true })
+    await world.output('witness', 'systemctl is-active skein-witness')
+    await until('another node finds the recovery key', async () =>
+      (await world.run('server-2', 'skein health')).stdout.includes('/root/skein-recovery-key on server-1'),
+    )
+  },
+  async 2() {
+    await laptop('test -s ~/skein-recovery-key && rm ~/alice.kubeconfig')
+    expect((await laptop('kubectl get nodes')).match(/ Ready /g)).toHaveLength(3)
+    const browser = 'printf \'#!/bin/sh\\ncurl -sSL "$1" >~/dashboard\\n\' >~/browser && chmod +x ~/browser'
+    await laptop(`${browser} && BROWSER=~/browser skein dashboard`)
+    await untilPrints('head -c 100 ~/dashboard', /<!doctype html/i)
+  },
+  async 3() {
+    await untilPrints(sql('select 1'), /^1$/m)
+    await laptop(sql('create table orders as select 1 as id'))
+    await untilStandby()
+    await untilRisks(
+      'no-alert-destination',
+      'no-backup-destination',
+      'no-heartbeat',
+      'single-way-in',
+      'volume-not-backed-up',
+    )
+  },
+  async 4() {
+    const asBob = (script: string) => world.run('laptop', `export KUBECONFIG=~/bob.config\n${script}`)
+    const allowed = [
+      'skein login bob.kubeconfig',
+      'kubectl -n shop create configmap bob',
+      'skein volumes backups -n shop',
+    ]
+    for (const script of allowed) expect({ script, ...(await asBob(script)) }).toMatchObject({ exitCode: 0 })
+    expect(JSON.parse((await asBob('skein health -n shop --output json')).stdout).namespace).toBe('shop')
+    expect((await asBob('kubectl -n default create configmap bob')).stderr).toContain('forbidden')
+  },
+  async 5() {
+    await untilPrints('skein backup list', /s3:\/\/backups\/shop/)
+    await untilRisks('no-alert-destination', 'no-heartbeat', 'single-way-in')
+  },
+  async 6() {
+    expect(world.requestsTo('/chat')).not.toEqual([])
+    await until('the heartbeat arrives', () => world.requestsTo('/ping').length > 0, patienceMs)
+  },
+  async 7() {
+    await untilPrints('skein health', /^.*working, 1 risk.*3\/3 nodes up, 3\/3 voters up/)
+    await untilRisks('single-way-in')
+    await world.output('server-1', 'skein status --strict')
+    await acceptRisk()
+    await cutPower()
+    containerBeforeUpgrade = await containerId()
+  },
+  async 8() {
+    await expectExecutable(join(world.home, 'clone/release/skein'))
+    expect(await containerId()).toBe(containerBeforeUpgrade)
+    // The accepted risk has outlasted a restart of every agent.
+    await untilHealthy()
+    await laptop('skein status --unacknowledge single-way-in')
+    await untilRisks('single-way-in')
+    expect(servers.map((server) => world.hosts[server].reboots)).toEqual([0, 0, 0])
+  },
+}
+
+testIf(process.arch === 'x64', 'real hosts need x86-64')(
+  'every command of the production guide works, and every step has its result',
+  async () => {
+    const steps = readSteps(readGuide())
+    const numbers = steps.map(({ title }) => title.split('.')[0]!)
+    expect(numbers).toEqual(Object.keys(results))
+    await world.open()
+    for (const [index, { title, blocks }] of steps.entries()) {
+      for (const block of blocks) await follow(world, block)
+      await results[numbers[index]!]!()
+      console.log(`${new Date().toISOString()} passed: ${title}`)
     }
-    await shop
-      .until(`the risks are [${expected}]`, isListed, 240_000)
-      .finally(async () => console.log((await health()).stdout))
-  }
-
-  const key = outside.path('recovery-key')
-  await office.up(['--site', 'office', '--recovery-key-file', key])
-  const token = await office.token('--uses', '2')
-  for (const server of shop.servers) await server.up(['--join', token])
-  await office.ask('user', 'add', 'alice', '--role', 'cluster-admin', '--out', outside.path('alice'))
-  const site = (name: string, home: boolean) => ({
-    apiVersion: 'skein.local/v1',
-    kind: 'Site',
-    metadata: { name },
-    spec: { home },
-  })
-  const retail = {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: 'retail', labels: { 'skein.local/site': 'shop' } },
-  }
-  await office.kubectl(['apply', '-f', '-'], { stdin: manifest(site('office', false), site('shop', true), retail) })
-  await shop.create(claim('data', { resources: { requests: { storage: '16Mi' } } }), database)
-  await untilRisks(
-    'no-alert-destination no-backup-destination no-heartbeat protection-unmet recovery-key-on-server single-way-in volume-not-backed-up',
-  )
-  const [other] = shop.servers
-  expect((await other!.skein(['health', '--data-dir', other!.dataDirectory])).stdout).toContain(
-    `${key} on ${office.name}`,
-  )
-
-  await rm(key)
-  const { uplink, number } = cluster.sites[1]!
-  const witness = [office.executable, 'witness', 'start', '--directory', join(office.directory, 'witness')]
-  undo.use(Bun.spawn(uplink.command(witness), { stdout: 'ignore', stderr: 'ignore' }))
-  await shop.until('the witness is set', () =>
-    office.ask('witness', 'set', `192.168.${number}.1`, '--site', 'shop').then(() => true),
-  )
-  const { url, credentials } = await serveSftp(outside)
-  await office.ask('backup', 'add-destination', url, '--credentials', outside.write('credentials', credentials))
-  const serve = `Bun.serve({ port: 8099, fetch: () => new Response() })`
-  undo.use(Bun.spawn(office.host.command([process.execPath, '-e', serve])))
-  const receiver = outside.write('receiver', `http://51.10.0.${cluster.siteOf(office).number}:8099/`)
-  await office.ask('notify', 'add', 'chat', '--webhook-file', receiver)
-  await office.ask('notify', 'add', 'watchdog', '--heartbeat-file', receiver)
-  await shop.untilPaired('witness')
-  await untilRisks('single-way-in')
-  console.log(await office.ask('site', 'check', 'shop'))
-  await shop.until('health exits with 0 despite the risk', async () => (await health()).exitCode === 0)
-  await office.ask('status', '--strict')
-
-  const mistyped = office.ask('status', '--acknowledge', 'single-way-in', '--subject', 'other')
-  await expect(mistyped).rejects.toThrow(`active: single-way-in ${office.name}`)
-  expect(await office.ask('status', '--acknowledge', 'single-way-in')).toContain('accepted the risk')
-  await office.end('SIGTERM')
-  await office.up(['--site', 'office'])
-  await untilRisks('')
-  await office.ask('status', '--unacknowledge', 'single-way-in')
-
-  const primary = await shop.kubectl(office, 'get', 'pod/db-0', '-o=jsonpath={.spec.nodeName}')
-  const standby = shop.servers.find(({ name }) => name !== primary)!
-  await shop.powerOff(standby)
-  await untilRisks('single-way-in standby-gap')
-  expect((await health()).stdout).toContain(`not safe to stop or reboot ${primary}`)
-  await shop.powerOn(standby)
-  console.log((await health()).stdout)
-  await untilRisks('single-way-in')
-  expect(await office.ask('site', 'check', 'shop')).toContain('Standby: ready')
-}, 1_200_000)
+  },
+  3_000_000,
+)

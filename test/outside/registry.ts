@@ -11,8 +11,15 @@ export function registriesFile({ address }: OutsideHost): string {
   return JSON.stringify({ mirrors: { 'registry.test': mirror } })
 }
 
-/** @param images names for `makeImages` */
-export async function serveRegistry(outside: OutsideHost, images: readonly string[] = ['busybox']): Promise<void> {
+/**
+ * @param images names for `makeImages`
+ * @param scheme `https` serves port 443, and needs `outside.certify`
+ */
+export async function serveRegistry(
+  outside: OutsideHost,
+  images: readonly string[] = ['busybox'],
+  scheme: 'http' | 'https' = 'http',
+): Promise<void> {
   const listener = Bun.listen({ hostname: '127.0.0.1', port: 0, socket: { data() {} } })
   const [{ port }, rootdirectory] = [listener, outside.path('images')]
   listener.stop(true)
@@ -22,7 +29,9 @@ export async function serveRegistry(outside: OutsideHost, images: readonly strin
   } finally {
     await filler.remove()
   }
-  const settings = { version: 0.1, storage: { filesystem: { rootdirectory } }, http: { addr: `:${registryPort}` } }
+  const tls = scheme === 'https' ? { certificate: outside.path('tls.crt'), key: outside.path('tls.key') } : undefined
+  const servedPort = tls ? 443 : registryPort
+  const settings = { version: 0.1, storage: { filesystem: { rootdirectory } }, http: { addr: `:${servedPort}`, tls } }
   const file = outside.write('registry.yml', JSON.stringify(settings))
-  await outside.serve(registryPort, [unpackRegistry(outside.path('registry')), 'serve', file])
+  await outside.serve(servedPort, [unpackRegistry(outside.path('registry')), 'serve', file])
 }

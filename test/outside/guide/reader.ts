@@ -1,0 +1,70 @@
+/** Does what a block of the production guide says. */
+import { chmod } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createSigningKey } from '../../fixtures/signed-release.ts'
+import { output } from '../../lab/command.ts'
+import { quote } from '../../lab/machine/ssh.ts'
+import { deriveRelease } from '../../lab/sites/upgrade-scene.ts'
+import type { Block, MachineName } from './page.ts'
+import { type World, webhookPort } from './world.ts'
+
+const buildScript = join(import.meta.dir, '../../../scripts/build')
+
+/** All that the test does differently from the page. */
+function substitutes(world: World): {
+  placeholders: Record<string, string>
+  commands: [RegExp, (line: string) => Promise<unknown>][]
+} {
+  const { bucket, outside } = world
+  const clone = join(world.home, 'clone')
+  return {
+    placeholders: {
+      'https://s3.example.com': bucket.AWS_ENDPOINT_URL!,
+      YOUR_KEY: bucket.AWS_ACCESS_KEY_ID!,
+      YOUR_SECRET: bucket.AWS_SECRET_ACCESS_KEY!,
+      'https://chat.example.com/YOUR_WEBHOOK': `http://${outside.address}:${webhookPort}/chat`,
+      'https://ping.example.com/YOUR_CHECK': `http://${outside.address}:${webhookPort}/ping`,
+    },
+    commands: [
+      // The first build is the existing one with a few more bytes, so that the build of step 8 differs from it.
+      [
+        /^scripts\/build$/,
+        async () => {
+          createSigningKey(outside.path('unused-key'))
+          await chmod(await deriveRelease(join(clone, 'dist'), outside.path('unused-key')), 0o755)
+        },
+      ],
+      // The other builds are real, but run outside the lab, which has no package mirror.
+      [
+        /^scripts\/build /,
+        (line) => {
+          const command = line.replaceAll('~/', `${world.home}/`).replace('scripts/build', buildScript)
+          return output(['env', '-C', clone, 'bash', '-c', command], { timeoutMs: 900_000 })
+        },
+      ],
+    ],
+  }
+}
+
+async function runLine(world: World, machine: MachineName, line: string): Promise<void> {
+  console.log(`${new Date().toISOString()} ${machine}$ ${line}`)
+  const [, substitute] = substitutes(world).commands.find(([pattern]) => pattern.test(line)) ?? []
+  if (substitute === undefined || machine !== 'laptop') return console.log(await world.output(machine, line))
+  await substitute(line)
+  await world.giveHomeToUser()
+}
+
+/** Throws if a command fails. Each line gets its own shell. */
+export async function follow(world: World, { machines, text, file }: Block): Promise<void> {
+  for (const machine of machines) {
+    if (file === undefined) {
+      for (const line of text.trim().split('\n')) await runLine(world, machine, line)
+      continue
+    }
+    const filledIn = Object.entries(substitutes(world).placeholders).reduce(
+      (content, [placeholder, value]) => content.replaceAll(placeholder, value),
+      text,
+    )
+    await world.output(machine, `cat >${quote([file.name])} && ${quote(['chmod', file.mode, file.name])}`, filledIn)
+  }
+}
