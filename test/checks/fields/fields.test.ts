@@ -30,9 +30,7 @@ test('what is said to act is read where it is said', () => {
 })
 
 test('the documentation names just those that warn although Kubernetes acts on them', () => {
-  const [, section = ''] = readSource('docs/start/features-and-limits.md').split(
-    '## Fields that are accepted but ignored',
-  )
+  const [, section = ''] = readSource('docs/reference/kubernetes.md').split('## Fields that are accepted but ignored')
   const named = [...section.split('\n## ')[0]!.matchAll(/`(\w+)`/g)].map(([, name]) => name)
   const missing = [...table].flatMap(([type, fields]) =>
     [...fields]

@@ -3,7 +3,7 @@ import { expect, test } from 'bun:test'
 import { join } from 'node:path'
 import { parseConfiguration } from './configuration.ts'
 
-const page = await Bun.file(join(import.meta.dir, '../../../../../docs/tasks/oidc.md')).text()
+const page = await Bun.file(join(import.meta.dir, '../../../../../docs/reference/oidc.md')).text()
 const head = 'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthenticationConfiguration\n'
 
 function exampleFor(provider: string) {
