@@ -68,7 +68,7 @@ const equivalents = new Map(
     agent: 'install --join',
     join: 'install --join',
     logs: 'kubectl logs, node logs or log',
-    'etcd-snapshot': 'snapshot',
+    'etcd-snapshot': 'backup',
     reset: 'uninstall',
     remove: 'node remove or uninstall',
     drain: 'kubectl drain, or node remove --drain',

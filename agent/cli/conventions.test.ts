@@ -58,6 +58,9 @@ test.each([
   ['image delete', 'images remove'],
   ['sites describe', 'site show'],
   ['volume backups', 'volumes backups'],
+  ['snapshot restore', 'backup restore'],
+  ['snapshots ls', 'backup list'],
+  ['page close', 'dashboard close'],
 ])('skein %s is skein %s', async (words, usage) => {
   expect(await printed('help', ...words.split(' '))).toStartWith(`Usage: skein ${usage} `)
 })
@@ -88,6 +91,7 @@ test('a command that takes a PVC or NAMESPACE/NAME has -n', () => {
 
 /** These destroy no data, and `add` or `admit` reverses their effect. */
 const reversible: string[] = [
+  'backup remove-destination',
   'bandwidth remove',
   'bgp remove',
   'certificate remove-domain',
@@ -97,7 +101,6 @@ const reversible: string[] = [
   'notify remove',
   'pool remove',
   'publish remove',
-  'snapshot remove-destination',
   'token remove',
   'upgrade trust',
   'user revoke',

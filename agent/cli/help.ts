@@ -6,7 +6,7 @@ import { isClientBuild } from '../framework/release.ts'
 
 interface Task {
   title: string
-  /** The commands of the first screen, by a name or an alias, with summaries that fit 80 columns. */
+  /** The commands of the first screen, with summaries that fit 80 columns. */
   everyday: Record<string, string>
   others: string[]
 }
@@ -77,7 +77,7 @@ const fewCommands = 16
 const notOnFirstScreen = isClientBuild ? ['install', 'kubectl'] : []
 
 function entryNamed(table: readonly CommandName[], word: string): CommandName | undefined {
-  return table.find(({ name, aliases }) => name === word || aliases?.includes(word))
+  return table.find(({ name }) => name === word)
 }
 
 /** Adds the commands by their names only, and makes the program's help list them. */

@@ -144,13 +144,13 @@ describe('the commands of README and docs', () => {
       'skein volumes convert shop/data --class copied': 'does not exist',
       'skein volumes clone shop/data --to data-test': 'does not exist',
       'skein volumes backups shop/data': 'no node has a backup destination',
-      'skein snapshot add-destination s3://backups/shop --credentials ./s3': 'does not exist',
-      'skein snapshot remove-destination s3://backups/shop': 'no such destination',
-      'skein snapshot verify': 'no node has a backup destination',
+      'skein backup add-destination s3://backups/shop --credentials ./s3': 'does not exist',
+      'skein backup remove-destination s3://backups/shop': 'no such destination',
+      'skein backup verify': 'no node has a backup destination',
       'skein volumes forget shop/data --keep 0': 'only a node with --snapshots',
       'skein volumes backup-password ./usb --recovery-key-file ./key': 'no such file',
       'skein certificate remove-issuer': 'default',
-      'skein snapshot restore ./skein.snapshot': first.dataDirectory,
+      'skein backup restore ./skein.snapshot': first.dataDirectory,
       // Nothing listens at the webhook's address.
       'skein notify test chat': 'chat',
     }

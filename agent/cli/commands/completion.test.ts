@@ -79,7 +79,7 @@ function describeShell(shell: keyof typeof askers): void {
     ['backup sc', ['schedule']],
     ['backup schedule --ev', ['--every']],
     // Not the flags of `skein restore`.
-    ['snapshot restore --to', []],
+    ['backup restore --to', []],
     ['monitoring board clu', ['cluster']],
     ['start --join x --rec', ['--recovery-key-file']],
     ['help unin', ['uninstall']],

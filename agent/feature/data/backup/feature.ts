@@ -8,9 +8,9 @@ export const backup = defineFeature({
   flags: backupFlags,
   commands: [
     {
-      name: 'snapshot',
-      aliases: ['backup'],
-      summary: 'back up the cluster with snapshots, and restore it on a fresh server',
+      name: 'backup',
+      aliases: ['snapshot'],
+      summary: 'back up the cluster, and restore it on a fresh server',
       load: () => import('./command.ts'),
     },
   ],
@@ -18,7 +18,7 @@ export const backup = defineFeature({
   hooks: { statusRows: () => import('./scheduled/report.ts') },
   load: () => import('./start.ts'),
   admission: () => import('./settings/guard.ts'),
-  edge: { note: 'Stores no snapshots of the cluster.' },
+  edge: { note: 'Stores no backups of the cluster.' },
 })
 
 /** Starts right after the store, so that a snapshot can be saved from a node that has no quorum. */

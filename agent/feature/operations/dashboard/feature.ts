@@ -5,8 +5,8 @@ export const dashboard = defineFeature({
   name: 'dashboard',
   commands: [
     {
-      name: 'page',
-      aliases: ['dashboard'],
+      name: 'dashboard',
+      aliases: ['page'],
       summary: 'open the web dashboard with a sign-in link',
       load: () => import('./command.ts'),
     },
