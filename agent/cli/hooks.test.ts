@@ -27,7 +27,7 @@ test('features add rows to the status only if the agent reports their fields', a
   expect(rowNames({})).toBeNull()
   expect(rowNames({ lock: { state: 'encrypting' }, snapshots: {}, autonomy: { state: 'waiting' } })).toEqual([
     'disk',
-    'snapshots',
+    'backups',
     'autonomy',
   ])
 })

@@ -147,7 +147,7 @@ async function tokenOf(options: EntryOptions, { joinToken }: DataDirectory): Pro
 const shellWord = (path: string) => (/^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`)
 
 const startingAnew = (root: string) =>
-  `run skein uninstall --state --data-dir ${shellWord(root)}, which keeps volumes, images and snapshots; then restore a snapshot, join a cluster or create a new one`
+  `run skein uninstall --state --data-dir ${shellWord(root)}, which keeps volumes, images and backups; then restore a backup, join a cluster or create a new one`
 
 function missingFiles(directory: DataDirectory, files: string[]): string {
   const { root } = directory

@@ -57,7 +57,7 @@ test('a follower names old nodes, and has the level raised only after a snapshot
   expect(await outcome()).toBe('it needs this release on every node: upgrade s3')
   lagging = []
   gate.takeSnapshot = () => Promise.reject(new Error('the disk is full'))
-  expect(await outcome()).toMatch(/the snapshot before it failed: the disk is full/)
+  expect(await outcome()).toMatch(/the backup before it failed: the disk is full/)
   gate.takeSnapshot = async () => `at level ${status.featureLevel}`
   expect([await outcome(), gate.has(6), await outcome()]).toEqual([{ snapshot: 'at level 5' }, true, {}])
 

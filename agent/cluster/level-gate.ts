@@ -78,13 +78,13 @@ export class LevelGate implements LevelCheck {
     await this.#request(use, true)
     if (this.takeSnapshot === undefined)
       throw new AdminRefusal(
-        `${use.what} needs a snapshot first, but the feature backup is still starting or has failed: see skein status`,
+        `${use.what} needs a backup first, but the backup feature is still starting or has failed: see skein status`,
       )
   }
 
   async #raise(use: LevelUse): Promise<{ snapshot?: string }> {
     const snapshot = await this.takeSnapshot!().catch(({ message }: Error) => {
-      throw new AdminRefusal(`${use.what} prevents a downgrade, and the snapshot before it failed: ${message}`)
+      throw new AdminRefusal(`${use.what} prevents a downgrade, and the backup before it failed: ${message}`)
     })
     // Another caller was faster. This snapshot may already have the new level, and would be of no use for a downgrade.
     if (this.has(use.level)) return {}

@@ -16,10 +16,10 @@ export const faults = {
   store: "The node's store has stopped.",
   runtime: 'The node cannot start pods, because its container runtime or pod network has failed.',
   'host-network': "The node's firewall or network settings block the traffic of pods.",
-  guard: "The node's fencing guard does not work.",
-  'guard-port': 'The fencing guards in the site cannot reach each other.',
+  guard: "The node's guard, the process that freezes pods on an isolated server, does not work.",
+  'guard-port': "The guards of the site's servers cannot reach each other.",
   witness: 'Another server cannot use the same witness.',
-  'backup-destination': 'A node cannot copy snapshots to a backup destination.',
+  'backup-destination': 'A node cannot copy backups to a destination.',
   workload: 'The pods of the same workload keep crashing.',
 } as const
 

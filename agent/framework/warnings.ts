@@ -83,7 +83,7 @@ export const siteStepFailing = defineWarning(
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed', 'neighbour', 'no-quorum', 'store', 'runtime'],
     summary:
-      'Work on the pods, volumes or fences of a site has failed for a minute, so pods may not start or fail over.',
+      'Work on the pods, volumes or failovers of a site has failed for a minute, so pods may not start or fail over.',
     remedy: 'Correct the cause that the warning names. The node keeps trying.',
   },
   (task: string, cause: string) => ({ subject: task.replaceAll(' ', '-'), text: `this node cannot ${task}: ${cause}` }),

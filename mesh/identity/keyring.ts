@@ -101,16 +101,16 @@ export function parseKeyring(path: string, text: string): Keyring {
     keyring = JSON.parse(text)
   } catch {
     throw new Error(
-      `${path} is not a keyring (invalid JSON): restore it from a snapshot or start with an empty directory`,
+      `${path} is not a keyring (invalid JSON): restore it from a backup or start with an empty directory`,
     )
   }
   if (keyring.format !== 1 && keyring.format !== 2) {
     throw new Error(`${path} has format ${keyring.format}, this build supports 1 and 2: upgrade this node`)
   }
   for (const field of ['clusterName', 'clusterSeed', 'authority', 'serviceAccountKeys', 'operations'] as const) {
-    if (keyring[field] === undefined) throw new Error(`${path} lacks ${field}: restore it from a snapshot`)
+    if (keyring[field] === undefined) throw new Error(`${path} lacks ${field}: restore it from a backup`)
   }
   if (keyring.format === 2 && !keyring.rotation?.sets?.some(({ number }) => number === keyring.rotation?.active))
-    throw new Error(`${path} lacks its active key set: restore it from a snapshot`)
+    throw new Error(`${path} lacks its active key set: restore it from a backup`)
   return keyring as Keyring
 }

@@ -33,7 +33,7 @@ interface OpenMemberLogOptions extends Omit<MemberLogOptions, 'voters'> {
 }
 
 const restoring =
-  'restore a snapshot: make sure that you have one and the recovery key, run skein uninstall --state, which keeps volumes and images, then skein snapshot restore'
+  'restore a backup: make sure that you have one and the recovery key, run skein uninstall --state, which keeps volumes and images, then skein backup restore'
 const stateIsLost = `the state on this disk is lost or damaged, and cannot be rebuilt from the log: it will be copied from another node as soon as one is connected. If all other nodes are permanently lost, ${restoring}`
 const onlyStateIsLost = `the state on this disk is lost or damaged, it cannot be rebuilt from the log, and there is no other node to copy it from: ${restoring}`
 const onlyLogIsLost = (directory: string) =>

@@ -158,7 +158,7 @@ scenario('a repair that was interrupted after the state was copied is finished a
 scenario('a node without peers says what to do, and deletes nothing', async () => {
   useCluster('1')
   flipBit('1', 'k25')
-  expect(`${await failureOf(start('1'))}`).toMatch(/\.table is damaged.*skein snapshot restore/)
+  expect(`${await failureOf(start('1'))}`).toMatch(/\.table is damaged.*skein backup restore/)
   await nodes.opening.get('1')!.close()
   flipBit('1', 'k25')
   await expectValues((await nodes.start('1')).store)

@@ -77,7 +77,7 @@ for (const [way, spoil] of Object.entries(ways)) {
     spoil(nodes.viewFile('1'))
     for (let start = 0; start < 2; start++) {
       const outcome = await nodes.start('1').catch((error: Error) => error.message)
-      expect(outcome).toContain('skein snapshot restore')
+      expect(outcome).toContain('skein backup restore')
     }
   }, 120_000)
 }

@@ -11,7 +11,7 @@ const conditions: Record<PortEntry['when'], string> = {
   dashboard: 'after `skein dashboard`',
   login: 'after `skein login`, while it is in use',
   mirrors: 'with a mirrored volume',
-  guards: 'in a site with a bound namespace and several servers',
+  guards: 'in a site with a protected namespace and several servers',
   bgp: 'with a BGP peer',
   autonomy: 'with an autonomous namespace',
   publishing: 'with `--allow-publish`',

@@ -25,7 +25,7 @@ export function statePage({ objects, crds, storeKeys, levels, edgeConfigMaps }: 
     '## Keys outside the Kubernetes API',
     table(['Prefix', 'Contents'], rows.keys.sort()),
     '## Feature levels',
-    'Raising the level [prevents a downgrade](../../CHANGELOG.md#what-prevents-a-downgrade). Skein takes a snapshot first, and does not raise the level if that fails.',
+    'Raising the level [prevents a downgrade](../../CHANGELOG.md#what-prevents-a-downgrade). Skein takes a backup first, and does not raise the level if that fails.',
     table(['Level', 'Raised for'], rows.levels.sort()),
   ]
 }

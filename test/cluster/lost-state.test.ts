@@ -107,7 +107,7 @@ describe('a single node whose state is missing', () => {
       const [keyring] = /\S+keyring-\w+\.json/.exec(told)!
       const restored = await server.skein(['snapshot', 'restore', inData('snapshots'), '--recovery-key-file', keyring])
       expect(restored).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(server.dataDirectory) })
-      expect(restored.stderr).toContain('revoked after this snapshot')
+      expect(restored.stderr).toContain('revoked after this backup')
       await server.up()
       expect(await server.kubectl(['get', 'configmap', 'precious', '--output=name'])).toBe('configmap/precious\n')
       expect(await server.ask('audit')).toContain('create configmaps default/precious')

@@ -42,7 +42,7 @@ test('one command encrypts the Secrets of an existing cluster, and another erase
   await first.kubectl(['delete', 'secret', 'deleted'])
   await first.kubectl(['create', 'configmap', 'unrelated'])
   expect(await first.ask('secrets', 'status')).toContain('not encrypted')
-  expect(await second.ask('secrets', 'encrypt')).toMatch(/Took snapshot.*are encrypted with key 1.*--forget-history/s)
+  expect(await second.ask('secrets', 'encrypt')).toMatch(/Took backup.*are encrypted with key 1.*--forget-history/s)
   for (const server of [first, second]) expect(exposed(server)).not.toEqual([])
   expect(await second.ask('secrets', 'encrypt', '--forget-history')).toContain('is erased on: first, second')
   await create(second, 'later')

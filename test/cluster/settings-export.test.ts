@@ -54,7 +54,7 @@ test('an export of every setting applies to a new cluster in one pass, and expor
     await target.kubectl(['wait', '-n', 'metallb-system', accepted, 'bgppeer/router', '--timeout=60s'])
     await until('health names the missing site', async () => {
       const { stdout } = await target.skein(['health', '--data-dir', target.dataDirectory])
-      return stdout.includes('bound to the site lyon, which has no node')
+      return stdout.includes('belongs to the site lyon, which has no node')
     })
   } finally {
     await lab.close()

@@ -33,7 +33,7 @@ test('a node that does not lead suggests the switch, without a warning', async (
 
 test('one command switches both nodes, and objects and history survive a crash', async () => {
   await create('earlier')
-  expect(await second.ask('storage-format', 'switch')).toContain('Took snapshot')
+  expect(await second.ask('storage-format', 'switch')).toContain('Took backup')
   expect(await first.ask('storage-format', 'switch')).toContain('already uses')
   await create('later')
   await first.end('SIGKILL')

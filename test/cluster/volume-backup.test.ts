@@ -28,7 +28,9 @@ test('the recovery key and the destination bring back a pod with its data', asyn
   await untilEqual('the pod runs', logs, 'empty\n')
 
   await server.ask('snapshot', 'take')
-  expect(await server.ask('snapshot', 'schedule', '--volumes')).toContain('volumes are backed up with each snapshot')
+  expect(await server.ask('snapshot', 'schedule', '--volumes')).toContain(
+    'volumes are backed up with each cluster backup',
+  )
   const consistency = 'jsonpath={..annotations.skein\\.local/last-backup-consistency}'
   await untilEqual('the volume is backed up', () => server.kubectl(['get', 'pv', '-o', consistency]), 'consistent')
   await server.ask('snapshot', 'take')

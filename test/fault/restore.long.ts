@@ -171,7 +171,7 @@ describe('a restored cluster of three', () => {
     await server.start()
     expect(await server.ended()).not.toBe(0)
     expect(await server.logTail()).toContain(
-      'skein uninstall --state, which keeps volumes and images, then skein snapshot restore',
+      'skein uninstall --state, which keeps volumes and images, then skein backup restore',
     )
     await server.remove()
     await server.ask('snapshot', 'restore', join(server.directory, 'snapshot'), '--name', server.name)

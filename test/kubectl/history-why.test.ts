@@ -164,5 +164,7 @@ test('why follows an unschedulable pod to its StorageClass, and sees that a read
     /cannot be scheduled.\n.*PVC data is Pending.\n.*StorageClass fast, .*\nWhat to do: choose a class/,
   )
   await addPod('frozen', { volumes, nodeName: 'till' }, { phase: 'Running', conditions })
-  expect(await t.told('why', 'pod/frozen')).toStartWith('Pod frozen is paused by fencing on server till.')
+  expect(await t.told('why', 'pod/frozen')).toStartWith(
+    'Pod frozen is paused on server till, so that it cannot run twice.',
+  )
 })

@@ -213,7 +213,7 @@ function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGive
   if (other !== undefined) log.warn(`${other} holds another node, whose data the new cluster does not use`)
   if (recoveryKeyFile !== undefined) return
   log.warn(
-    'without --recovery-key-file a new cluster has no recovery key: only a copy of identity/keyring.json can decrypt its snapshots',
+    'without --recovery-key-file a new cluster has no recovery key: only a copy of identity/keyring.json can decrypt its backups',
   )
 }
 

@@ -139,7 +139,7 @@ function failure(error: unknown): unknown {
 
 function firstSecretsText({ recoveryKey, joinToken }: NonNullable<Node['firstSecrets']>): string {
   const recovery = [
-    'The recovery key of this cluster is shown only once. It decrypts snapshots, so store it away from the servers.',
+    'The recovery key of this cluster is shown only once. It decrypts backups, so store it away from the servers.',
     '',
     `  ${recoveryKey}`,
     '',

@@ -91,7 +91,7 @@ function historyText({ sinceMs, durable, transient }: RetainedHistory): string {
 function quorumText({ leader, term, voters, learners, arbiter, heldBack }: QuorumStatus): string {
   const parts = [leader === null ? 'no leader' : `led by ${leader} in term ${term}`]
   if (voters.length > 0) parts.push(`voters ${voters.join(', ')}`)
-  if (arbiter) parts.push(`third vote (tie-breaker): ${arbiter}`)
+  if (arbiter) parts.push(`third vote: ${arbiter}`)
   if (learners.length > 0) parts.push(`learners ${learners.join(', ')}`)
   parts.push(...heldBack.map(({ node, reason }) => `${node} does not vote yet: ${reason}`))
   return parts.join('; ')
@@ -99,8 +99,8 @@ function quorumText({ leader, term, voters, learners, arbiter, heldBack }: Quoru
 
 function upkeepText({ freeBytes, totalBytes, authorityEnds, hasRecoveryKey }: Upkeep): string {
   const key = hasRecoveryKey
-    ? 'snapshots are encrypted with the recovery key'
-    : 'no recovery key: keep a copy of identity/keyring.json, which decrypts snapshots'
+    ? 'backups are encrypted with the recovery key'
+    : 'no recovery key: keep a copy of identity/keyring.json, which decrypts backups'
   const disk = `${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`
   return `${disk}; the cluster's CA is valid until ${authorityEnds.slice(0, 10)}; ${key}`
 }

@@ -57,9 +57,7 @@ export const command: CommandModule<Flags> = {
     const { root, branch } = directory
     const effects = [`stop all pods on ${hostname()}, and remove the node's service and network setup`]
     if (isLocked(root))
-      return flags.volumes
-        ? [...effects, `delete the encrypted ${root} unread, with all volumes and snapshots`]
-        : effects
+      return flags.volumes ? [...effects, `delete the encrypted ${root} unread, with all volumes and backups`] : effects
     if (flags.state || flags.data)
       effects.push(`delete the keys and the cluster state in ${root}; the cluster is lost if this is its last node`)
     if (flags.data) effects.push('delete the images and the audit log')
@@ -112,7 +110,7 @@ async function checkedRemoval(flags: Flags, context: CommandContext): Promise<Re
   const options = checkedOptions(entries, given)
   if ((state || data) && isLocked(options.dataDirectory) && !(volumes && flags.discardUnmerged)) {
     throw new CommandError(
-      `${lockedReason(options.dataDirectory)}. To delete it unread, with all volumes and snapshots, give --data --volumes --discard-unmerged`,
+      `${lockedReason(options.dataDirectory)}. To delete it unread, with all volumes and backups, give --data --volumes --discard-unmerged`,
     )
   }
   // Before the service is stopped, because it has to run for the merge.

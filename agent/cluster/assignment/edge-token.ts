@@ -1,7 +1,7 @@
 import type { TokenOptions } from '../../../mesh/identity/token-service.ts'
 
 const anySiteWarning =
-  'a node with this token needs your confirmation to join a site with bound namespaces, and cannot replace a node there: add --site to limit the token to one site'
+  'a node with this token needs your confirmation to join a site with protected namespaces, and cannot replace a node there: add --site to limit the token to one site'
 
 /** A mistyped site is not refused, because it looks like a site whose first node has yet to join. */
 export function edgeTokenWarning(

@@ -93,7 +93,7 @@ test('an only voter, a node without peers and two damaged voters keep their file
     const error = await failureOf(nodes.start(id))
     const refusal = async (known = {}) => `${await failureOf((await repairOf(id, known)).prepare(error))}`
     expect(await refusal({ voters: [id] })).toMatch(/is damaged.*only voter.*skein recover/)
-    expect(await refusal({ peers: new Map() })).toMatch(/no other node.*recovery key.*skein snapshot restore/)
+    expect(await refusal({ peers: new Map() })).toMatch(/no other node.*recovery key.*skein backup restore/)
     const waiting = refusal()
     await Promise.race([waiting, until('the node waits', async () => nodes.opening.get(id)!.waitsForQuorum)])
     await endFailedStart(id)

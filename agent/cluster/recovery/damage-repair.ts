@@ -34,7 +34,7 @@ const viewRepairPauseMs = 3600_000
 
 // The command deletes the keyring, which is the only other key to the snapshots.
 const restoreAdvice =
-  'make sure that you have a snapshot and the recovery key, run skein uninstall --state, which keeps volumes and images, then skein snapshot restore'
+  'make sure that you have a backup and the recovery key, run skein uninstall --state, which keeps volumes and images, then skein backup restore'
 const recoverAdvice = `run skein recover on the node with the newest intact data. If there is none, ${restoreAdvice}`
 
 /** Sets a damaged log or view aside, so that the next start gets the cluster state as a node that has lost it does. */

@@ -215,7 +215,7 @@ test('a node that lost a restored state does not begin a cluster without it', as
   await Bun.write(directory.view, 'no database')
   await ask([false, true, false], 'home')
   const operations = await contentOf(directory.operationsLog)
-  for (let start = 0; start < 2; start++) expect(await messageOf(recover([]))).toContain('skein snapshot restore')
+  for (let start = 0; start < 2; start++) expect(await messageOf(recover([]))).toContain('skein backup restore')
   expect(await contentOf(directory.operationsLog)).toEqual(operations)
 }, 120_000)
 

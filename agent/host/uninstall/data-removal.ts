@@ -118,7 +118,7 @@ async function removeFrom(
   removeEmpty(snapshots)
   if (existsSync(snapshots))
     stays.push(
-      `${snapshots} is kept: the cluster can be restored from the snapshots in it, with its recovery key or a copy of its keyring`,
+      `${snapshots} is kept: the cluster can be restored from the backups in it, with its recovery key or a copy of its keyring`,
     )
   // A directory that is a link or a mount point stays, since the next node's data is meant to go there.
   removeEmpty(directory.root)

@@ -18,8 +18,8 @@ export async function keepKeyring({ root, keyring }: DataDirectory): Promise<str
   await writePrivateFile(file, text)
   return [
     hasRecoveryKey
-      ? `${file} is kept: give that file as --recovery-key-file to restore a snapshot that is older than the recovery key, or delete it`
-      : `${file} is kept: this cluster has no recovery key, so give that file as --recovery-key-file to restore a snapshot`,
+      ? `${file} is kept: give that file as --recovery-key-file to restore a backup that is older than the recovery key, or delete it`
+      : `${file} is kept: this cluster has no recovery key, so give that file as --recovery-key-file to restore a backup`,
   ]
 }
 

@@ -325,12 +325,12 @@ export const dataDamaged = defineWarning(
     causedBy: ['disk-failed'],
     summary: "A file of the node's cluster state is damaged, and is not repaired yet.",
     remedy:
-      'Start the other servers, and free disk space if it is low. If the warning stays, run skein snapshot take on a server that is ready, then replace this node.',
+      'Start the other servers, and free disk space if it is low. If the warning stays, run skein backup take on a server that is ready, then replace this node.',
   },
   (file: string) => ({
     text: `${file} is damaged, and is not repaired yet`,
     remedy:
-      'start the other servers, and free disk space if it is low; if this stays, run skein snapshot take on a server that is ready, then replace this node',
+      'start the other servers, and free disk space if it is low; if this stays, run skein backup take on a server that is ready, then replace this node',
   }),
 )
 

@@ -11,7 +11,7 @@ import type { PodContext } from './context/pod-context.ts'
 
 const firstPullNewsMs = 10_000
 const maxPullSilenceMs = 300_000
-const edgeHint = ' (an edge node gets no images from other nodes: use a registry, or run skein images import on it)'
+const edgeHint = ' (an edge node gets no images from other nodes: use a registry, or run skein images add on it)'
 
 /** Ensures that a container's image is present and that the pod is allowed to use it. */
 export class ImagePuller {

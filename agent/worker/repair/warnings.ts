@@ -40,6 +40,6 @@ export const imagesNotRestored = defineWarning(
   (directory: string, names: string[]) => ({
     subject: directory,
     text: `a repair could not restore ${names.slice(0, 5).join(', ') || 'the images that had no record'}${names.length > 5 ? ' and others' : ''}, whose files are kept in ${directory}`,
-    remedy: 'import them again with skein images import, or delete that directory',
+    remedy: 'import them again with skein images add, or delete that directory',
   }),
 )

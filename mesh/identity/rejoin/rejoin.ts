@@ -52,7 +52,7 @@ export interface OwnCluster {
 }
 
 export const missingKeysReason =
-  'its unmerged changes may be encrypted with keys from a later rotation: restore a newer snapshot, or run skein recover on that node'
+  'its unmerged changes may be encrypted with keys from a later rotation: restore a newer backup, or run skein recover on that node'
 
 /** Why the node must not follow an invitation, or undefined if it may. Pure. */
 export function declineReason(offer: RejoinOffer, own: OwnCluster, nodeKey: NodeKey): string | undefined {
@@ -60,7 +60,7 @@ export function declineReason(offer: RejoinOffer, own: OwnCluster, nodeKey: Node
   if (own.recoveryPublicKey === undefined)
     return 'it knows no recovery key, so it cannot verify an invitation: run skein node rejoin on that node'
   if (offer.lockouts < own.lockouts)
-    return 'the keys of this cluster were exposed after the snapshot: run skein keys rotate --exposed, then skein node admit'
+    return 'the keys of this cluster were exposed after the backup: run skein keys rotate --exposed, then skein node admit'
   if (own.neededJoinKey !== undefined && !offer.joinKeys.includes(own.neededJoinKey)) return missingKeysReason
   if (offer.invitation !== undefined && !isInvited(nodeKey, own.recoveryPublicKey, offer.lineage, offer.invitation))
     return 'it knows another recovery key: run skein node admit with the newest recovery key'

@@ -65,7 +65,7 @@ export class ValueCipher {
       decipher.final()
     } catch {
       throw new Error(
-        `${name} cannot be decrypted, because it is damaged or the keyring is not this cluster's: join this node again, or restore a snapshot`,
+        `${name} cannot be decrypted, because it is damaged or the keyring is not this cluster's: join this node again, or restore a backup`,
       )
     }
     return new Uint8Array(plaintext)

@@ -51,10 +51,10 @@ export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncGene
   const source = new ByteSource(chunks)
   const begin = await source.take(magic.byteLength + 1)
   if (begin === undefined || !begin.subarray(0, magic.byteLength).equals(magic))
-    throw new Damaged('this is not a Skein snapshot')
+    throw new Damaged('this is not a Skein backup')
   if (begin[magic.byteLength]! > format) {
     throw new Damaged(
-      `the snapshot has format ${begin[magic.byteLength]}, this build supports ${format}: use a newer skein`,
+      `the backup has format ${begin[magic.byteLength]}, this build supports ${format}: use a newer skein`,
     )
   }
   for (;;) {
@@ -62,13 +62,13 @@ export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncGene
     if (start === undefined) throw cutShort()
     const number = start[0]!
     const length = start.readUInt32LE(1)
-    if (length > maxSectionBytes) throw new Damaged(`the snapshot has a section of ${length} bytes: it is damaged`)
+    if (length > maxSectionBytes) throw new Damaged(`the backup has a section of ${length} bytes: it is damaged`)
     if (number === endNumber) {
       const expected = source.digest()
       const found = await source.take(checksumBytes)
       if (found === undefined) throw cutShort()
       if (!found.equals(expected))
-        throw new Damaged('the checksum of the snapshot does not match: it was changed or is damaged')
+        throw new Damaged('the checksum of the backup does not match: it was changed or is damaged')
       return
     }
     const payload = await source.take(length)
@@ -76,12 +76,12 @@ export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncGene
     const kind = kindOfNumber.get(number)
     if (kind !== undefined) yield { kind, payload }
     else if (number < firstOptional)
-      throw new Damaged(`the snapshot has a section ${number} that this build does not know: use a newer skein`)
+      throw new Damaged(`the backup has a section ${number} that this build does not know: use a newer skein`)
   }
 }
 
 function cutShort(): Damaged {
-  return new Damaged('the snapshot is truncated: use another snapshot')
+  return new Damaged('the backup is truncated: use another backup')
 }
 
 function head(number: number, length: number): Buffer {

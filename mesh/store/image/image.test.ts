@@ -119,8 +119,8 @@ test('what is no image, cut short, changed or newer is refused with a reason, an
   newer[7] = 9
   const viewFile = join(mkdtempSync(join(root, 'refused-')), 'view.sqlite')
   const cases: [string, Buffer, string][] = [
-    ['text', Buffer.from('this is some text'), 'not a Skein snapshot'],
-    ['empty', Buffer.alloc(0), 'not a Skein snapshot'],
+    ['text', Buffer.from('this is some text'), 'not a Skein backup'],
+    ['empty', Buffer.alloc(0), 'not a Skein backup'],
     ['short', good.subarray(0, -1), 'truncated'],
     ['shorter', good.subarray(0, 700), 'truncated'],
     ['changed', changed, 'changed or is damaged'],

@@ -82,9 +82,9 @@ async function* entrySections(entries: readonly StateEntry[]): AsyncGenerator<Se
 }
 
 export function decodeHeader({ kind, payload }: Section): ImageHeader {
-  if (kind !== 'header') throw new Damaged('the snapshot does not begin with its header')
+  if (kind !== 'header') throw new Damaged('the backup does not begin with its header')
   const header = JSON.parse(b4a.toString(payload)) as ImageHeader
-  assertKnownLevel('the snapshot', header.featureLevel)
+  assertKnownLevel('the backup', header.featureLevel)
   return header
 }
 
@@ -97,5 +97,5 @@ export function decodeRows({ kind, payload }: Section): ImageRow[] {
     // Said below, for all that is no list of rows.
   }
   if (Array.isArray(rows) && rows.every(Array.isArray)) return rows as ImageRow[]
-  throw new Damaged(`the ${kind} of the snapshot cannot be read: it was changed or is damaged`)
+  throw new Damaged(`the ${kind} of the backup cannot be read: it was changed or is damaged`)
 }

@@ -47,7 +47,7 @@ export async function importImage(chunks: AsyncIterable<Uint8Array>, options: Im
       if (applied < minApplied)
         throw new Error(`the peer's state is too old: it has ${applied} of ${minApplied} operations`)
     }
-    if (header === undefined) throw new Damaged('the snapshot has no header')
+    if (header === undefined) throw new Damaged('the backup has no header')
     if (options.as === 'here' && !header.history) throw new Damaged('the image has no history: it is a snapshot')
     const { revision } = header.position
     const added = options.adds?.(revision) ?? []

@@ -53,6 +53,6 @@ export function failLoading(view: View): (error: Error) => Promise<never> {
 export function mismatchedLog(problem: string): StoreError {
   return new StoreError(
     'Poisoned',
-    `${problem}: operations were lost or the view is another cluster's; put the right directory back, or restore a snapshot`,
+    `${problem}: operations were lost or the view is another cluster's; put the right directory back, or restore a backup`,
   )
 }

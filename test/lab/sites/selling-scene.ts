@@ -49,7 +49,9 @@ export async function playSellingScene(till: Till, { report, whileCut, afterTill
   const copiedAtMs = await till.copiedAtMs(standby)
   await shop.until('the till responds', async () => Boolean(await till.request(standby, '/')))
   const tillSeconds = secondsSince(offMs)
-  report(`the till runs on ${standby.name}; the database waits until ${primary.name} is fenced, to prevent two writers`)
+  report(
+    `the till runs on ${standby.name}; the database waits until ${primary.name} has certainly stopped, to prevent two writers`,
+  )
   await afterTill?.(standby)
   await till.untilSold(1)
   const sellsSeconds = secondsSince(offMs)

@@ -10,7 +10,7 @@ import { type Till, tillImages } from './till.ts'
 export const demoShop: Partial<SiteClusterOptions> = { ...smallShop, images: tillImages }
 
 const settings = `skein node voters 1: only head office votes in the cluster's Raft group
-namespace retail is bound to the shop, so its volume gets a replica and fails over
+namespace retail is protected in the shop, so its volume gets a replica and fails over
 spec.tieBreaker: router, so the shop's router is the third vote for its two servers
 the image is already on every server, and the volume's first copy is complete`
 

@@ -73,7 +73,7 @@ const rotate: Subcommand<RotateFlags> = {
       ...(flags.stolen ?? []).map((name) => `permanently remove the node ${name}, with any data that only it has`),
       `replace key set ${active}; kubeconfigs and tokens that depend on it stop working when it is retired`,
       ...(entry ? ['replace the certificate in your kubeconfig, and revoke its copies'] : []),
-      ...(flags.recoveryKeyFile ? ['use a new recovery key for encrypted disks and new snapshots'] : []),
+      ...(flags.recoveryKeyFile ? ['use a new recovery key for encrypted disks and new backups'] : []),
     ]
   },
   async run(flags, _, context) {
@@ -100,7 +100,7 @@ const rotate: Subcommand<RotateFlags> = {
     for (const warning of warnings) context.log.warn(warning)
     if (flags.recoveryKeyFile !== undefined) {
       context.log.warn(
-        `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new snapshots and all encrypted disks: move it off this machine now, and keep any previous key for older snapshots`,
+        `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new backups and all encrypted disks: move it off this machine now, and keep any previous key for older backups`,
       )
     }
     if (flags.wait !== false) await follow(flags, context, isLockout ? 'complete' : 'switched')

@@ -13,7 +13,7 @@ export async function manualSteps(node: Needs, rotation: Rotation, exposure: Exp
   const isComplete = rotation.phase === 'complete'
   const recoveryKey = always(
     'recovery-key',
-    `The recovery key was not replaced, and it opens the new keys in every new snapshot. If a copy was on the server, or the intruder reached the cluster, run skein keys rotate --exposed --since ${new Date(exposure.sinceMs).toISOString()} --recovery-key-file FILE`,
+    `The recovery key was not replaced, and it opens the new keys in every new backup. If a copy was on the server, or the intruder reached the cluster, run skein keys rotate --exposed --since ${new Date(exposure.sinceMs).toISOString()} --recovery-key-file FILE`,
   )
   return [
     ...(keepsRecoveryKey(node, rotation) ? [recoveryKey] : []),
@@ -57,7 +57,7 @@ export async function manualSteps(node: Needs, rotation: Rotation, exposure: Exp
     ),
     always(
       'host-credentials',
-      "Replace the credentials in the node's own files: for backup destinations, registries and proxies. The stolen keys decrypt all earlier snapshots and volume backups.",
+      "Replace the credentials in the node's own files: for backup destinations, registries and proxies. The stolen keys decrypt all earlier cluster backups and volume backups.",
     ),
     always(
       'old-ca',

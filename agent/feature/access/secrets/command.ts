@@ -31,7 +31,7 @@ const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean; wait?: b
     const isJson = context.output === 'json'
     const { snapshot } = await askNode(flags, encryptCall, { forgetsHistory: flags.forgetHistory === true })
     if (snapshot !== undefined && !isJson)
-      context.print(`Took snapshot ${snapshot}. Only a restore can now bring back the previous release.`)
+      context.print(`Took backup ${snapshot}. Only a restore can now bring back the previous release.`)
     const status = await (flags.wait === false ? askNode(flags, statusCall) : finished(flags))
     context.print(isJson ? JSON.stringify({ ...status, snapshot }) : statusText(status))
     return 0

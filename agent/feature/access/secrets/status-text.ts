@@ -10,8 +10,8 @@ export function statusText({ state, key, secrets, unencryptedUntil, erasure }: E
     const time = `${unencryptedUntil.slice(0, 19)}Z`
     lines.push(
       ...historyLines(erasure),
-      `Files that "skein snapshot save" wrote until ${time} contain unencrypted Secrets: replace them.`,
-      'Scheduled snapshots until that time are encrypted as a whole, but restore a cluster with unencrypted Secrets.',
+      `Files that "skein backup save" wrote until ${time} contain unencrypted Secrets: replace them.`,
+      'Scheduled backups until that time are encrypted as a whole, but restore a cluster with unencrypted Secrets.',
     )
   }
   return lines.join('\n')

@@ -61,6 +61,6 @@ export function revokedText(target: Target, revoked: Revoked): string {
     wasAdministrator &&
       !revoked.hasAdministrator &&
       "No administrator's certificate is left. Run skein kubeconfig to create a new one.",
-    snapshot && `The cluster can no longer be downgraded. The snapshot ${snapshot} has its earlier state.`,
+    snapshot && `The cluster can no longer be downgraded. The backup ${snapshot} has its earlier state.`,
   )
 }

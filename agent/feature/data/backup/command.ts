@@ -62,12 +62,12 @@ const restoreFlags = ['--recovery-key-file', '--name', '--snapshots-credentials'
 
 const list: Subcommand<DestinationFlags> = {
   name: 'list',
-  summary: 'list the snapshots and where they are stored',
+  summary: 'list the cluster backups and where they are stored',
   description: 'The exit status is 1 if a node or destination could not be reached.',
   examples: {
-    'skein snapshot list': "List the cluster's snapshots on all nodes and destinations.",
-    'skein snapshot list s3://backups/shop --snapshots-credentials /etc/skein/backup':
-      'List the snapshots in a bucket. This needs no running node.',
+    'skein backup list': "List the cluster's backups on all nodes and destinations.",
+    'skein backup list s3://backups/shop --snapshots-credentials /etc/skein/backup':
+      'List the backups in a bucket. This needs no running node.',
   },
   configured: ['snapshots-credentials'],
   ignoredFlags: ['--plain', '--recovery-key-file', '--name'],
@@ -85,10 +85,10 @@ const list: Subcommand<DestinationFlags> = {
 
 const take: Subcommand<RunningNodeFlags> = {
   name: 'take',
-  summary: 'take a snapshot now, and store it like a scheduled snapshot',
+  summary: 'take a backup now, and store it like a scheduled backup',
   description:
-    'The snapshot counts towards the number that is kept. The exit status is 1 if a destination failed. An unreachable node is only reported.',
-  examples: { 'skein snapshot take': 'Take a snapshot and show where it was stored.' },
+    'The backup counts towards the number that is kept. The exit status is 1 if a destination failed. An unreachable node is only reported.',
+  examples: { 'skein backup take': 'Take a backup and show where it was stored.' },
   ignoredFlags: ['--plain', ...restoreFlags],
   async run(flags, _args, context) {
     const taken = await askNode(flags, takeSnapshotCall)
@@ -100,21 +100,21 @@ const take: Subcommand<RunningNodeFlags> = {
 
 const schedule: Subcommand<ScheduleFlags> = {
   name: 'schedule',
-  summary: 'show or change how often snapshots are taken and how many are kept',
+  summary: 'show or change how often cluster backups are taken and how many are kept',
   description: 'The schedule applies to the whole cluster.',
   examples: {
-    'skein snapshot schedule --every 6h --keep 28': 'Take a snapshot every six hours and keep those of one week.',
-    'skein snapshot schedule --volumes --volume-rate 2M':
-      'Also back up the data of local-path volumes with each snapshot, at up to 2 MB per second.',
-    'skein snapshot schedule': 'Show the schedule.',
+    'skein backup schedule --every 6h --keep 28': 'Take a backup every six hours and keep those of one week.',
+    'skein backup schedule --volumes --volume-rate 2M':
+      'Also back up the data of local-path volumes with each cluster backup, at up to 2 MB per second.',
+    'skein backup schedule': 'Show the schedule.',
   },
   ignoredFlags: ['--plain', ...restoreFlags],
   declare(command) {
     command
-      .option('--every <duration>', 'interval between snapshots, or never (initially 1d)')
-      .option('--keep <number>', 'number of snapshots to keep on each node and destination (initially 7)')
-      .option('--prune', 'remove all snapshots that exceed --keep now, and list the rest')
-      .option('--volumes', 'back up local-path volumes with each snapshot')
+      .option('--every <duration>', 'interval between backups, or never (initially 1d)')
+      .option('--keep <number>', 'number of backups to keep on each node and destination (initially 7)')
+      .option('--prune', 'remove all backups that exceed --keep now, and list the rest')
+      .option('--volumes', 'back up local-path volumes with each cluster backup')
       .option('--no-volumes', 'do not back up volumes, and do not warn about that')
       .option('--volume-rate <bytes>', "limit of each node's volume uploads per second, such as 500k, or none")
   },
@@ -128,7 +128,7 @@ const schedule: Subcommand<ScheduleFlags> = {
     )
     return [
       ...[...places].map(
-        ([place, { length }]) => `prune the snapshots of ${place}: it has ${length}, and keeps up to ${keep}`,
+        ([place, { length }]) => `prune the backups of ${place}: it has ${length}, and keeps up to ${keep}`,
       ),
       ...problems.map((problem) => `also prune what could not be listed: ${problem}`),
     ]
@@ -137,9 +137,9 @@ const schedule: Subcommand<ScheduleFlags> = {
     const { every, keep } = await askNode(flags, scheduleCall, { every: flags.every, keep: flags.keep })
     const volumes = await scheduleVolumes(flags)
     if (flags.prune) return show(await prune(flags), context)
-    const when = every === 'never' ? 'automatic snapshots are off' : `a snapshot is taken every ${every}`
+    const when = every === 'never' ? 'automatic backups are off' : `a backup is taken every ${every}`
     const lines = [`${when}; the newest ${keep} are kept`, ...volumeScheduleLines(volumes)]
-    if (flags.keep !== undefined) lines.push('if more are stored already, skein snapshot schedule --prune removes them')
+    if (flags.keep !== undefined) lines.push('if more are stored already, skein backup schedule --prune removes them')
     context.print(context.output === 'json' ? JSON.stringify({ every, keep: Number(keep), volumes }) : lines.join('\n'))
     return 0
   },
@@ -147,9 +147,9 @@ const schedule: Subcommand<ScheduleFlags> = {
 
 const check: Subcommand<RunningNodeFlags> = {
   name: 'check',
-  summary: 'verify the newest snapshot with a trial restore',
+  summary: 'verify the newest backup with a trial restore',
   description: 'The restored data is compared with the running cluster. The cluster is not changed.',
-  examples: { 'skein snapshot check': 'Run the weekly trial restore now.' },
+  examples: { 'skein backup check': 'Run the weekly trial restore now.' },
   ignoredFlags: ['--plain', ...restoreFlags],
   async run(flags, _args, context) {
     const checked = await askNode(flags, checkSnapshotsCall)
@@ -164,10 +164,10 @@ const check: Subcommand<RunningNodeFlags> = {
 
 const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
   name: 'save',
-  summary: 'write a snapshot of the cluster to a file',
+  summary: 'write a backup of the cluster to a file',
   description:
     "The cluster's keys are encrypted with the recovery key. Secrets are encrypted with those keys if skein secrets status says so. Other objects are not encrypted. The contents of volumes are not included.",
-  examples: { 'skein snapshot save /var/backups/skein.snapshot': 'Back up the cluster to this file.' },
+  examples: { 'skein backup save /var/backups/skein.snapshot': 'Back up the cluster to this file.' },
   ignoredFlags: restoreFlags,
   declare(command) {
     command.argument('<file>', 'file to write').option('--plain', "do not encrypt the cluster's keys")
@@ -189,26 +189,20 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
 const restore: Subcommand<RestoreFlags> = {
   isLocal: true,
   name: 'restore',
-  summary: 'restore a cluster from a snapshot on a fresh server',
+  summary: 'restore a cluster from a backup on a fresh server',
   description:
     "Run this before the first start of the node. The other nodes must then rejoin. If the cluster's settings have a backup destination, give --take-over or --practice.",
   examples: {
-    'skein snapshot restore /root/skein.snapshot --recovery-key-file /root/skein-recovery-key': 'Restore from a file.',
-    'skein snapshot restore s3://backups/shop --take-over --recovery-key-file /root/key --snapshots-credentials /root/s3':
-      'Restore the newest snapshot in a bucket.',
+    'skein backup restore /root/skein.snapshot --recovery-key-file /root/skein-recovery-key': 'Restore from a file.',
+    'skein backup restore s3://backups/shop --take-over --recovery-key-file /root/key --snapshots-credentials /root/s3':
+      'Restore the newest backup in a bucket.',
   },
   configured: ['name', 'snapshots-credentials'],
   ignoredFlags: ['--plain'],
   declare(command) {
     command
-      .argument(
-        '<file>',
-        'a snapshot, or for the newest one a directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX',
-      )
-      .option(
-        '--recovery-key-file <file>',
-        'file with the recovery key that the cluster had when the snapshot was taken',
-      )
+      .argument('<file>', 'a backup, or for the newest one a directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX')
+      .option('--recovery-key-file <file>', 'file with the recovery key that the cluster had when the backup was taken')
       .option('--name <name>', 'name of this node (default: the host name)')
       .option(
         '--take-over',
@@ -236,7 +230,7 @@ function show(listing: Listing, context: CommandContext): number {
     sizeText(sizeBytes),
     [...nodes, ...destinations].join(', '),
   ])
-  const table = rows.length === 0 ? 'there is no snapshot' : tableText(['NAME', 'TAKEN', 'SIZE', 'WHERE'], rows)
+  const table = rows.length === 0 ? 'there is no backup' : tableText(['NAME', 'TAKEN', 'SIZE', 'WHERE'], rows)
   const text = [table, ...listing.problems.map((problem) => `! ${problem}`)].join('\n')
   context.print(context.output === 'json' ? JSON.stringify(listing) : text)
   return listing.problems.length === 0 ? 0 : 1
@@ -283,7 +277,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
       : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; then skein status shows the nodes that it awaits\nit was restored from ${file}`,
   )
   context.log.warn(
-    'users and certificates that were revoked after this snapshot have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',
+    'users and certificates that were revoked after this backup have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',
   )
 }
 
@@ -305,7 +299,7 @@ async function restoreFrom(source: string, flags: DestinationFlags, options: Omi
       (error: Error) => {
         if (!(error instanceof Damaged)) throw error
         throw new Error(
-          `${file}: ${error.message}; skein snapshot list shows older snapshots, which you can restore by name`,
+          `${file}: ${error.message}; skein backup list shows older backups, which you can restore by name`,
         )
       },
     )

@@ -6,7 +6,7 @@ export const backupFlags = flagGroup({
   snapshots: flagGroup(
     {
       destinations: listFlag('--snapshots <destination...>', {
-        help: "backup destinations for the cluster's snapshots: /FOLDER, sftp://USER@HOST/FOLDER, s3://BUCKET/PREFIX",
+        help: "destinations for the cluster's backups: /FOLDER, sftp://USER@HOST/FOLDER, s3://BUCKET/PREFIX",
         default: [],
         parse: each(destination),
       }),

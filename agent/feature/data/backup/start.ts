@@ -173,14 +173,14 @@ function adminHandlers(sources: Sources, open: () => Promise<SnapshotScheduler>)
 
 function metricsOf({ everyMs = Number.NaN, newest, checked = '', surplus = 0 }: SnapshotStatus = {}) {
   return [
-    gauge('skein_snapshot_interval_seconds', 'Scheduled interval between snapshots.', everyMs / 1000),
+    gauge('skein_snapshot_interval_seconds', 'Scheduled interval between backups.', everyMs / 1000),
     gauge(
       'skein_snapshot_newest_timestamp_seconds',
-      "When the cluster's newest snapshot was taken.",
+      "When the cluster's newest backup was taken.",
       Date.parse(newest?.taken ?? '') / 1000,
     ),
-    gauge('skein_snapshot_copies', 'Nodes that hold the newest snapshot.', newest?.nodes.length ?? Number.NaN),
-    gauge('skein_snapshot_surplus', 'Snapshots beyond keep on the fullest node or destination.', surplus),
+    gauge('skein_snapshot_copies', 'Nodes that hold the newest backup.', newest?.nodes.length ?? Number.NaN),
+    gauge('skein_snapshot_surplus', 'Backups beyond keep on the fullest node or destination.', surplus),
     gauge('skein_snapshot_checked_timestamp_seconds', 'When a trial restore last passed.', Date.parse(checked) / 1000),
   ].filter(({ value }) => !Number.isNaN(value))
 }

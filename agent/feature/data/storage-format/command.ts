@@ -26,7 +26,7 @@ const status: Subcommand<RunningNodeFlags> = {
 
 const switchFormat: Subcommand<RunningNodeFlags & { ignoreUnreachable?: boolean }> = {
   name: 'switch',
-  summary: 'take a snapshot, then switch the cluster to the compact format; this prevents a downgrade',
+  summary: 'take a backup, then switch the cluster to the compact format; this prevents a downgrade',
   examples: { 'skein storage-format switch': 'Switch after you have upgraded every node by hand.' },
   declare(command) {
     command.option('--ignore-unreachable', 'do not wait for nodes that are offline; they need this release to return')
@@ -38,7 +38,7 @@ const switchFormat: Subcommand<RunningNodeFlags & { ignoreUnreachable?: boolean 
   async run(flags, _arguments, context) {
     const result = await askNode(flags, switchCall, { ignoresUnreachable: flags.ignoreUnreachable })
     const text = result.snapshot
-      ? `Took snapshot ${result.snapshot}. Only a restore can now bring back the previous release.\nThe cluster now uses the compact storage format.`
+      ? `Took backup ${result.snapshot}. Only a restore can now bring back the previous release.\nThe cluster now uses the compact storage format.`
       : 'The cluster already uses the compact storage format.'
     return printResult(context, result, text)
   },

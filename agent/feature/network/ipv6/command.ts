@@ -47,7 +47,7 @@ const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & Confirmation
         `Every node can use these ranges. Nothing was changed.\n${rangesTable([ranges])}`,
       )
     if (context.output === 'text') {
-      if (snapshot) context.print(`Took snapshot ${snapshot}. Only a restore can now bring back the previous release.`)
+      if (snapshot) context.print(`Took backup ${snapshot}. Only a restore can now bring back the previous release.`)
       context.print(wasEnabled ? 'The cluster has IPv6 already.' : 'IPv6 is enabled.')
     }
     const status = await settled(flags)

@@ -15,7 +15,7 @@ const add: Subcommand<RunningNodeFlags & { site?: string }> = {
     command
       .argument('<name>', 'name of the pool')
       .argument('<addresses...>', 'ranges such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28')
-      .option('--site <name>', 'use the pool only for the namespaces that are bound to this site')
+      .option('--site <name>', 'use the pool only for the protected namespaces of this site')
   },
   async run(flags, [name = '', ...addresses], context) {
     const pool = await askNode(flags, addPoolCall, { name, addresses, site: flags.site })
@@ -23,7 +23,7 @@ const add: Subcommand<RunningNodeFlags & { site?: string }> = {
       throw new CommandError(
         `the node is too old for --site, so the pool serves all sites: run skein pool remove ${name} --force, and upgrade the node`,
       )
-    const text = `Services of type LoadBalancer${pool.site ? ` in namespaces bound to ${pool.site}` : ''} now get addresses from the pool ${name}`
+    const text = `Services of type LoadBalancer${pool.site ? ` in the protected namespaces of ${pool.site}` : ''} now get addresses from the pool ${name}`
     context.print(context.output === 'json' ? JSON.stringify(pool, undefined, 2) : text)
     return 0
   },

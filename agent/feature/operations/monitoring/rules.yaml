@@ -90,8 +90,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Two snapshots in a row were not taken.
-          description: No snapshot was taken for {{ $value | humanizeDuration }}. Run skein status to see the cause.
+          summary: Two backups in a row were not taken.
+          description: No backup was taken for {{ $value | humanizeDuration }}. Run skein status to see the cause.
       - alert: SkeinVolumeUnavailable
         expr: max by (cluster, code, subject) (skein_warning{code=~"volume-(primary-dead|mirror-frozen|image-missing)"})
         for: 1m

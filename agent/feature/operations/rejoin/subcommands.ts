@@ -12,7 +12,7 @@ const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
   name: 'admit',
   summary: 'let former members rejoin after a restore or recovery',
   description:
-    'Run this on the restored node, or name that node with --node. The nodes rejoin automatically, with their volumes and unmerged changes. A snapshot does not know of later removals, so leave out every node that was removed or stolen since.',
+    'Run this on the restored node, or name that node with --node. The nodes rejoin automatically, with their volumes and unmerged changes. A backup does not know of later removals, so leave out every node that was removed or stolen since.',
   examples: {
     'skein node admit server-2 server-3 --recovery-key-file /root/skein-recovery-key': 'Let these two nodes rejoin.',
   },
@@ -43,7 +43,7 @@ const rejoin: Subcommand<RunningNodeFlags> = {
   needsNode: true,
   summary: 'move this node to its restored or recovered cluster with a token',
   description:
-    'Use this where skein node admit does not work: the node joined after the snapshot, cannot find the restored node, or the cluster has no recovery key. The node keeps its name, volumes and unmerged changes, and restarts.',
+    'Use this where skein node admit does not work: the node joined after the backup, cannot find the restored node, or the cluster has no recovery key. The node keeps its name, volumes and unmerged changes, and restarts.',
   examples: { 'skein node rejoin /root/skein.token': 'Rejoin with a token from the restored node.' },
   declare(command) {
     command.argument('<token>', 'a join token of the restored cluster, or a file that contains one')

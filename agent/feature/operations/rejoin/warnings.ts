@@ -25,7 +25,7 @@ export const removedNodeAdmitted = defineWarning(
     severity: 'critical',
     scope: 'cluster',
     causedBy: [],
-    summary: 'A node has rejoined a restored cluster, although it was removed or quarantined after the snapshot.',
+    summary: 'A node has rejoined a restored cluster, although it was removed or quarantined after the backup.',
     remedy: 'Remove it again. If it was stolen, run skein keys rotate --stolen.',
   },
   (node: string, reason: string) => ({
@@ -56,10 +56,10 @@ export const newerStateKept = defineWarning(
     summary:
       'In the last 7 days the node rejoined a restored cluster, or a server that had also continued alone. It has saved its own cluster state.',
     remedy:
-      'Restore the named snapshot with --practice on a spare server to read the later changes. Delete it to end the warning.',
+      'Restore the named backup with --practice on a spare server to read the later changes. Delete it to end the warning.',
   },
   (file: string) => ({
     text: `this node had changes that the cluster lacks, and has saved them in ${file}`,
-    remedy: 'restore that snapshot with --practice on a spare server to read them, or delete it',
+    remedy: 'restore that backup with --practice on a spare server to read them, or delete it',
   }),
 )

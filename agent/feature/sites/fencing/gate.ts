@@ -45,11 +45,13 @@ function holdOf(facts: Verdict, isRunning: boolean): Hold | undefined {
   if (facts === undefined) return undefined
   const hold = (message: string): Hold => ({ reason: 'WaitingForSite', message })
   if (facts === 'banned')
-    return hold('this pod may have been replaced while its node was fenced: waiting until the cluster confirms it')
+    return hold(
+      'this pod may have been replaced while its node was isolated from its site: waiting until the cluster confirms it',
+    )
   if (isRunning && !facts.hasFreezer)
     return { reason: 'CannotFence', message: 'the kernel has no cgroup freezer: enable it, or upgrade the kernel' }
   if (facts.isRunnable) return undefined
   if (facts.lacksQuorum) return hold(`the site has no quorum, and another server may run this pod: ${quorumRemedy}`)
-  if (facts.isReplaced) return hold("the site log gives this pod's ordinal or volume to another pod or server")
-  return hold('waiting until the site log has confirmed this pod and its guard runs')
+  if (facts.isReplaced) return hold("the site has given this pod's ordinal or volume to another pod or server")
+  return hold('waiting until the site has confirmed this pod and its guard runs')
 }

@@ -46,7 +46,7 @@ export async function checkHost(
   if (free.length > 0) return [ok('watchdog', free.map(({ identity }) => identity).join(', '))]
   const steps = await runProgram(['modprobe', '--dry-run', '--verbose', 'softdog']).catch(() => '')
   if (/^insmod .*softdog/m.test(steps))
-    return [ok('watchdog', 'softdog, which is loaded when a namespace is bound to this site')]
+    return [ok('watchdog', 'softdog, which is loaded when this site has a protected namespace')]
   const found = devices.length > 0 ? 'systemd holds the only device' : 'no suitable device'
   return [degraded('watchdog', found, `a protected database can run twice if this server hangs: ${watchdogRemedy}`)]
 }

@@ -82,7 +82,7 @@ function failureOf(targets: readonly SiteTarget[], sites: readonly SiteProgress[
   // One lost line is chance. Two, with no success anywhere, may be caused by the new version.
   const lost = sites.filter(({ phase, updated }, at) => phase === 'Offline' && updated && targets[at]!.isUnproven)
   if (lost.length < 2 || sites.some(({ phase }) => phase === 'Ready')) return undefined
-  return `these sites went offline while they were updated: ${namesOf(lost)}`
+  return `these sites were cut off while they were updated: ${namesOf(lost)}`
 }
 
 function summaryOf({ paused }: RolloutSpec, sites: readonly SiteProgress[]): Summary {
@@ -92,7 +92,7 @@ function summaryOf({ paused }: RolloutSpec, sites: readonly SiteProgress[]): Sum
   const [busy] = [...Updating, ...Waiting]
   if (busy) return { phase: 'Progressing', message: `waiting for the pods in site ${busy.site}` }
   if (Drifted.length > 0) return { phase: 'Drifted', message: `site ${Drifted[0]!.site}: ${Drifted[0]!.message}` }
-  if (Offline.length > 0) return { phase: 'WaitingForSites', message: `offline: ${namesOf(Offline)}` }
+  if (Offline.length > 0) return { phase: 'WaitingForSites', message: `cut off: ${namesOf(Offline)}` }
   return { phase: 'Complete', message: 'all sites are ready' }
 }
 

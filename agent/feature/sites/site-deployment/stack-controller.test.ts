@@ -169,7 +169,7 @@ test('an existing namespace is used only if it is labelled for the stack', async
   await t.create(version(1))
   expect(await t.untilSites('Failed Waiting Waiting')).toContain('belongs to something else')
   await t.of(namespaces).create({ metadata: { name: 'other', labels: { [stackLabel]: 'shop' } } })
-  expect(await t.untilSites('Failed')).toContain('other is not bound')
+  expect(await t.untilSites('Failed')).toContain('other is not protected')
   await t.of(namespaces).patch('other', { metadata: { labels: { [siteLabel]: 'a' } } }, merge)
   await t.untilSites(allReady)
   expect((await t.status())!.sites[0]!.namespace).toBe('other')

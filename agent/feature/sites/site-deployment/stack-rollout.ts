@@ -108,7 +108,7 @@ export class StackRollout {
     const unbound = spaces.list().find((one) => stackOf(one) === stack && nameOf(one) !== name && !boundSiteOf(one))
     if (unbound)
       throw new StackError(
-        `the namespace ${nameOf(unbound)} is not bound: label it ${siteLabel}=SITE, or remove its label ${stackLabel}`,
+        `the namespace ${nameOf(unbound)} is not protected: label it ${siteLabel}=SITE, or remove its label ${stackLabel}`,
       )
     const stored = spaces.get(name)
     if (!stored) await this.writer.create(namespaces, { metadata: { name, labels: { [stackLabel]: stack } } })

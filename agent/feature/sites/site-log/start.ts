@@ -151,7 +151,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site, copies)]
     return [
       siteLogWaiting(
-        `the log of site ${status.site} begins once ${serversOf(node, status.site).join(', ')} are all connected`,
+        `site ${status.site} gets a quorum of its own once ${serversOf(node, status.site).join(', ')} are all connected`,
       ),
     ]
   }

@@ -11,8 +11,8 @@ declare module '../../../framework/status.ts' {
 export function statusRows({ siteLog }: NodeStatus): string[][] {
   if (siteLog === undefined) return []
   const { hasLog, leader, voters, arbiter, error } = siteLog
-  if (error !== undefined) return [['site log', 'failed', error]]
-  if (!hasLog) return [['site log', 'waiting', "for the site's other servers"]]
-  const thirdVote = arbiter ? `; third vote (tie-breaker): ${arbiter.split('/')[0]}` : ''
-  return [['site log', leader ? 'ready' : 'no quorum', `voters: ${voters.join(', ')}${thirdVote}`]]
+  if (error !== undefined) return [['site quorum', 'failed', error]]
+  if (!hasLog) return [['site quorum', 'waiting', "for the site's other servers"]]
+  const thirdVote = arbiter ? `; third vote: ${arbiter.split('/')[0]}` : ''
+  return [['site quorum', leader ? 'ready' : 'no quorum', `voters: ${voters.join(', ')}${thirdVote}`]]
 }

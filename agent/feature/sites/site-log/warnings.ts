@@ -16,7 +16,7 @@ export const siteLogNoQuorum = defineWarning(
     causedBy: ['neighbour', 'no-quorum', 'return'],
     asConsequence: 'with-remedy',
     summary:
-      "The site's log has no quorum, so no volume fails over and no new pod of a StatefulSet or CronJob starts in its namespaces.",
+      'The site has no quorum of its own, so no volume fails over and no new pod of a StatefulSet or CronJob starts in its namespaces.',
     remedy:
       "Start the site's other servers, or restore its connection. If they are certainly off, run skein site takeover.",
   },
@@ -33,7 +33,7 @@ export const siteLogWaiting = defineWarning(
     scope: 'node',
     causedBy: ['neighbour'],
     summary:
-      'A site with a bound namespace has no log yet, so its databases and CronJobs still depend on its connection.',
+      'A site with a protected namespace has no quorum of its own yet, so its databases and CronJobs still depend on its connection.',
     remedy: 'Upgrade all nodes, and start or remove each server of the site.',
   },
   (reason: string) => ({ text: reason }),

@@ -142,7 +142,7 @@ async function assertUnbound(client: Client, site: string): Promise<void> {
   const bound = namespacesBoundTo(site, (await client.resource(namespaces).list()).items).join(' ')
   if (bound)
     throw new AdminRefusal(
-      `the site ${site} has bound namespaces: run kubectl label namespace ${bound} ${siteLabel}-, rename the site, bind them to the new name, and restart their pods`,
+      `the site ${site} has protected namespaces: run kubectl label namespace ${bound} ${siteLabel}-, rename the site, label them with the new name, and restart their pods`,
     )
   const volumes = (await client.resource(replicatedVolumes).list().catch(unless('NotFound')))?.items
   const claim = volumes?.find((volume) => siteOwnerOf(volume)?.site === site)?.spec.claim

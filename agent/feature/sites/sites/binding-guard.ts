@@ -32,11 +32,11 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     const name = object!.metadata.name!
     if (from !== undefined) {
       const why = permissionRefusal(request, from) ?? unbindingRefusal(view, from)
-      if (why) throw forbidden(definition, name, `cannot unbind it from site ${from}: ${why}`)
+      if (why) throw forbidden(definition, name, `cannot end its protection in site ${from}: ${why}`)
     }
     if (to !== undefined) {
       const why = permissionRefusal(request, to) ?? (await levelRefusal()) ?? bindingRefusal(view, name, to)
-      if (why) throw forbidden(definition, name, `cannot bind it to site ${JSON.stringify(to)}: ${why}`)
+      if (why) throw forbidden(definition, name, `cannot protect it in site ${JSON.stringify(to)}: ${why}`)
       const empty = emptySiteWarning(view, to)
       if (empty) context.warn(empty)
       if (isExposed(view.list(ingresses, name), view.list(services, name) as Service[])) context.warn(addressChange(to))
@@ -44,7 +44,7 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     }
     // kubectl replace, or an apply of an older manifest, drops the label without naming it.
     context.warn(
-      `the namespace is no longer bound to site ${from}, so its volumes, StatefulSets and CronJobs now need the cluster's quorum: to bind it again, label it ${siteLabel}=${from}`,
+      `the namespace is no longer protected in site ${from}, so its volumes, StatefulSets and CronJobs now need the cluster's quorum: to protect it again, label it ${siteLabel}=${from}`,
     )
     if (view.list(pods, name).length > 0)
       context.warn(`existing pods keep their nodeSelector for site ${from}: delete them to let them run elsewhere`)

@@ -26,7 +26,8 @@ const isOldEdgeNode = (node: Node): boolean =>
 
 /** Why the namespace cannot be bound to the site, and what to do. */
 export function bindingRefusal(view: View, namespace: string, site: string): string | undefined {
-  if (systemNamespaces.includes(namespace)) return 'it serves the whole cluster: bind the namespace of an application'
+  if (systemNamespaces.includes(namespace))
+    return 'it serves the whole cluster: protect the namespace of an application'
   if (!siteNamePattern.test(site)) return `a site's name has ${siteNameRule}`
   const own = nodesIn(view, site)
   const old = own.filter(isOldEdgeNode).map(nameOf)

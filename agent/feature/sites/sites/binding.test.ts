@@ -113,7 +113,7 @@ test('a binding warns that addresses may change, and a replacement without the l
     })
   expect(warnings).toEqual([
     expect.stringContaining('addresses may change'),
-    expect.stringContaining('no longer bound'),
+    expect.stringContaining('no longer protected'),
   ])
 }, 30_000)
 

@@ -16,10 +16,10 @@ export function bindingWarnings(namespaces: readonly KubernetesObject[], sites: 
     if (boundSiteOf(namespace) === undefined)
       return bindingWarning(
         name,
-        `is not bound, because an earlier release stored its label ${siteLabel}: remove that label, or confirm it with kubectl label namespace ${name} ${boundSiteLabel}=${site}`,
+        `is not protected, because an earlier release stored its label ${siteLabel}: remove that label, or confirm it with kubectl label namespace ${name} ${boundSiteLabel}=${site}`,
       )
     return withNodes.has(site)
       ? []
-      : bindingWarning(name, `is bound to the site ${site}, which has no node to run its pods`)
+      : bindingWarning(name, `belongs to the site ${site}, which has no node to run its pods`)
   })
 }

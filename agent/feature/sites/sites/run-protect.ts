@@ -49,9 +49,9 @@ export async function protect(
     ),
   )
   if (!boundSiteOf(facts.namespaces.get(namespace))) {
-    plan.notes.push('A binding prevents renaming the site, and a downgrade to release 0.3.')
+    plan.notes.push('A protected namespace prevents renaming the site, and a downgrade to release 0.3.')
     const { items } = await client.resource(ingresses, namespace).list({ resourceVersion: '0' })
-    if (isExposed(items, facts.services)) plan.notes.push(`After the binding, ${addressChange(site)}.`)
+    if (isExposed(items, facts.services)) plan.notes.push(`Once the namespace is protected, ${addressChange(site)}.`)
     const labels = bindingLabels(site)
     await client
       .resource(namespaces)
@@ -85,6 +85,6 @@ async function backupNote(admin: Admin, { nodes }: ClusterFacts): Promise<string
   const schedule = await admin.call(volumeScheduleCall, {})
   if (!schedule) return 'The state of volume backups is unknown: see skein status.'
   return schedule.enabled === false
-    ? 'Volume backups are turned off: run skein snapshot schedule --volumes.'
-    : 'Protected volumes are backed up with each scheduled snapshot.'
+    ? 'Volume backups are turned off: run skein backup schedule --volumes.'
+    : 'Protected volumes are backed up with each scheduled cluster backup.'
 }

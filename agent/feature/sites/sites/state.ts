@@ -8,7 +8,7 @@ export const siteCrds: DeclaredCrds = {
   load: () => import('./crd.ts'),
 }
 
-export const bindingUse = levelUse(siteLogLevel, 'a bound namespace')
+export const bindingUse = levelUse(siteLogLevel, 'a protected namespace')
 
 /** `home` is always stated, because the first site of a new cluster starts as its home. */
 function exported(site: Site): Site {

@@ -28,7 +28,7 @@ export const siteLostWarning = defineWarning(
   (site: string) => ({
     subject: site,
     aboutSite: site,
-    text: `the site ${site} is lost: its pods are replaced in other sites, unless their namespace is bound to it`,
+    text: `the site ${site} is lost: its pods are replaced in other sites, except those of its protected namespaces`,
   }),
 )
 
@@ -54,12 +54,12 @@ export const unconfirmedSiteWarning = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary:
-      'An edge node is in no site, because its token names none and the site that it chose has bound namespaces.',
+      'An edge node is in no site, because its token names none and the site that it chose has protected namespaces.',
     remedy: 'If you know the node, set its label skein.local/site. Otherwise remove it with skein node remove.',
   },
   (node: string, site: string) => ({
     subject: node,
-    text: `the edge node ${node} waits to join the site ${site}, which would give it Secrets of the bound namespaces`,
+    text: `the edge node ${node} waits to join the site ${site}, which would give it Secrets of the protected namespaces`,
     remedy: `if you know this node, run kubectl label node ${node} skein.local/site=${site}; otherwise run skein node remove ${node}`,
   }),
 )

@@ -30,7 +30,7 @@ const set: Subcommand<SiteFlags> = {
       servers.length === 2
         ? 'skein status names it once both servers vote'
         : 'it is used only while there are exactly two servers',
-      ...(snapshot ? [`the snapshot ${snapshot} is the way back to an earlier release`] : []),
+      ...(snapshot ? [`the backup ${snapshot} is the way back to an earlier release`] : []),
     ]
     return printResult(context, result, lines.join('\n'))
   },

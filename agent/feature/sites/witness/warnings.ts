@@ -23,7 +23,7 @@ export const pairWaiting = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: [],
-    summary: 'A cluster of two has a witness or tie-breaker that it cannot use yet, so only one server votes.',
+    summary: 'A cluster of two cannot use the third vote of its witness or router yet, so only one server votes.',
     remedy: 'Upgrade both servers, and confirm the upgrade.',
   },
   (reason: string) => ({ text: reason }),

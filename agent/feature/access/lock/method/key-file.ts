@@ -27,7 +27,7 @@ export async function prepareKeyFile(path: string, directories: readonly string[
     throw new Error(`${path} is on the same file system as ${beside}: put the key file on a removable device`)
   if (existsSync(path)) {
     if (recoveryKeysIn((await readKeyFile(path)).toString()).length === 0) return
-    throw new Error(`${path} is a recovery key, which unlocks every node and snapshot: give --key-file a new file`)
+    throw new Error(`${path} is a recovery key, which unlocks every node and backup: give --key-file a new file`)
   }
   if (dev === statSync(systemRoot).dev)
     throw new Error(`${path} would be on the system disk, which a thief gets too: mount the device for the key file`)

@@ -60,7 +60,7 @@ export class Builds {
       return yield { subject, message: `warning: the node's image ${image} is not rebuilt, because ${problem}` }
     if (!builder)
       throw new CommandError(
-        `${subject}: the image ${image} must be built, but ${problem}; install one (apt install buildah), run skein up --node NODE on a machine that has one, or build it elsewhere as ${fullName(image)} and run skein images import`,
+        `${subject}: the image ${image} must be built, but ${problem}; install one (apt install buildah), run skein up --node NODE on a machine that has one, or build it elsewhere as ${fullName(image)} and run skein images add`,
       )
     yield { subject, message: `building the image ${image}` }
     const id = await builder.build(build, this.target.architecture)

@@ -38,7 +38,7 @@ test('each changed byte, each cut and pieces out of order are noticed', async ()
   const spoiled = [Buffer.concat([0, 2, 1, 3].map((at) => frames[at]!))]
   for (let at = 0; at < file.byteLength; at++)
     spoiled.push(file.subarray(0, at), Buffer.from(file.with(at, file[at]! ^ 1)))
-  for (const bytes of spoiled) expect(await messageOf(open(bytes, keyring))).toContain('snapshot')
+  for (const bytes of spoiled) expect(await messageOf(open(bytes, keyring))).toContain('backup')
 })
 
 test('a rotated keyring opens old and new snapshots, and the old keys open no new snapshot', async () => {

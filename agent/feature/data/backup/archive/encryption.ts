@@ -77,7 +77,7 @@ export async function* decryptSnapshot(
     if (piece.byteLength === 0) return
     yield await Bun.zstdDecompress(piece)
   }
-  throw new Damaged('the snapshot is truncated: use another snapshot')
+  throw new Damaged('the backup is truncated: use another backup')
 }
 
 function keyOf({ salt, keyId, forRecovery }: Head, opener: DecryptionKey): Uint8Array {
@@ -85,13 +85,13 @@ function keyOf({ salt, keyId, forRecovery }: Head, opener: DecryptionKey): Uint8
     const set = keySetWithId(opener, keyId)
     if (set === undefined)
       throw new Error(
-        'the snapshot was taken after a key rotation that this keyring lacks: use a newer keyring, or the recovery key',
+        'the backup was taken after a key rotation that this keyring lacks: use a newer keyring, or the recovery key',
       )
     return new Uint8Array(hkdfSync('sha256', Buffer.from(set.clusterSeed, 'hex'), salt, 'skein snapshot', 32))
   }
   if (forRecovery !== undefined) return decryptWith(opener, Buffer.from(forRecovery, 'base64'))
   throw new Error(
-    "this snapshot's cluster has no recovery key: give a node's identity/keyring.json as --recovery-key-file",
+    "this backup's cluster has no recovery key: give a node's identity/keyring.json as --recovery-key-file",
   )
 }
 
@@ -113,10 +113,10 @@ async function* framesOf(file: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer
     if (!hasBegun) {
       const found = rest[magic.byteLength]
       if (found === undefined) continue
-      if (!isEncrypted(rest)) throw new Damaged('this file is not an encrypted Skein snapshot')
+      if (!isEncrypted(rest)) throw new Damaged('this file is not an encrypted Skein backup')
       if (found !== format)
         throw new Error(
-          `the snapshot is encrypted in format ${found}, but this release supports format ${format}: use a newer skein`,
+          `the backup is encrypted in format ${found}, but this release supports format ${format}: use a newer skein`,
         )
       rest = rest.subarray(magic.byteLength + 1)
       hasBegun = true
@@ -144,5 +144,5 @@ function nonceOf(count: number): Buffer {
 }
 
 function changed(): Damaged {
-  return new Damaged('the snapshot cannot be decrypted: it was modified, is damaged, or belongs to another cluster')
+  return new Damaged('the backup cannot be decrypted: it was modified, is damaged, or belongs to another cluster')
 }

@@ -147,8 +147,8 @@ test('a snapshot that will not do changes nothing, and the answer says why', asy
   const header = Buffer.from(whole)
   header[20]! ^= 1
   const unsuitable: [string, Uint8Array, string][] = [
-    ['empty', new Uint8Array(), 'not a Skein snapshot'],
-    ['foreign', Buffer.from('PK\x03\x04 some archive'.repeat(100)), 'not a Skein snapshot'],
+    ['empty', new Uint8Array(), 'not a Skein backup'],
+    ['foreign', Buffer.from('PK\x03\x04 some archive'.repeat(100)), 'not a Skein backup'],
     ['cut', whole.subarray(0, whole.length - 40), 'truncated'],
     ['cut at its beginning', whole.subarray(0, 30), 'truncated'],
     ['changed', changed, 'changed or is damaged'],

@@ -46,7 +46,7 @@ async function* sections(sources: SnapshotSources, plain: boolean): AsyncGenerat
   const { store, liveKeyring, assignment, mesh } = sources
   if (liveKeyring.current.recoveryPublicKey === undefined && !plain) {
     throw new AdminRefusal(
-      'this cluster was created without a recovery key, so its keys would be unencrypted in the snapshot: pass --plain to accept that, and keep the file secret',
+      'this cluster was created without a recovery key, so its keys would be unencrypted in the backup: pass --plain to accept that, and keep the file secret',
     )
   }
   const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = assignment
@@ -168,7 +168,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
 function refuseDestination(key: string): void {
   if (!key.startsWith(`registry/core/secrets/${settingsNamespace}/${backupSecrets.prefix}`)) return
   throw new Error(
-    'this snapshot has backup destinations, where the restored cluster would write and delete backups: add --take-over if it replaces the old cluster, or --practice for a test',
+    'the settings in this backup name destinations, where the restored cluster would write and delete backups: add --take-over if it replaces the old cluster, or --practice for a test',
   )
 }
 
@@ -184,7 +184,7 @@ async function assertNoNode(directory: DataDirectory): Promise<void> {
 
 /** Parses a recovery key, or a node's keyring for a cluster that was created without a recovery key. */
 export function decryptionKeyOf(key: string | undefined): DecryptionKey {
-  if (key === undefined) throw new Error('scheduled snapshots are encrypted: give --recovery-key-file FILE')
+  if (key === undefined) throw new Error('scheduled backups are encrypted: give --recovery-key-file FILE')
   return key.trim().startsWith('{')
     ? parseKeyring('the file of --recovery-key-file', key.trim())
     : parseRecoveryKey(key)
@@ -206,21 +206,21 @@ async function readSecrets(options: RestoreOptions): Promise<{ header: ImageHead
     if (section.kind === 'keyring') secrets = section
   }
   if (first === undefined || secrets === undefined)
-    throw new Error(`${file} has no keyring: it is not a cluster snapshot`)
+    throw new Error(`${file} has no keyring: it is not a cluster backup`)
   return { header: decodeHeader(first), keyring: keyringOf(secrets, key) }
 }
 
 function keyringOf({ payload }: Section, key: string | undefined): Keyring {
   const content = JSON.parse(Buffer.from(payload).toString()) as KeyringSection
   if ('plain' in content) return content.plain
-  if (key === undefined) throw new Error('the keyring in this snapshot is encrypted: give --recovery-key-file FILE')
+  if (key === undefined) throw new Error('the keyring in this backup is encrypted: give --recovery-key-file FILE')
   return JSON.parse(Buffer.from(decryptWith(parseRecoveryKey(key), Buffer.from(content.sealed, 'base64'))).toString())
 }
 
 function placeOf({ about }: ImageHeader, nodeName: string): NodeAssignment {
   const text = (name: string) => {
     const value = about[name]
-    if (typeof value !== 'string') throw new Error(`the snapshot does not contain its cluster's ${name}`)
+    if (typeof value !== 'string') throw new Error(`the backup does not contain its cluster's ${name}`)
     return value
   }
   return {

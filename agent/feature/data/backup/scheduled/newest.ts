@@ -17,8 +17,8 @@ export function newestFor(
     const others = snapshotsAmong(files).length
     throw new Error(
       others === 0
-        ? 'it contains no snapshots'
-        : 'its snapshots and this recovery key belong to different clusters, or the key was replaced',
+        ? 'it contains no backups'
+        : 'its backups and this recovery key belong to different clusters, or the key was replaced',
     )
   }
   const latest = snapshotsAmong(files)[0]!

@@ -80,10 +80,9 @@ export function statusRows({ snapshots }: NodeStatus): string[][] {
   if (snapshots === undefined) return []
   const { everyMs, newest, checked, surplus } = snapshots
   const state = everyMs === undefined ? 'off' : 'on'
-  if (newest === undefined) return [['snapshots', state, 'none was taken yet']]
+  if (newest === undefined) return [['backups', state, 'none was taken yet']]
   const trial = checked === undefined ? 'no trial restore has passed yet' : `last trial restore passed at ${checked}`
   const places = [...newest.nodes, ...newest.destinations].join(', ')
-  const more =
-    surplus === undefined ? '' : `; ${surplus} more than --keep (skein snapshot schedule --prune removes them)`
-  return [['snapshots', state, `newest of ${newest.taken} on ${places}; ${trial}${more}`]]
+  const more = surplus === undefined ? '' : `; ${surplus} more than --keep (skein backup schedule --prune removes them)`
+  return [['backups', state, `newest of ${newest.taken} on ${places}; ${trial}${more}`]]
 }

@@ -119,8 +119,7 @@ export class SnapshotRepository {
   }
 
   read(name: string): AsyncIterable<Uint8Array> {
-    if (takenMsOf(name, this.#marks) === undefined)
-      throw new Error('that is not the name of a snapshot of this cluster')
+    if (takenMsOf(name, this.#marks) === undefined) throw new Error('that is not the name of a backup of this cluster')
     return this.#folder.read(name)
   }
 
@@ -186,7 +185,7 @@ export class SnapshotRepository {
     const { folder, clock } = this.#options
     const name = (await this.#current())[0]?.name
     if (name === undefined)
-      throw new Error('this node holds no snapshot: skein snapshot list shows where snapshots are stored')
+      throw new Error('this node holds no backup: skein backup list shows where backups are stored')
     const having = this.#destinations.filter((address) =>
       this.#stateOf(address).snapshots.some((kept) => kept.name === name),
     )
@@ -194,7 +193,7 @@ export class SnapshotRepository {
     for (const address of [{ kind: 'folder', text: folder, path: folder } as const, ...having]) {
       const trial = await this.#withDestination(address, (from) => testRestore(from.read(name), this.#options)).catch(
         (error: Error) => {
-          const advice = error instanceof Damaged ? '; check that disk, then run skein snapshot take' : ''
+          const advice = error instanceof Damaged ? '; check that disk, then run skein backup take' : ''
           throw new Error(`${name} in ${address.text}: ${error.message}${advice}`)
         },
       )

@@ -242,7 +242,7 @@ test('the next node takes the place of one that is away, from a copy that is who
 test('where the first does not take one, that is remarked on, and the second does', async () => {
   const { after, listed, last, keepers } = clusterOf(4)
   for (const hours of [2, 1]) await after(hours, [last])
-  expect(linesOf(last.warnings)).toEqual([expect.stringContaining('no snapshot was taken yet')])
+  expect(linesOf(last.warnings)).toEqual([expect.stringContaining('no backup was taken yet')])
   for (const hours of [0, 0.25]) await after(hours, keepers.slice(1))
   expect(await listed()).toEqual(['01T03:15 s1,s2,s3'])
 }, 120_000)
@@ -297,7 +297,7 @@ test('a trial passes over what was changed since, and fails for what differs', a
   const lagging = { list: async () => ({ ...(await list()), revision: 0 }) }
   expect((await testRestore(stock.read(name), { store: lagging, liveKeyring, log })).compared).toBe(0)
   expect(await messageOf(testRestore(stock.read(name), { store: { list }, liveKeyring, log }))).toContain(
-    'a differs between the snapshot and the cluster',
+    'a differs between the backup and the cluster',
   )
-  expect(() => stock.read('../store/view/view.sqlite')).toThrow('not the name of a snapshot')
+  expect(() => stock.read('../store/view/view.sqlite')).toThrow('not the name of a backup')
 }, 120_000)

@@ -157,7 +157,7 @@ export class SnapshotScheduler {
     const problems: string[] = []
     for (const { key, name } of linkedMembers(peers).filter(({ key }) => key !== peers.links.self)) {
       await pruneCall.ask(peers.tunnels, key, {}).catch((error: Error) => {
-        problems.push(`${name} did not prune its snapshots: ${error.message}`)
+        problems.push(`${name} did not prune its backups: ${error.message}`)
       })
     }
     this.#inventories.expire()
@@ -197,9 +197,7 @@ export class SnapshotScheduler {
       ...(silent.length > 0 && { silentNodes: silent.length }),
       problems: [
         ...problems,
-        ...silent.map(
-          ({ name }) => `${name} did not list its snapshots: it is unreachable, or runs an earlier release`,
-        ),
+        ...silent.map(({ name }) => `${name} did not list its backups: it is unreachable, or runs an earlier release`),
       ],
     }
   }

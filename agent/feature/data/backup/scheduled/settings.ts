@@ -34,7 +34,7 @@ export const scheduleSchema = new SettingsSchema({
     },
   },
   // A misspelled `keep` must not let the default remove snapshots.
-  unknownKeyEffect: 'While the key is there, this release takes a snapshot daily and removes none',
+  unknownKeyEffect: 'While the key is there, this release takes a backup daily and removes none',
 })
 
 /** From the ConfigMap's data. Throws an Error that says what is expected. */

@@ -41,7 +41,7 @@ export async function testRestore(
   } finally {
     await view.close()
   }
-  if (header === undefined || !hasKeyring) throw new Error("the snapshot does not contain the cluster's keys")
+  if (header === undefined || !hasKeyring) throw new Error("the backup does not contain the cluster's keys")
   const isComparable = header.about.generation === keyring.operations.generation
   return { restored: hashes.size, compared: isComparable ? await compare(store, hashes, header.position.revision) : 0 }
 }
@@ -55,7 +55,7 @@ async function compare(store: Cluster['store'], hashes: Map<string, bigint>, rev
     for (const entry of entries) {
       if (entry.revision > revision) continue
       if (hashes.get(entry.key) !== hashOf(entry))
-        throw new Error(`${entry.key} differs between the snapshot and the cluster`)
+        throw new Error(`${entry.key} differs between the backup and the cluster`)
       compared++
     }
     from = next

@@ -7,12 +7,12 @@ export const snapshotOverdue = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['no-quorum'],
-    summary: 'A scheduled snapshot is more than an hour overdue.',
-    remedy: 'Run skein snapshot take to see the cause.',
+    summary: 'A scheduled backup is more than an hour overdue.',
+    remedy: 'Run skein backup take to see the cause.',
   },
   (newestMs: number | undefined) => ({
-    text: `no snapshot was taken ${newestMs === undefined ? 'yet' : `since ${new Date(newestMs).toISOString().slice(0, 10)}`}`,
-    remedy: 'run skein snapshot take to see the cause',
+    text: `no backup was taken ${newestMs === undefined ? 'yet' : `since ${new Date(newestMs).toISOString().slice(0, 10)}`}`,
+    remedy: 'run skein backup take to see the cause',
   }),
 )
 
@@ -22,11 +22,11 @@ export const snapshotCopiesMissing = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['disk-full'],
-    summary: 'The newest snapshot has too few copies because disks are full.',
+    summary: 'The newest backup has too few copies because disks are full.',
     remedy: 'Free some space on the other nodes.',
   },
   (holders: readonly string[], full: readonly string[]) => ({
-    text: `the newest snapshot is stored only on ${holders.join(' and ')}`,
+    text: `the newest backup is stored only on ${holders.join(' and ')}`,
     remedy: `free some space on the disk of ${full.join(' or ')}`,
   }),
 )
@@ -37,11 +37,11 @@ export const snapshotScheduleInvalid = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
-    summary: 'The snapshot schedule is invalid.',
-    remedy: 'Set it again with skein snapshot schedule.',
+    summary: 'The backup schedule is invalid.',
+    remedy: 'Set it again with skein backup schedule.',
   },
   (reason: string) => ({
-    text: `the ConfigMap ${scheduleObject.namespace}/${scheduleObject.name} is invalid, so snapshots are taken daily and none is removed: ${reason}`,
+    text: `the ConfigMap ${scheduleObject.namespace}/${scheduleObject.name} is invalid, so backups are taken daily and none is removed: ${reason}`,
   }),
 )
 
@@ -51,10 +51,10 @@ export const snapshotFailed = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed'],
-    summary: 'The node cannot take a snapshot.',
-    remedy: 'Correct the stated cause, and run skein snapshot take.',
+    summary: 'The node cannot take a backup.',
+    remedy: 'Correct the stated cause, and run skein backup take.',
   },
-  (reason: string) => ({ text: `this node cannot take a snapshot: ${reason}` }),
+  (reason: string) => ({ text: `this node cannot take a backup: ${reason}` }),
 )
 
 export const snapshotFetchFailed = defineWarning(
@@ -63,10 +63,10 @@ export const snapshotFetchFailed = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed', 'offline'],
-    summary: 'The node cannot copy a snapshot from another node.',
+    summary: 'The node cannot copy a backup from another node.',
     remedy: 'Check the link and the disks of both nodes. The copy is retried automatically.',
   },
-  (reason: string) => ({ text: `this node cannot fetch a snapshot: ${reason}` }),
+  (reason: string) => ({ text: `this node cannot fetch a backup: ${reason}` }),
 )
 
 export const snapshotCheckFailed = defineWarning(
@@ -75,8 +75,8 @@ export const snapshotCheckFailed = defineWarning(
     severity: 'critical',
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed'],
-    summary: 'A trial restore of a snapshot has failed.',
-    remedy: 'Take a new snapshot, and run skein snapshot check.',
+    summary: 'A trial restore of a backup has failed.',
+    remedy: 'Take a new backup, and run skein backup check.',
   },
   (reason: string) => ({ text: `a trial restore has failed on this node: ${reason}` }),
 )
@@ -88,11 +88,11 @@ export const snapshotUploadFailed = defineWarning(
     scope: 'node',
     causedBy: ['offline', 'clock', 'backup-destination'],
     signals: 'backup-destination',
-    summary: 'Snapshots cannot be copied to a destination.',
+    summary: 'Backups cannot be copied to a destination.',
     remedy: "Check the destination's address, credentials and free space.",
   },
   (address: string, reason: string) => ({
     subject: address,
-    text: `this node's snapshots cannot be copied to ${address}: ${reason}`,
+    text: `this node's backups cannot be copied to ${address}: ${reason}`,
   }),
 )

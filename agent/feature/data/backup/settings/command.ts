@@ -49,9 +49,9 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
     if (isPractice) return printResult(context, { address }, `this practice cluster only reads ${address}`)
     const volumes =
       data.volumes === undefined
-        ? '; to back up volumes outside bound namespaces too, run skein backup schedule --volumes'
+        ? '; to back up volumes outside protected namespaces too, run skein backup schedule --volumes'
         : ''
-    return printResult(context, { address }, `snapshots are copied to ${address} from now on${volumes}`)
+    return printResult(context, { address }, `backups are copied to ${address} from now on${volumes}`)
   },
 }
 

@@ -48,10 +48,10 @@ export const state = (): Declaration[] => [
       'The [backup settings](../tasks/backup.md#keep-the-settings-in-git). A key that is absent leaves the value in `skein-snapshots` or `skein-volume-backups` in force.',
     keys: {
       destinations: 'On each line `ADDRESS secret=NAME`, and optionally `nodes=NAME,NAME`. At most 8.',
-      every: 'The interval between snapshots, from `10s` to `366d`, or `never`.',
-      keep: 'The number of snapshots, and of backups of each volume, to keep in each place, from 1 to 1000.',
+      every: 'The interval between backups, from `10s` to `366d`, or `never`.',
+      keep: 'The number of cluster backups, and of backups of each volume, to keep in each place, from 1 to 1000.',
       volumes:
-        '`true` backs up volumes with each scheduled snapshot. `false` also turns off the warning about volumes without a backup.',
+        '`true` backs up volumes with each scheduled cluster backup. `false` also turns off the warning about volumes without a backup.',
       volumeRate: "The limit of each node's volume uploads in bytes per second, from `20k`, or `none`.",
     },
   }),
@@ -75,10 +75,10 @@ export const state = (): Declaration[] => [
   }),
   configMapSettings(scheduleObject.name, scheduleSchema, {
     exportedData: () => undefined,
-    about: 'The [backup](../tasks/backup.md) schedule. `skein snapshot schedule` writes this object.',
+    about: 'The [backup](../tasks/backup.md) schedule. `skein backup schedule` writes this object.',
     keys: {
-      every: 'The interval between snapshots, from `10s` to `366d`, or `never`.',
-      keep: 'The number of snapshots to keep on each node that stores them and in each destination, from 1 to 1000.',
+      every: 'The interval between backups, from `10s` to `366d`, or `never`.',
+      keep: 'The number of backups to keep on each node that stores them and in each destination, from 1 to 1000.',
     },
   }),
   ...Object.values(earlierObjects).map(overriddenKeys),

@@ -37,10 +37,10 @@ export const practiceCluster = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'The cluster was restored with --practice, so it writes no backups to its destinations.',
-    remedy: 'To make it the real cluster, run skein snapshot save, and restore that file without --practice.',
+    remedy: 'To make it the real cluster, run skein backup save, and restore that file without --practice.',
   },
   () => ({
     text: 'this cluster was restored with --practice, so it writes no backups to its destinations',
-    remedy: 'to make it the real cluster, run skein snapshot save, and restore that file without --practice',
+    remedy: 'to make it the real cluster, run skein backup save, and restore that file without --practice',
   }),
 )

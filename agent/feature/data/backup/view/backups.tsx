@@ -54,14 +54,14 @@ function RestoreSteps({ name, nodes, destinations }: Listed) {
       <div class="stack">
         <p>
           To return objects or a namespace to an earlier state, use the <a href={linkTo('history')}>history</a>. A
-          snapshot rebuilds a lost cluster on a fresh server.
+          backup rebuilds a lost cluster on a fresh server.
         </p>
         <p>
-          1. Copy the recovery key and this snapshot to that server. The snapshot is on{' '}
+          1. Copy the recovery key and this backup to that server. The backup is on{' '}
           {[...nodes, ...destinations].join(', ')}.
         </p>
         <p>2. Run these commands there as root.</p>
-        <pre class="code">{`skein snapshot restore ${name} --recovery-key-file /root/skein-recovery-key\nskein install`}</pre>
+        <pre class="code">{`skein backup restore ${name} --recovery-key-file /root/skein-recovery-key\nskein install`}</pre>
         <p>3. Join the other servers again.</p>
         <div class="row end">
           <Button act={closeDialog}>Close</Button>
@@ -82,8 +82,8 @@ function ChangeSchedule(current: Schedule & { withVolumes: boolean }) {
   return (
     <ActionDialog title="Change the schedule" verb="Save" run={run}>
       <TextField label="Interval, such as 6h, 1d or never" {...field('every')} />
-      <TextField label="Snapshots to keep" {...field('keep')} />
-      <Check label="Back up volumes with each snapshot" {...field('withVolumes')} />
+      <TextField label="Backups to keep" {...field('keep')} />
+      <Check label="Back up volumes with each cluster backup" {...field('withVolumes')} />
       <Notes lines={keepsFewer ? [`Backups beyond the newest ${keep} will be deleted as new ones are taken.`] : []} />
     </ActionDialog>
   )
@@ -91,21 +91,21 @@ function ChangeSchedule(current: Schedule & { withVolumes: boolean }) {
 
 const take = (
   <ActionDialog
-    title="Take a snapshot"
+    title="Take a backup"
     verb="Take"
-    run={() => callAdmin('snapshot-take').then(() => 'The snapshot was taken.')}
+    run={() => callAdmin('snapshot-take').then(() => 'The backup was taken.')}
   >
-    <p>The snapshot counts towards the number that is kept, so the oldest snapshot may be deleted.</p>
+    <p>The backup counts towards the number that is kept, so the oldest backup may be deleted.</p>
   </ActionDialog>
 )
 
 const verify = (
   <ActionDialog
-    title="Verify the newest snapshot"
+    title="Verify the newest backup"
     verb="Verify"
     run={() => callAdmin('snapshot-check').then(() => 'The trial restore succeeded.')}
   >
-    <p>The snapshot is restored on trial and compared with the running cluster. The cluster is not changed.</p>
+    <p>The backup is restored on trial and compared with the running cluster. The cluster is not changed.</p>
   </ActionDialog>
 )
 
@@ -126,17 +126,17 @@ function Snapshots() {
         Verify
       </ActionButton>
       <ActionButton call="snapshot-take" dialog={take}>
-        Take a snapshot
+        Take a backup
       </ActionButton>
     </>
   )
   return (
-    <Card title="Cluster snapshots" actions={actions}>
+    <Card title="Cluster backups" actions={actions}>
       {schedule && (
         <p>
-          {schedule.every === 'never' ? 'Automatic snapshots are off' : `A snapshot is taken every ${schedule.every}`},
-          and the newest {schedule.keep} are kept.
-          {ofVolumes && ` Volumes are ${withVolumes ? '' : 'not '}backed up with each snapshot.`}
+          {schedule.every === 'never' ? 'Automatic backups are off' : `A backup is taken every ${schedule.every}`}, and
+          the newest {schedule.keep} are kept.
+          {ofVolumes && ` Volumes are ${withVolumes ? '' : 'not '}backed up with each cluster backup.`}
         </p>
       )}
       <Failure error={error} />
@@ -144,7 +144,7 @@ function Snapshots() {
       <Table<Listed & { key: string }>
         label="Snapshots"
         items={value?.snapshots.map((snapshot) => ({ ...snapshot, key: snapshot.name })) ?? []}
-        empty="There is no snapshot yet."
+        empty="There is no backup yet."
         {...{ columns, isLoading }}
       />
     </Card>

@@ -112,7 +112,7 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
     const isFenced = await isPrimaryFenced(view.context.siteLogs, guarded).catch(() => undefined)
     const overdueMs = (primary.deadForMs ?? primary.forMs) - fencedAfterMs
     if (isFenced === undefined) block('its site has no quorum (see skein site takeover)')
-    else if (!isFenced && overdueMs > fencedAfterMs) block('its site has not fenced it')
+    else if (!isFenced && overdueMs > fencedAfterMs) block('its site has not made sure that it has stopped writing')
     if (!isFenced) return view.context.branch ? 1000 : Math.min(60_000, Math.max(1000, overdueMs / 4))
   }
   const outcome = await promoteGroup(view, startableSets(view, group), writer)

@@ -92,7 +92,7 @@ export function askText([place]: readonly Place[], pvc: string): string {
     folder: `${promote}, or move it away`,
     image: name
       ? `if the PVC has no folder on ${node}, use it with skein volumes convert ${pvc} --class CLASS; otherwise ${orphan}`
-      : `see skein volumes describe ${pvc}`,
+      : `see skein volumes show ${pvc}`,
     mirror: promote,
     copy: promote,
     orphan,

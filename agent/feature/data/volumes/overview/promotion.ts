@@ -72,7 +72,7 @@ async function checkFenced(
   // Fencing freezes only the pods of volumes that fail over automatically.
   const isGuarded = volume.spec.policy.failover === 'auto'
   if (isGuarded && (await isPrimaryFenced(siteLogs, volume))) return
-  const wait = isGuarded ? 'wait until its site has fenced it, or ' : ''
+  const wait = isGuarded ? 'wait until its site has made sure that it has stopped, or ' : ''
   throw new AdminRefusal(
     `${volume.status.primary} may still be writing to ${pvcOf(volume)}: ${wait}make sure that it is off and add --force`,
   )

@@ -54,8 +54,7 @@ export async function purgeDiverged(
     .filter((one) => one.snapshot === snapshot && (node ?? one.node) === one.node)
     .map((one) => one.node)
   const [first] = nodes
-  if (!first)
-    throw new AdminRefusal(`no responding node has the version ${snapshot}: see skein volumes describe ${volume}`)
+  if (!first) throw new AdminRefusal(`no responding node has the version ${snapshot}: see skein volumes show ${volume}`)
   if (nodes.length > 1) throw new AdminRefusal(`${nodes.join(' and ')} have this version: choose one with --node`)
   await sources.holders.purge(first, name, snapshot).catch(failedOn(first))
   return { id: name, node: first }

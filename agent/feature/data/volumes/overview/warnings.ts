@@ -98,7 +98,7 @@ export const volumeSplitBrain = defineWarning(
     scope: 'node',
     causedBy: [],
     summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
-    remedy: 'Wait until the mirror has set its version aside, then see skein volumes describe.',
+    remedy: 'Wait until the mirror has set its version aside, then see skein volumes show.',
   },
   (pvc: string) => ({ object: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
 )
@@ -237,7 +237,7 @@ export const volumeDiverged = defineWarning(
   (pvc: string, node: string) => ({
     object: pvc,
     text: `${node} keeps a diverged version of the PVC ${pvc}, with writes that the primary lacks`,
-    remedy: `see skein volumes describe ${pvc}`,
+    remedy: `see skein volumes show ${pvc}`,
   }),
 )
 

@@ -58,7 +58,7 @@ function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts):
   for (const volume of volumes) {
     const { claim } = volume.spec
     const site = siteOwnerOf(volume)?.site
-    if (site === undefined || site !== siteOf(node)) return `the namespace is not bound to the site of ${name}`
+    if (site === undefined || site !== siteOf(node)) return `the namespace is not protected in the site of ${name}`
     if (volumeHandleOf(facts.persistentVolumeOf(claim.namespace, claim.name)) !== nameOf(volume))
       return `the PVC ${claim.name} is not bound to its replicated volume`
     if (!announceShutdown(volume.status, modeOf(volume), name, ''))

@@ -68,7 +68,7 @@ const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; from
       .requiredOption('--to <name>', 'name of a new PVC in the same namespace')
       .option(
         '--diverged <version>',
-        'copy this diverged version, as VERSION or NODE/VERSION; the data of a bound namespace stays in its site',
+        'copy this diverged version, as VERSION or NODE/VERSION; the data of a protected namespace stays in its site',
       )
       .option('--from-orphan <image>', 'copy this orphaned image of this node; the PVC need not exist any more')
       .option('--class <name>', 'StorageClass of the new PVC (default: that of the volume)')

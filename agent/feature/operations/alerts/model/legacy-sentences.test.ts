@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import type { Warning } from '../../../../framework/warning.ts'
+import * as backup from '../../../data/backup/scheduled/warnings.ts'
 import { receiversOf } from '../receivers.ts'
 import { AlertingCluster, warningOf } from '../test/alerting-cluster.ts'
 import { alertOf } from './alert.ts'
@@ -79,4 +80,14 @@ test('a reworded warning keeps its id, whichever release coordinates', () => {
   expect(legacyAlertId('s1', warning.line)).not.toBe(id)
   expect(legacyAlertId('s1', legacyFieldsOf([warning]).wrong[0]!)).toBe(id)
   expect(alertOf(warning, 's1', { acknowledged: new Set(), useLegacyIds: true }).id).toBe(id)
+})
+
+test.each([
+  ['no snapshot was taken yet: skein snapshot take tries it, and says why not', backup.snapshotOverdue(undefined)],
+  ['this node cannot take a snapshot: no space', backup.snapshotFailed('no space')],
+  ['this node cannot fetch a snapshot: no space', backup.snapshotFetchFailed('no space')],
+  ['the newest snapshot lies only on s1: free some space', backup.snapshotCopiesMissing(['s1'], ['s2'])],
+  ["this node's snapshots do not get to /usb: no space", backup.snapshotUploadFailed('/usb', 'no space')],
+])('the warning that was "%s" keeps its id', (older, warning) => {
+  expect(legacyAlertId('s1', legacyFieldsOf([warning]).wrong[0]!)).toBe(legacyAlertId('s1', older))
 })

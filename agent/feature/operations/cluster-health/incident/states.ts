@@ -87,7 +87,7 @@ function judgeByNeighbours(node: NodeFact, sightings: Sighting[], sinceMs?: numb
   if (arp && node.isFenced && node.verdict !== 'dead')
     return status(
       'dead',
-      "its guard's heartbeats have stopped and it is fenced, although its address answers ARP",
+      "its guard's heartbeats have stopped and its site has excluded it, although its address answers ARP",
       sinceMs,
     )
   if (arp) return status('agent-not-responding', `the server answers ${arp} on the local network (ARP)`, sinceMs)

@@ -14,7 +14,7 @@ figures:
   - title: Pods
     unit: none
     query: sum(kubelet_running_pods)
-  - title: Age of the newest snapshot
+  - title: Age of the newest backup
     unit: s
     query: time() - max(skein_snapshot_newest_timestamp_seconds)
   - title: Next certificate expires in

@@ -37,7 +37,7 @@ export function printOverview(upgrade: Overview | undefined, { output, print }: 
   else if (upgrade === undefined) print('There is no upgrade.')
   else {
     print(`${headline(upgrade)}\n\n${nodeTable(upgrade)}`)
-    if (upgrade.snapshot) print(`\nSnapshot from before the upgrade: ${upgrade.snapshot}`)
+    if (upgrade.snapshot) print(`\nBackup from before the upgrade: ${upgrade.snapshot}`)
     if (upgrade.confirmsAt) print(`"skein upgrade rollback" works until ${upgrade.confirmsAt}.`)
     if (upgrade.phase === 'Failed') print('Continue with skein upgrade resume, rollback or abort.')
   }

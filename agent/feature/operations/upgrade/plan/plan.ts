@@ -64,7 +64,7 @@ export function planRollout(input: PlanInput): Plan {
   if (remaining.some(({ isOnline }) => isOnline) || !nodes.some(({ phase }) => phase === 'Done')) {
     const next = chooseNext(remaining, input)
     if (typeof next === 'string') return plan('Progressing', next)
-    if (!snapshot && !isRollback(upgrade)) return { ...plan('Progressing', 'taking a snapshot'), needsSnapshot: true }
+    if (!snapshot && !isRollback(upgrade)) return { ...plan('Progressing', 'taking a backup'), needsSnapshot: true }
     const since = turn?.node === next.name && turn.goal === goal ? turn.since : new Date(nowMs).toISOString()
     return plan('Progressing', `${next.name} is restarting`, { turn: { node: next.name, goal, since } })
   }

@@ -154,7 +154,7 @@ function changesFor(action: string, upgrade: Upgrade): Partial<UpgradeSpec> {
       return { state: isRollback(upgrade) ? 'RolledBack' : 'Active', attempt }
     case 'rollback':
       if (isConfirmed(upgrade))
-        throw new AdminRefusal('the upgrade is confirmed: only a snapshot from before it leads back')
+        throw new AdminRefusal('the upgrade is confirmed: only a backup from before it leads back')
       return { state: 'RolledBack', stateRelease, attempt }
     default:
       throw new AdminRefusal(`this node does not know the action ${action}`)

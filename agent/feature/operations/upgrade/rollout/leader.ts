@@ -71,7 +71,7 @@ export function leadRollout(context: Context, takeSnapshot: () => Promise<string
         await write(context, upgrade, {
           ...progress,
           phase: 'Failed',
-          message: 'no snapshot could be taken: see skein snapshot list',
+          message: 'no backup could be taken: see skein backup list',
         })
         throw error
       }

@@ -25,7 +25,7 @@ const mergeable = new Set(['apps/deployments', '/configmaps', '/secrets'])
 const reasons = new Map([
   ['/services', 'the addresses and ports of Services are allocated for the whole cluster'],
   ['/persistentvolumeclaims', 'volumes are bound for the whole cluster'],
-  ['apps/statefulsets', 'a StatefulSet can only be restarted there, and only in a namespace that is bound to the site'],
+  ['apps/statefulsets', 'a StatefulSet can only be restarted there, and only in a protected namespace of the site'],
   ['batch', 'a Job could run on both sides of the cut'],
   ['coordination.k8s.io', 'a Lease could get a holder on each side of the cut'],
   ['rbac.authorization.k8s.io', 'permissions are decided for the whole cluster'],
@@ -128,7 +128,7 @@ function podRefusal(request: AdmissionRequest, siteName: string): string | undef
     return ordinalRefusal(pod as Pod, request, siteName)
   const replicaSet = view.get(replicasets, namespace, controllerName(pod, 'ReplicaSet') ?? '')?.object
   if (controllerName(replicaSet, 'Deployment') === undefined)
-    return "only a Deployment's pods, and a StatefulSet's pods in a bound namespace, can be replaced there"
+    return "only a Deployment's pods, and a StatefulSet's pods in a protected namespace, can be replaced there"
   const nodeName = pod.spec?.nodeName as string | undefined
   const isHere = !nodeName || siteOf(view.get(nodes, '', nodeName)?.object) === siteName
   return isHere ? undefined : `this pod runs on node ${nodeName} in another site`

@@ -8,7 +8,7 @@ export const autonomyBlocked = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary:
-      'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy, or the snapshot before it failed.',
+      'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy, or the backup before it failed.',
     remedy: 'Upgrade, start or remove the named nodes.',
   },
   (remedy: string) => ({ text: 'site autonomy is not on yet', remedy }),
@@ -53,12 +53,13 @@ export const siteOnBranch = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: ['no-quorum'],
-    summary: "The node's site has lost contact with the quorum, and manages its autonomous namespaces on a branch.",
+    summary:
+      "The node's site has lost contact with the quorum, and manages its autonomous namespaces alone. Its changes are merged when the line returns.",
     remedy: 'Repair the connection. Until then, make changes with kubectl --context site.',
   },
   (site: string) => ({
     subject: site,
-    text: `site ${site} works on a branch, which is merged when a quorum is reachable`,
+    text: `site ${site} works alone, and its changes are merged when a quorum is reachable`,
     remedy: 'make changes with kubectl --context site',
   }),
 )
@@ -69,10 +70,10 @@ export const branchFull = defineWarning(
     severity: 'critical',
     scope: 'node',
     causedBy: [],
-    summary: "The site's branch has reached its size limit, and refuses clients' writes.",
-    remedy: 'Reconnect the site, so that the branch is merged.',
+    summary: "The site's unmerged changes have reached their size limit, so the site refuses clients' writes.",
+    remedy: 'Reconnect the site, so that its changes are merged.',
   },
-  () => ({ text: "the site's branch is full, and refuses clients' writes until it is merged" }),
+  () => ({ text: "the site has too many unmerged changes, and refuses clients' writes until they are merged" }),
 )
 
 export const branchFailing = defineWarning(
@@ -81,10 +82,11 @@ export const branchFailing = defineWarning(
     severity: 'critical',
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed'],
-    summary: "The site's branch could not be opened or merged. The node keeps trying.",
+    summary:
+      'The changes that the site makes while it is cut off could not be stored, read or merged. The node keeps trying.',
     remedy: "Check the node's free disk space and the site's connection.",
   },
-  (error: string) => ({ text: `the site's branch could not be opened or merged (${error})` }),
+  (error: string) => ({ text: `the site's own changes could not be stored, read or merged (${error})` }),
 )
 
 export const branchDamaged = defineWarning(
@@ -93,7 +95,7 @@ export const branchDamaged = defineWarning(
     severity: 'critical',
     scope: 'node',
     causedBy: ['disk-failed'],
-    summary: "A file of the site's branch was damaged. Changes that only this node had stored may be lost.",
+    summary: "A file with the site's unmerged changes was damaged. Changes that only this node had stored may be lost.",
     remedy: 'Check the disk, and check with "skein log" that the changes were merged. A restart clears the warning.',
   },
   (text: string) => ({ text }),

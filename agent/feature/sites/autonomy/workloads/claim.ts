@@ -44,7 +44,7 @@ export function claim(facts: Facts, pod: Pod, isRunning: boolean): RecordChange[
   if (held && held.value.uid !== uidOf(pod)) {
     const fence = fenceOf(facts, held.value.node) ?? endedLeaseOf(facts, held.value.node, pod)
     if (!fence)
-      return `an earlier pod of this name may still run on node ${held.value.node}: waiting until it stops or that node is fenced`
+      return `an earlier pod of this name may still run on node ${held.value.node}: waiting until it stops, or the site has made sure that it cannot run there`
     changes.push(fence)
   }
   const value: PodRecord = { uid: uidOf(pod), node, copy: same(facts.main, pods, pod) ? undefined : copyOf(pod) }

@@ -96,10 +96,10 @@ export class SiteWorkloads implements PodGate {
     if (isGranted && facts.records.get<PodRecord>(`pods/${keyOf(pod)}`)?.value.uid === uid) return undefined
     const verdict = hasQuorum
       ? claim(facts, pod, false)
-      : `the log of site ${facts.site} has no quorum: start the site's other servers, or see skein site takeover`
+      : `site ${facts.site} has no quorum of its own: start the site's other servers, or see skein site takeover`
     if (typeof verdict === 'string') return { reason: 'WaitingForSiteLog', message: verdict }
     const reason = pod.spec?.initContainers?.length ? 'PodInitializing' : 'ContainerCreating'
-    return { reason, message: 'the pod is being recorded in the site log' }
+    return { reason, message: 'waiting until the site has recorded the pod' }
   }
 
   keeps({ uid, namespace, name }: LocalPod): boolean {

@@ -19,12 +19,12 @@ function Access({ object }: Subject) {
           [
             'Pods',
             isTainted
-              ? `Only pods that tolerate ${edgeLabel}, as those of bound namespaces do`
+              ? `Only pods that tolerate ${edgeLabel}, as those of protected namespaces do`
               : 'Any pod, because its taint was removed',
           ],
           [
             'Ingresses and TLS keys',
-            ['Namespaces bound to its site', metadata?.annotations?.[ingressNamespacesAnnotation]]
+            ['Protected namespaces of its site', metadata?.annotations?.[ingressNamespacesAnnotation]]
               .filter(Boolean)
               .join(', '),
           ],

@@ -6,7 +6,7 @@ export const remedies = {
   'no-failover': 'Run the pod on a full peer that has another full peer in its site, and repair failed features.',
   pvc: 'Run skein protect NAMESPACE, or replicate the data in the application.',
   statefulset: 'Run skein protect NAMESPACE, or run a replica on each server.',
-  'no-replica': 'See skein volumes describe NAMESPACE/PVC.',
+  'no-replica': 'See skein volumes show NAMESPACE/PVC.',
   'not-bound': 'Run skein protect NAMESPACE.',
   'no-site-log': "Resolve the site's incidents in skein health first. If it has none, see skein status on its servers.",
   'no-third-vote':
@@ -22,7 +22,7 @@ export const remedies = {
   'no-matching-node':
     "If a neighbour is cordoned, run kubectl uncordon NODE. Otherwise change the pod's placement rules, or the neighbours' labels and taints.",
   'image-missing':
-    'Run skein images pull IMAGE --node NODE, or skein images import there. Full peers prefetch the images of bound namespaces, and skein health reports if that keeps failing.',
+    'Run skein images pull IMAGE --node NODE, or skein images add there. Full peers prefetch the images of protected namespaces, and skein health reports if that keeps failing.',
   quorum: 'Choose where the voters are with skein site home.',
   'not-autonomous': 'Run kubectl label namespace NAME skein.local/autonomy=site.',
   'no-autonomy': 'Run the pods on full peers, and repair failed features.',

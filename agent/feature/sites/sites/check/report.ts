@@ -58,7 +58,7 @@ function missingLog(site: string, facts: ClusterFacts): Finding[] {
     .entries()
     .some(([namespace, object]) => boundSiteOf(object) === site && isReported(facts, { metadata: { namespace } }))
   if (!isNeeded || facts.siteLogs.has(site) || serversOf(site, facts).length === 0) return []
-  return [finding('no-site-log', `site ${site}`, 'its site log has not started, has no quorum, or is unreachable')]
+  return [finding('no-site-log', `site ${site}`, 'its own quorum has not formed yet, is lost, or is unreachable')]
 }
 
 const unique = (findings: Finding[]): Finding[] => [

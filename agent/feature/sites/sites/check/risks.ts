@@ -9,7 +9,7 @@ export const standbyGap = defineRisk(
   {
     code: 'standby-gap',
     summary:
-      "The site's other servers could not take over a server's bound namespaces now, so it is not safe to reboot that server.",
+      "The site's other servers could not take over a server's protected namespaces now, so it is not safe to reboot that server.",
     remedy: 'Keep the server running until the others are ready. See skein site check.',
   },
   (subject: string, gaps: StandbyGap[]) => {
@@ -26,7 +26,7 @@ export const standbyGap = defineRisk(
 export const protectionUnmet = defineRisk(
   {
     code: 'protection-unmet',
-    summary: 'A site with a bound namespace would not fully survive a lost connection or a dead server.',
+    summary: 'A site with a protected namespace would not fully survive a lost connection or a dead server.',
     remedy: 'Run skein site check, and correct the problems that it lists.',
   },
   (subject: string, failure: string, findings: Finding[]) => ({

@@ -19,7 +19,7 @@ const patienceMs = 600_000
 
 export const command: CommandModule<Flags> = {
   description:
-    'It binds the namespace to its site, gives each volume a replica and automatic failover, and shows what each failure will cost. ' +
+    'It keeps the namespace in its site, gives each volume a replica and automatic failover, and shows what each failure will cost. ' +
     'Converting a local-path volume, or turning a copy into a mirror, restarts its pods once. The node continues if the command is interrupted. ' +
     'The exit status is 1 if a PVC or workload stays unprotected.',
   examples: {

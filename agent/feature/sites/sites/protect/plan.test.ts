@@ -137,7 +137,7 @@ test('the text has the costs and the risk of the router', () => {
 
 test('a repeated plan has only what remains', () => {
   const first = plan()
-  expect(first).toMatchObject({ conversions: ['app/data'], awaited: ['the site log', 'the replica of data'] })
+  expect(first).toMatchObject({ conversions: ['app/data'], awaited: ["the site's quorum", 'the replica of data'] })
   const done = { ...first.after, ...running('a', 'b') }
   expect(plan(done)).toMatchObject({ steps: [], conversions: [], awaited: [] })
   const volume = done.storage.get('app/data')!.volume!

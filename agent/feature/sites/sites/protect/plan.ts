@@ -84,11 +84,11 @@ export function planProtection(
     after: { ...facts, namespaces, storage, siteLogs },
   }
   const object = namespaces.get(namespace)!
-  if (!boundSiteOf(object)) plan.steps.push(`bind the namespace ${namespace} to the site ${site}`)
+  if (!boundSiteOf(object)) plan.steps.push(`protect the namespace ${namespace} in the site ${site}`)
   namespaces.set(namespace, withMetadata(object, { labels: { ...object.metadata?.labels, ...bindingLabels(site) } }))
   const log = siteLogs.get(site)
   if (typeof log !== 'object' || log.voters.length < 2) {
-    plan.awaited.push('the site log')
+    plan.awaited.push("the site's quorum")
     siteLogs.set(site, 'planned')
   }
   const obstacles: string[] = []

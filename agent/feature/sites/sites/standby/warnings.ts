@@ -9,7 +9,7 @@ export const standbyNotReady = defineWarning(
     scope: 'node',
     causedBy: ['neighbour'],
     summary:
-      "For five minutes, the site's other servers have lacked an image, capacity, a replica or the vote that they need to take over this server's bound namespaces.",
+      "For five minutes, the site's other servers have lacked an image, capacity, a replica or the vote that they need to take over this server's protected namespaces.",
     remedy: 'Run skein site check, and correct what it lists under Standby.',
   },
   ({ node, subject, text, remedy }: StandbyGap, others: number) => ({

@@ -24,9 +24,9 @@ export function volumeScheduleLines(schedule: VolumeSchedule | undefined): strin
   if (schedule === undefined) return []
   const { enabled, rate, problems } = schedule
   const limit = rate === undefined ? '' : `; each node uploads at most ${sizeText(rate)} per second`
-  const which = enabled === undefined ? 'only the replicated volumes of bound namespaces' : 'volumes'
+  const which = enabled === undefined ? 'only the replicated volumes of protected namespaces' : 'volumes'
   return [
-    `${which} are ${enabled === false ? 'not ' : ''}backed up with each snapshot${limit}`,
+    `${which} are ${enabled === false ? 'not ' : ''}backed up with each cluster backup${limit}`,
     ...problems.map((problem) => `! ${problem}`),
   ]
 }

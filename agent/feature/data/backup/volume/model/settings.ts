@@ -47,11 +47,10 @@ const podRule =
 export const state = (): Declaration[] => [
   configMapSettings(settingsObject.name, settingsSchema, {
     exportedData: () => undefined,
-    about:
-      'The settings of [volume backups](../tasks/volume-backups.md). `skein snapshot schedule` writes this object.',
+    about: 'The settings of [volume backups](../tasks/volume-backups.md). `skein backup schedule` writes this object.',
     keys: {
       enabled:
-        '`true` backs up volumes with each snapshot. `false` also turns off the warning about volumes without a backup. By default, only the replicated volumes of [bound namespaces](../tasks/protect.md) are backed up.',
+        '`true` backs up volumes with each cluster backup. `false` also turns off the warning about volumes without a backup. By default, only the replicated volumes of [protected namespaces](../tasks/protect.md) are backed up.',
       rate: "The limit of each node's uploads in bytes per second, from `20k`, or `none`.",
     },
   }),

@@ -10,11 +10,11 @@ export const volumesWithoutBackup = defineWarning(
     causedBy: [],
     summary: 'Some volumes are more than a day old and have neither a copy nor a backup.',
     remedy:
-      'Run skein snapshot schedule with --volumes or --no-volumes, or annotate the PVCs with skein.local/backup=false.',
+      'Run skein backup schedule with --volumes or --no-volumes, or annotate the PVCs with skein.local/backup=false.',
   },
   (list: string) => ({
     text: `these volumes have neither a copy nor a backup, and would be lost with their server (${list})`,
-    remedy: 'run skein snapshot schedule --volumes, or --no-volumes if you back them up yourself',
+    remedy: 'run skein backup schedule --volumes, or --no-volumes if you back them up yourself',
   }),
 )
 

@@ -37,7 +37,7 @@ export function explainPod(facts: Facts, pod: Pod): Finding {
   }
   const { frozen = [], waiting = [] } = report?.fencing ?? {}
   if ([...frozen, ...waiting].includes(`${namespace}/${name}`))
-    return { text: `${subject} is paused by fencing${place}`, causes: [fencingCause(facts, node)] }
+    return { text: `${subject} is paused${place}, so that it cannot run twice`, causes: [fencingCause(facts, node)] }
   if (deletionTimestamp) {
     const awaited = finalizers.length > 0 ? `the finalizers ${finalizers.join(', ')}` : 'its containers to stop'
     return { text: `${subject} is terminating${place}, and waits for ${awaited}`, notes: problems }

@@ -165,7 +165,7 @@ export const texts = {
   sites: {
     only: "The cluster's only site",
     unnamed: 'No site yet',
-    boundNamespaces: 'Bound namespaces',
+    boundNamespaces: 'Protected namespaces',
     states: {
       lost: 'Lost',
       'cut-off': 'Cut off',

@@ -41,12 +41,12 @@ export const plannedStops = {
   'night-router-standby-boots': {
     situation: 'The same, with `tieBreaker: router`',
     result: 'waits',
-    remark: `The primary has the only vote, as it has after a shutdown without the arbiter. ${takeover}`,
+    remark: `The primary has the only vote, as it has after a shutdown without the third vote. ${takeover}`,
     shapes: withRouter,
     act: night('standby'),
   },
   'night-arbiter-fails': {
-    situation: 'Both are shut down within 15 s, the arbiter fails afterwards, and only one boots',
+    situation: 'Both are shut down within 15 s, the third vote fails afterwards, and only one boots',
     result: 'waits',
     remark: takeover,
     shapes: withArbiter,

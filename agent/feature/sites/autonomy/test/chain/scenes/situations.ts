@@ -118,7 +118,7 @@ export const situations = {
     act: ({ standby }) => standby.cutPower(),
   },
   'standby-and-arbiter': {
-    situation: 'The standby and the arbiter fail within a minute',
+    situation: 'The standby and the third vote fail within a minute',
     result: 'waits',
     remark: takeover,
     shapes: withArbiter,
@@ -208,7 +208,7 @@ export const situations = {
     act: ({ standby }) => blackout(standby),
   },
   'blackout-no-arbiter': {
-    situation: 'Both lose power, and one boots without the arbiter or with `tieBreaker: router`',
+    situation: 'Both lose power, and one boots without the third vote or with `tieBreaker: router`',
     result: 'waits',
     remark: takeover,
     shapes: { thirdVote: ['cluster', 'witness', 'router'] },
