@@ -48,7 +48,7 @@ test('the volumes of a pod move together', () => {
 
 test.each<[string, Partial<ShutdownFacts>]>([
   ['no usable replica', { volumes: [volume('wal'), volume('data', outdated)] }],
-  ['not bound', { volumes: [{ ...volume('data', mirrored), metadata: { name: 'data' } }] }],
+  ['not protected', { volumes: [{ ...volume('data', mirrored), metadata: { name: 'data' } }] }],
   ['cordoned', { nodes: [{ ...standby, spec: { unschedulable: true } }] }],
   ['the image', { nodes: [{ ...standby, status: { allocatable } }] }],
   ['a local volume', { ownPods: [pod('data', 'local')] }],
