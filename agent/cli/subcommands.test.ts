@@ -98,9 +98,7 @@ describe('help', () => {
     async (line) => {
       const { status, out, err } = await skein(line)
       expect({ status, err }).toEqual({ status: 0, err: '' })
-      expect(out).toStartWith(
-        'Usage: skein fruit add|create [options] <name>\n\nAdd fruit.\n\nOnly ripe fruit is added.\n',
-      )
+      expect(out).toStartWith('Usage: skein fruit add [options] <name>\n\nAdd fruit.\n\nOnly ripe fruit is added.\n')
       for (const text of ['--color <color>', '--basket <name>', '--output <format>']) expect(out).toContain(text)
       expect(out).toEndWith('Examples:\n  # Shows how to add.\n  skein fruit add\n')
     },
@@ -113,7 +111,7 @@ describe('help', () => {
   test.each(['stock --help', 'help stock', 'stock lsit --help'])('skein %s lists the subcommands', async (line) => {
     const { status, out } = await skein(line)
     expect(status).toBe(0)
-    expect(out).toMatch(/add\|create .* add fruit\n +list .* list fruit \(default\)\n +remove /)
+    expect(out).toMatch(/add \[options\] .* add fruit\n +list .* list fruit \(default\)\n +remove /)
     expect(out).toContain('  skein fruit remove\n')
   })
 
@@ -123,7 +121,7 @@ describe('help', () => {
     expect((await skein('help fruit')).out).not.toContain('--basket')
   })
 
-  test('lists the aliases of commands, and loads no command', async () => {
-    expect(await skein('help')).toEqual({ status: 0, out: expect.stringContaining('fruit|produce'), err: '' })
+  test('lists commands without their aliases, and loads no command', async () => {
+    expect(await skein('help')).toEqual({ status: 0, out: expect.stringMatching(/\n +fruit +manage fruit/), err: '' })
   })
 })
