@@ -138,3 +138,21 @@ test.each(allDocuments)('files and folders that %s names are there', (document) 
   const paths = named.filter((path) => /^(agent|api|mesh|scripts|test|docs)\/|\w\.(ts|md)$/.test(path))
   expect(paths.filter((path) => !isThere(path))).toEqual([])
 })
+
+test('documents and help examples call each command by its name, not by an alias', async () => {
+  const program = await declaredProgram()
+  const aliasesIn = (text: string): string[] =>
+    [...text.matchAll(/(?<![\w-])skein (?:help )?([a-z][\w-]*)(?: ([a-z][\w-]*))?/g)].flatMap(([, name, verb]) => {
+      const command = findCommand(program, name)
+      const subcommand = command && findCommand(command, verb)
+      const [written, path] = subcommand ? [`${name} ${verb}`, subcommand.path] : [name, command?.path ?? name]
+      return written === path ? [] : `write skein ${path}, not skein ${written}`
+    })
+  expect(aliasesIn('`skein page`, skein node ls, skein backup take')).toHaveLength(2)
+  const texts = [
+    // One section of the CLI reference lists the aliases.
+    ...allDocuments.map((file) => [file, readSource(file).replace(/^## Other spellings\n[^#]*/m, '')] as const),
+    ...commandsBelow(program).map(({ path, examples }) => [`help ${path}`, Object.keys(examples).join('\n')] as const),
+  ]
+  expect(texts.flatMap(([place, text]) => aliasesIn(text).map((advice) => `${place}: ${advice}`))).toEqual([])
+})
