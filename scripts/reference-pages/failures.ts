@@ -19,7 +19,7 @@ function rowOf({ situation, result, remark = '' }: Situation): string[] {
 
 export const failuresPage = (): string[] => [
   '# Failures of a protected application',
-  'This table shows what happens to a [protected](../tasks/protect.md) database with default settings. The **primary** is the server that runs it, and the **standby** has its replica. The **third vote** decides between two servers; by default it comes from the rest of the cluster. The **guard** is the process that [freezes an isolated pod](../tasks/failover.md#fencing).',
+  'This table shows what happens to a [protected](../tasks/protect.md) database with default settings. The **primary** is the server that runs it, and the **standby** has its replica. The **third vote** decides between two servers; by default it comes from the rest of the cluster. The **guard** is the process that [freezes an isolated pod](failover.md#fencing).',
   table(['Situation', '`copied`', '`mirrored`', 'Remarks'], Object.values<Situation>(situations).map(rowOf)),
   table(['Result', 'Meaning'], Object.entries(meanings)),
   "Each row is a test of the [failover simulator](../internals/failover.md#the-simulator), which runs Skein's code on models of disks, networks and DRBD. A [long test](../internals/failover.md#tests-on-real-agents) expects the same results from real agents.",

@@ -12,7 +12,7 @@ export function featuresPage(): string[] {
   return [
     '# Features of full peers and edge nodes',
     'A node starts these features in this order. The agent exits if an essential feature cannot start. It\n' +
-      '[runs without an optional feature](../tasks/cluster-status.md#when-a-feature-fails), and without the features that need it.\n' +
+      '[runs without an optional feature](health-checks.md#when-a-feature-fails), and without the features that need it.\n' +
       'A feature of the kind "on first use" is optional too. On a full peer, it starts with the first object, flag or command that needs it.',
     table(['Feature', 'Kind', 'Needs', 'On an edge node'], rows),
     '## Capabilities',

@@ -12,7 +12,7 @@ export function labelsPage(state: DeclaredState): string[] {
   return [
     '# Labels and annotations',
     "This page lists Skein's own labels, annotations, conditions and classes. Skein also reads annotations of other projects:\n" +
-      '[ingress-nginx and Traefik](ingress-annotations.md), [cert-manager](../tasks/certificates.md#cert-manager-annotations) and\n' +
+      '[ingress-nginx and Traefik](ingress-annotations.md), [cert-manager](certificates.md#cert-manager-annotations) and\n' +
       '[MetalLB](../tasks/load-balancers.md).',
     ...Object.entries(allNames(state)).flatMap(([title, entries]) => [
       `## ${title}`,

@@ -26,7 +26,7 @@ export function metricsPage(): string[] {
     '# Prometheus metrics',
     'Every node serves these metrics at `/metrics` of the API, and at `/metrics/apiserver` of port 10250. A summary has the quantiles 0.5,\n' +
       '0.99 and 1, and the series `_sum` and `_count`. Skein also serves the [standard Kubernetes metrics](kubernetes-metrics.md).\n' +
-      'To collect them, see [monitoring with Prometheus and Grafana](../tasks/monitoring.md).',
+      'To collect them, see [monitoring with Prometheus and Grafana](../tasks/dashboard.md#prometheus-and-grafana).',
     table(
       ['Metric', 'Type', 'Labels', 'Description'],
       rows.sort((a, b) => (a[0]! < b[0]! ? -1 : 1)),

@@ -27,7 +27,7 @@ export function portsPage(): string[] {
   const optional = portCatalogue.filter(({ when }) => conditions[when] !== '')
   return [
     '# Network ports',
-    'Use this page to write [firewall rules](../tasks/firewalls.md). A node behind NAT needs no inbound port from the internet and no port forwarding.\n' +
+    'Use this page to write [firewall rules](../tasks/nat-traversal.md#open-the-firewall). A node behind NAT needs no inbound port from the internet and no port forwarding.\n' +
       'The address *all* means every address of the host. The address *overlay* means the InternalIP of the Node, which is in the range of\n' +
       '`--node-cidr` and is meant for traffic inside the cluster. Skein has no etcd, so ports 2379 and 2380 are not used.',
     '## Ports on every node',
@@ -43,7 +43,7 @@ export function portsPage(): string[] {
     'A rendezvous server is a host with a public address that runs `skein rendezvous`. Nodes behind NAT find each other through it.',
     table(head, rowsWhen('rendezvous')),
     "## Ports of the site's router",
-    'A node sends its requests for [port mapping](../tasks/port-mapping.md) to these ports.',
+    'A node sends its requests for [port mapping](../tasks/nat-traversal.md#port-mapping-pcp-nat-pmp-and-upnp) to these ports.',
     table(head, rowsWhen('router')),
   ]
 }

@@ -20,16 +20,16 @@ export async function warningsPage(): Promise<string[]> {
     '# Warning codes and remedies',
     '`skein status` prints each active warning with its code in brackets. Alerts, metrics and the web dashboard use the same codes, and a\n' +
       'code never changes. An active warning often includes a more specific remedy than this page. To silence a warning,\n' +
-      '[acknowledge it](../tasks/cluster-status.md#acknowledging-a-warning).',
+      '[acknowledge it](../tasks/health.md#acknowledge-a-warning-or-accept-a-risk).',
     '- **Severity** is `critical` if workloads, data or the control plane are affected now, and `warning` otherwise.\n' +
       '- **Scope** is `node` for a problem of the reporting node, and `cluster` for a problem that is the same whichever node reports it.\n' +
       '- **Causes** are the [other faults](#causes) that can explain the warning.',
     '## Failed health checks',
     'These warnings mark the node as unhealthy. They make `skein status --strict` fail, set the Node condition `HealthCheckFailing`, and are\n' +
-      'alerted without delay. See [health checks](../tasks/cluster-status.md#health-checks).',
+      'alerted without delay. See [health checks](../tasks/health.md#check-one-node).',
     table(head, rows('check')),
     '## Risks',
-    '`skein health` lists these codes under "At risk". [Some of them](../tasks/risks-and-losses.md#risks) appear only there, and send no alert.',
+    '`skein health` lists these codes under "At risk". [Some of them](health.md#risks) appear only there, and send no alert.',
     table(head, rows('risk')),
     '## Other warnings',
     table(head, rows('other')),

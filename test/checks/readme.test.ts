@@ -41,8 +41,14 @@ function declaredCommands() {
         if (startsNode.includes(entry.name)) optionsOf({ ...flags })
         return 0
       }
-      if (!('subcommands' in command)) return { command: { ...command, run } }
-      return { command: { ...command, subcommands: command.subcommands.map((each) => ({ ...each, run })) } }
+      // A preview would ask a node.
+      const idle = <Module extends { preview?: unknown }>(module: Module) => ({
+        ...module,
+        run,
+        preview: module.preview ? async () => [] : undefined,
+      })
+      if (!('subcommands' in command)) return { command: idle(command) }
+      return { command: { ...command, subcommands: command.subcommands.map(idle) } }
     },
   }))
 }

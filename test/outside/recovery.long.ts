@@ -1,5 +1,5 @@
 /**
- * PostgreSQL goes through the procedures of docs/tasks/recovery.md, one after the other, with S3 as the destination in the cluster's
+ * PostgreSQL goes through the procedures of docs/tasks/disaster-recovery.md, one after the other, with S3 as the destination in the cluster's
  * settings. After each, it must pass its checks and have exactly the orders that the page promises.
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout } from 'bun:test'

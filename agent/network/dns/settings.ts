@@ -66,7 +66,7 @@ export const state = (cluster: ClusterFacts): Declaration[] => [
   configMapSettings(stubDomainsConfigMapName, dnsSchema(cluster), {
     edge: 'all',
     about:
-      'Configures the cluster DNS. See [DNS forwarding](../tasks/load-balancers.md#forward-dns-queries-to-local-name-servers).',
+      'Configures the cluster DNS. See [DNS forwarding](../tasks/dns-and-publishing.md#forward-dns-queries-to-local-name-servers).',
     keys: {
       hosts: 'A JSON or YAML map of names for all pods, each with addresses or another name.',
       stubDomains: 'A JSON or YAML map of up to 64 zones, each with up to three name servers.',

@@ -21,7 +21,7 @@ export const state = (): Declaration[] => [
     },
   }),
   configMapSettings('audit-policy', knownKeys('policy.yaml'), {
-    about: 'Selects the API requests that the [audit log](../tasks/history.md#audit-log) records.',
+    about: 'Selects the API requests that the [audit log](../tasks/undo.md#audit-log) records.',
     keys: { 'policy.yaml': 'A Kubernetes audit policy (`audit.k8s.io/v1`).' },
   }),
   timeZoneCheck(),

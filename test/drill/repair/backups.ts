@@ -15,7 +15,7 @@ export async function backUp(
   return true
 }
 
-/** "Put an earlier state into an existing PVC" in docs/tasks/volume-backups.md. */
+/** "Put an earlier state into an existing PVC" in docs/tasks/backup.md. */
 export function replaceWithBackup(
   world: World,
   pvc: string,

@@ -130,7 +130,7 @@ async function unsettledVolumes(world: World): Promise<string[]> {
     )
 }
 
-/** The last step of "One server" in docs/tasks/recovery.md. */
+/** The last step of "One server" in docs/tasks/disaster-recovery.md. */
 async function moveComposeProject(world: World): Promise<void> {
   const { admin, ledgers, outside } = world
   const project = ledgers.find(({ owner, read, held }) => owner === 'compose' && !read && !world.named(held.primary))

@@ -1,4 +1,4 @@
-/** The procedures of docs/tasks/add-and-remove-servers.md, and "One server" of docs/tasks/recovery.md. */
+/** The procedures of docs/tasks/add-and-remove-servers.md, and "One server" of docs/tasks/disaster-recovery.md. */
 import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import { until } from '../../lab/until.ts'
 import type { Machine } from '../world/machine.ts'

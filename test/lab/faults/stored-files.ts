@@ -1,4 +1,4 @@
-/** Every file in a node's data directory, by whether the node can rebuild it. docs/tasks/damaged-files.md has the same table. */
+/** Every file in a node's data directory, by whether the node can rebuild it. docs/reference/damaged-files.md has the same table. */
 import { lstatSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 
 const runtime = 'worker/containerd'

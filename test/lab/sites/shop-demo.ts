@@ -39,7 +39,7 @@ function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
     `Why: this volume is copied to the other server every 3 to 10 s. The last copy was ${age} old at the power cut,`,
     missing > 0
       ? `and the missing orders were confirmed in that time. They are only on ${victim.name}, which keeps them as a diverged version\n` +
-        'of the volume and shows a warning. docs/tasks/volume-failover.md explains how to recover them.'
+        'of the volume and shows a warning. docs/tasks/replicated-volumes.md explains how to recover them.'
       : 'and by luck it had every order. Orders that are confirmed after the last copy are missing after a failover.',
     'What keeps them in a failover: the StorageClass "mirrored", which writes to both servers before it confirms.',
     'It needs DRBD on two separate machines; see docs/tasks/replicated-volumes.md.',

@@ -51,12 +51,12 @@ export const providerKeys: StoreKeys = {
 export const state = ({ clusterDomain }: ClusterFacts): Declaration[] => [
   providerKeys,
   configMapSettings(configurationName, configurationSchema(clusterDomain), {
-    about: 'Configures [OpenID Connect providers and anonymous requests](../tasks/oidc.md).',
+    about: 'Configures [OpenID Connect providers and anonymous requests](../tasks/users.md#single-sign-on-with-oidc).',
     keys: { 'config.yaml': 'A Kubernetes AuthenticationConfiguration (`apiserver.config.k8s.io/v1`).' },
   }),
   secretSettings(clientSecrets, clientSchema, {
     otherName: 'error',
-    about: 'Adds the button NAME for [signing in to the dashboard](../tasks/oidc.md#sign-in-to-the-dashboard).',
+    about: 'Adds the button NAME for [signing in to the dashboard](../tasks/users.md#sign-in-to-the-dashboard).',
     keys: {
       issuer: 'An `issuer.url` of the authentication configuration.',
       clientId: "The client ID. It must be one of that issuer's `audiences`.",

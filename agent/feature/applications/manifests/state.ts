@@ -6,6 +6,6 @@ export const state = (): Declaration[] => [
   secret('skein-manifest-NAME', {
     type: recordType,
     isManaged: true,
-    about: 'The record of an [auto-applied file](../tasks/manifests.md).',
+    about: 'The record of an [auto-applied file](../tasks/helm.md#apply-manifests-automatically).',
   }),
 ]

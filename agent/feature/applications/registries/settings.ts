@@ -41,7 +41,7 @@ const schema = new SettingsSchema({
 export const state = (): Declaration[] => [
   secretSettings(registriesSecret, schema, {
     about:
-      'Registry mirrors, credentials and TLS settings [for all full peers](../tasks/registries.md#configure-the-whole-cluster).',
+      'Registry mirrors, credentials and TLS settings [for all full peers](../tasks/images.md#use-a-registry-mirror).',
     keys: {
       'registries.yaml': "The settings in k3s's format.",
       'ca.crt': 'CA certificates, for `ca_file: ca.crt`.',

@@ -15,7 +15,8 @@ export const portMappingSchema = new SettingsSchema({
 export const state = (): Declaration[] => [
   configMapSettings(portMappingConfigMap, portMappingSchema, {
     edge: 'all',
-    about: 'Configures [port mapping](../tasks/port-mapping.md). `skein port-mapping` writes this object.',
+    about:
+      'Configures [port mapping](../tasks/nat-traversal.md#port-mapping-pcp-nat-pmp-and-upnp). `skein port-mapping` writes this object.',
     // A new cluster would otherwise start with another value.
     exportedData: (data) => ({ enabled: 'false', ...data }),
     keys: { enabled: 'Whether nodes behind NAT ask their router to forward a port. A new cluster starts with `true`.' },

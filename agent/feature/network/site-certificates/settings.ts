@@ -192,15 +192,15 @@ export const state = (): Declaration[] => [
   secret('skein-order-NAME', {
     type: 'skein.local/acme-order',
     isManaged: true,
-    about: 'An unfinished [ACME order](../tasks/certificates.md#renewal-and-failures) and its back-off.',
+    about: 'An unfinished [ACME order](certificates.md#renewal-and-failures) and its back-off.',
   }),
   configMapSettings(authoritySettings, authoritySchema, {
-    about: "Configures the cluster's [private CA](../tasks/certificates.md#use-the-private-ca-for-internal-names).",
+    about: "Configures the cluster's [private CA](../tasks/ingress-and-tls.md#use-the-private-ca-for-internal-names).",
     keys: { domains: 'Additional domains that the CA may sign for, separated by commas or white space. No wildcards.' },
   }),
   secretSettings(issuerSecrets, issuerSchema, {
     about:
-      'One ACME issuer for [TLS certificates](../tasks/certificates.md). `skein certificate add-issuer` writes this object.',
+      'One ACME issuer for [TLS certificates](../tasks/ingress-and-tls.md#get-a-certificate-from-lets-encrypt). `skein certificate add-issuer` writes this object.',
     keys: {
       server: 'The `https://` URL of the ACME directory.',
       'account.key':

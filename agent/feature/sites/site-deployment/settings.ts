@@ -72,7 +72,7 @@ export function state(): Declaration[] {
     typedValuesUse,
     configMapSettings(approvalsName, approvalsSchema, {
       about:
-        'The [approved cluster-scoped objects](../tasks/site-stacks.md#approve-cluster-scoped-objects) of SiteStacks. `skein rollouts --approve` writes this object.',
+        'The [approved cluster-scoped objects](../tasks/stacks.md#approve-cluster-scoped-objects) of SiteStacks. `skein rollouts --approve` writes this object.',
       keys: { approved: 'On each line the name of a SiteStack and a digest.' },
     }),
     { resources: [siteDeployments], matches: () => true, inspect },

@@ -6,7 +6,7 @@ const below = (parent: string, names: string) => names.replace(/\S+/g, (name) =>
 const entryPoints =
   '`web` or `http` is port 80, and `websecure` or `https` is port 443. Any other name closes the route.'
 const resolver =
-  'Names a [certificate issuer](../tasks/certificates.md). If there is none of that name, the default applies.'
+  'Names a [certificate issuer](../tasks/ingress-and-tls.md#get-a-certificate-from-lets-encrypt). If there is none of that name, the default applies.'
 const domains = 'The certificate is issued for the hosts of the routes.'
 const transport = "The proxy does not verify a pod's certificate, and presents none."
 const toPods = 'The proxy connects to the pods directly.'

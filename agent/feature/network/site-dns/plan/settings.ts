@@ -98,7 +98,8 @@ const zoneSites: SiteReference<Secret> = {
 export const state = (): Declaration[] => [
   zoneSites,
   secretSettings(zoneSecrets, zoneSchema, {
-    about: 'A zone in which a site [publishes host names](../tasks/dns-names.md). `skein dns add` writes this object.',
+    about:
+      'A zone in which a site [publishes host names](../tasks/dns-and-publishing.md#publish-names-in-a-dns-server). `skein dns add` writes this object.',
     keys: {
       zone: 'The name of the zone, or `local` for mDNS.',
       site: 'The site whose nodes maintain the records. For `local` also `*`.',

@@ -47,7 +47,8 @@ const podRule =
 export const state = (): Declaration[] => [
   configMapSettings(settingsObject.name, settingsSchema, {
     exportedData: () => undefined,
-    about: 'The settings of [volume backups](../tasks/volume-backups.md). `skein backup schedule` writes this object.',
+    about:
+      'The settings of [volume backups](../tasks/backup.md#back-up-volumes). `skein backup schedule` writes this object.',
     keys: {
       enabled:
         '`true` backs up volumes with each cluster backup. `false` also turns off the warning about volumes without a backup. By default, only the replicated volumes of [protected namespaces](../tasks/protect.md) are backed up.',

@@ -55,7 +55,7 @@ export const yields = {
   'yield-disk': {
     situation: "The primary's data disk fails or hangs while the server runs",
     remark:
-      'The primary [yields](../tasks/broken-server.md) after 30 s. With `tieBreaker: router`, it waits until you switch it off.',
+      'The primary [yields](../tasks/failover.md#a-disk-or-the-container-runtime-fails) after 30 s. With `tieBreaker: router`, it waits until you switch it off.',
     ...diskScene('failed'),
   },
   'yield-network': {
