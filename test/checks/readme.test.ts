@@ -155,9 +155,12 @@ test('documents and help examples call each command by its name, not by an alias
       return written === path ? [] : `write skein ${path}, not skein ${written}`
     })
   expect(aliasesIn('`skein page`, skein node ls, skein backup take')).toHaveLength(2)
+  const aboutEarlierReleases = ['CHANGELOG.md', 'docs/reference/upgrades.md']
   const texts = [
     // One section of the CLI reference lists the aliases.
-    ...allDocuments.map((file) => [file, readSource(file).replace(/^## Other spellings\n[^#]*/m, '')] as const),
+    ...allDocuments
+      .filter((file) => !aboutEarlierReleases.includes(file))
+      .map((file) => [file, readSource(file).replace(/^## Other spellings\n[^#]*/m, '')] as const),
     ...commandsBelow(program).map(({ path, examples }) => [`help ${path}`, Object.keys(examples).join('\n')] as const),
   ]
   expect(texts.flatMap(([place, text]) => aliasesIn(text).map((advice) => `${place}: ${advice}`))).toEqual([])
