@@ -1,3 +1,4 @@
+import { setAlignedInterval } from '../clock/aligned-interval.ts'
 import { claimCheckMs } from '../clock/mesh-timing.ts'
 import { votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -17,7 +18,7 @@ const [leaveMs, leaveStepMs] = [3000, 50]
 /** One node's part in its site's log. */
 export class SiteLog {
   readonly #options: SiteLogOptions
-  readonly #timer = setInterval(() => this.#check(), claimCheckMs)
+  readonly #stopChecks = setAlignedInterval(() => this.#check(), claimCheckMs)
   #open: { file: LogFile; replica: Replica; votes: VoteController }
   #reopening: Promise<void> | undefined
   #failure: { message: string; atMs: number } | undefined
@@ -140,7 +141,7 @@ export class SiteLog {
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    clearInterval(this.#timer)
+    this.#stopChecks()
     await Promise.all([this.#open.replica.stop(), this.#reopening])
   }
 

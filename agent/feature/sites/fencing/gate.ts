@@ -31,6 +31,10 @@ export class FencingGate implements PodGate {
     return hold
   }
 
+  get isHolding(): boolean {
+    return this.#held.size > 0
+  }
+
   /** Whether the held pods must ask again. */
   hasChanged(): boolean {
     const hasChanged = [...this.#held.values()].some(

@@ -2,6 +2,8 @@ import { isEdgeNode } from '../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
+import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
 import { challengeEveryMs, confirmEveryMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -12,7 +14,7 @@ import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
 import { type CleanerNeeds, createCleaner } from './cleaner.ts'
 import { FencingGate } from './gate.ts'
-import { grantEvidence, hearsGuardOf } from './grants/contacts.ts'
+import { grantEvidence, hearsGuardOf, msUntilSuspicion } from './grants/contacts.ts'
 import { type FollowGuardRules, GuardPaths, type PathNeeds } from './grants/guard-paths.ts'
 import { guardedPod, isBound } from './guarded-pods.ts'
 import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
@@ -89,7 +91,7 @@ export async function start(
       } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
       else if (server.order?.pods.length) server.instruct({ ...server.order, pods: [] })
       failure = undefined
-      return current && confirmEveryMs
+      return current && msUntilNextTick(confirmEveryMs)
     },
     failed(error) {
       failure = error
@@ -102,17 +104,21 @@ export async function start(
   const keeper = new Reconciler({
     reconcile() {
       server.keepGuard()
-      paths.observe(server.order?.peers, siteLogs.own?.status.arbiter)
+      const arbiter = siteLogs.own?.status.arbiter
+      paths.observe(server.order?.peers, arbiter)
       supervision.update({ hasSiteLog: siteLogs.own !== undefined, hasGuard: server.needsGuard })
-      if (!server.needsGuard || server.launcher.isWorking) workedMs = performance.now()
+      const isWorking = !server.needsGuard || server.launcher.isWorking
+      if (isWorking) workedMs = performance.now()
       const pods = namesOf(server.frozen).join(' ')
       if (pods && !wasFrozen && !server.hasFault)
         log.warn('pods are frozen, because this server is isolated from its site', { pods })
       wasFrozen = pods !== ''
       if (gate.hasChanged()) podGates.worker?.wakeHeld()
       cleaner.wake()
-      if (server.order?.peers) return challengeEveryMs
-      return siteLogs.of(site()) || server.banned.length > 0 ? confirmEveryMs / 2 : undefined
+      if (!server.order?.peers) return siteLogs.of(site()) || server.banned.length > 0 ? confirmEveryMs / 2 : undefined
+      // With the router as the third vote, one missed challenge must start the probes of the neighbour.
+      const isUrgent = arbiter === routerArbiter || !isWorking || wasFrozen || gate.isHolding
+      return isUrgent ? challengeEveryMs : msUntilNextTick(confirmEveryMs)
     },
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
     retry: confirmEveryMs,
@@ -125,7 +131,10 @@ export async function start(
       const current = fencingLog()
       const hasChanged = current && (await report(current, neighbours, grantEvidence(files, paths.hasLevel)))
       reportFailure.note(undefined)
-      return hasChanged ? 0 : current && (server.order?.peers ? challengeEveryMs : confirmEveryMs)
+      if (!current) return undefined
+      if (hasChanged) return 0
+      const peers = server.order?.peers
+      return peers ? msUntilSuspicion(files, Object.keys(peers.others)) : confirmEveryMs
     },
     failed({ message }) {
       log.debug('a fence was not recorded', { error: message })

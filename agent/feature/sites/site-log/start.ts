@@ -4,6 +4,7 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import type { SiteLog } from '../../../../mesh/site-log/site-log.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -77,7 +78,8 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
       if (own?.status.leader) workedMs = performance.now()
       if (bound.size + known.size === 0) return undefined
       registrar.wake()
-      return own || bound.has(site ?? '') || mesh.consensus.leadership.role === 'leader' ? recheckMs : undefined
+      const repeats = own || bound.has(site ?? '') || mesh.consensus.leadership.role === 'leader'
+      return repeats ? msUntilNextTick(recheckMs) : undefined
     },
     failed({ message }) {
       openError = message

@@ -1,6 +1,6 @@
 /** What the agent concludes from its guard's report. */
 
-import { suspectAfterMs } from '../../../../control/object/failover-timing.ts'
+import { challengeEveryMs, suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { GuardFiles, GuardReport } from '../guard/files.ts'
 import { reportedFault } from '../protocol/exchange.ts'
 import type { GrantEvidence } from '../protocol/fencer.ts'
@@ -9,6 +9,13 @@ import type { GrantEvidence } from '../protocol/fencer.ts'
 export function unchallengedMs(report: GuardReport | undefined, node: string): number | undefined {
   const grantedMs = report?.contacts?.grantedMs[node]
   return grantedMs === undefined ? undefined : report!.atMs - grantedMs
+}
+
+/** The time until the guard's report can next show that one of these nodes must be fenced. */
+export function msUntilSuspicion(files: GuardFiles, nodes: string[]): number {
+  const grantedMs = files.report?.contacts?.grantedMs
+  const oldestMs = Math.min(...nodes.map((node) => grantedMs?.[node] ?? -Infinity))
+  return Math.max(challengeEveryMs, Math.min(suspectAfterMs, oldestMs + suspectAfterMs - files.nowMs()))
 }
 
 /** Whether that node's guard has just challenged this one, so that its pods may be running. */

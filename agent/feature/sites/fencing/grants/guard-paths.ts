@@ -78,7 +78,7 @@ export class GuardPaths {
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Call it about as often as the guard challenges. */
+  /** With the router as the arbiter, call it as often as the guard challenges. */
   observe(peers: Peers | undefined, arbiter: string | undefined): void {
     if (!peers && this.#rules.length === 0) return
     const rules: AllowRule[] = peers ? [{ protocol: 'udp', port: guardPort }] : []

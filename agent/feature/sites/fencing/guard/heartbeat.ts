@@ -13,6 +13,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs'
+import { setAlignedInterval } from '../../../../../mesh/clock/aligned-interval.ts'
 import { guardTickMs } from '../../../../control/object/failover-timing.ts'
 import { isHung, nextStall, type Stall } from './agent-stall.ts'
 import type { GuardFiles } from './files.ts'
@@ -30,9 +31,9 @@ export function startHeartbeats({ heartbeatPath }: GuardFiles): () => void {
     throw error
   }
   // This needs neither space in /run nor another descriptor, so it works whenever the event loop does.
-  const timer = setInterval(() => futimesSync(descriptor, 0, performance.now() / 1000), guardTickMs)
+  const stop = setAlignedInterval(() => futimesSync(descriptor, 0, performance.now() / 1000), guardTickMs)
   return () => {
-    clearInterval(timer)
+    stop()
     closeSync(descriptor)
   }
 }
