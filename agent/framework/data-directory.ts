@@ -26,6 +26,8 @@ export interface DataDirectory {
   discovery: string
   /** The record of which alerts were sent to which receivers. */
   notified: string
+  /** The bytes written to each flash disk in the last days. It may be deleted. */
+  diskWrites: string
   /** Issued certificates and revocations that are not in the replicated store yet, one file each. */
   pendingUsers: string
   /** The versions of the auto-applied manifests that this node's files last matched. */
@@ -116,6 +118,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     joinedDht: below('identity', 'dht'),
     discovery: below('identity', 'discovery.json'),
     notified: below('identity', 'notified.json'),
+    diskWrites: below('identity', 'disk-writes.json'),
     pendingUsers: below('identity', 'pending-users'),
     manifestVersions: below('identity', 'manifest-versions.json'),
     savedRegistries: below('identity', 'registries.json'),

@@ -12,7 +12,7 @@ export const derivedFiles = {
   'image-documents': `${runtime}/io.containerd.content.v1.content/**`,
   'container-state': `{${runtime}/io.containerd.{grpc,sandbox,runtime}*/**,worker/logs/**,worker/containerd{.log,-*.toml}}`,
   'network-state': 'network/**',
-  lists: `{${runtime}/skein-images/*,worker/{image-*.json,image-layers/*,runtime-repairs.json,agent-run.json,usage/**,evidence/**},identity/{serving,discovery,notified}.json,run/object-work}`,
+  lists: `{${runtime}/skein-images/*,worker/{image-*.json,image-layers/*,runtime-repairs.json,agent-run.json,usage/**,evidence/**},identity/{serving,discovery,notified,disk-writes}.json,run/object-work}`,
   programs: '{payload/*/bin/*,worker/btrfs-progs/bin/*}',
 }
 

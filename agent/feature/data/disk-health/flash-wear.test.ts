@@ -10,16 +10,19 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(directory, { recursive: true }))
 
+const dayMs = 86_400_000
+const startAgent = () => new FlashWear(join(directory, 'disk-writes.json'), directory)
+
 /** The warnings for a disk of 32 GB after days with these gigabytes. */
 async function after(days: number[], name = 'mmcblk0', files: Record<string, string> = {}): Promise<string[]> {
-  const wear = new FlashWear(directory)
+  const wear = startAgent()
   for (const [file, text] of Object.entries({ size: 32e9 / 512, 'queue/rotational': 0, ...files }))
     await Bun.write(join(directory, name, file), `${text}\n`)
   let writtenBytes = 5e12
-  for (const gigabytes of [0, ...days]) {
+  for (const [day, gigabytes] of [0, ...days].entries()) {
     writtenBytes += gigabytes * 1e9
     await Bun.write(join(directory, name, 'stat'), `     911 12 70000 300 52 7 ${writtenBytes / 512} 80 0 9 9\n`)
-    await wear.sample()
+    await wear.sample(day * dayMs)
   }
   return wear.warnings().map(({ text }) => text)
 }
@@ -30,13 +33,35 @@ test('names the rate and the lifetime', async () => {
   ])
 })
 
+test('counts the days of a server that is switched off every night', async () => {
+  await Bun.write(join(directory, 'mmcblk0/size'), `${32e9 / 512}`)
+  await Bun.write(join(directory, 'disk-writes.json'), '\0\0damaged')
+  const counts = []
+  for (const day of [0, 1, 2, 3]) {
+    const wear = startAgent()
+    for (const gigabytes of [0, 13]) {
+      await Bun.write(join(directory, 'mmcblk0/stat'), `0 0 0 0 0 0 ${(gigabytes * 1e9) / 512}`)
+      await wear.sample(day * dayMs)
+    }
+    counts.push(wear.warnings().length)
+  }
+  expect(counts).toEqual([0, 0, 0, 1])
+})
+
+test('reads the stored counts, and forgets them when a disk of another size has replaced it', async () => {
+  const stored =
+    '{"mmcblk0":{"enduranceBytes":9600000000000,"writtenBytes":5000000000000,"day":0,"days":[13e9,13e9,13e9,0]}}'
+  await Bun.write(join(directory, 'disk-writes.json'), stored)
+  expect(await after([])).toHaveLength(1)
+  expect(await after([], 'mmcblk0', { size: `${16e9 / 512}` })).toHaveLength(0)
+})
+
 test.each<[string, number[], number]>([
   ['a moderate rate', [8, 8, 8, 8, 8, 8, 8], 0],
   ['the first two days', [500, 500], 0],
   ['a restore over midnight', [1, 500, 500], 0],
   ['a shop that is closed at the weekend', [20, 20, 20, 20, 20, 0, 0], 1],
   ['a rate that has dropped', [...Array(30).fill(500), 1, 1, 1, 1, 1], 0],
-  ['a replaced disk', [500, 500, 500, -6000, 500], 0],
 ])('%s', async (_, days, count) => {
   expect(await after(days)).toHaveLength(count)
 })

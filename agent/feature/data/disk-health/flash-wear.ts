@@ -1,12 +1,14 @@
 /** Estimates how long flash storage lasts at the rate at which this machine writes to it. */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { writeAtomically } from '../../../../mesh/file/atomic-file.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { diskWear } from './warnings.ts'
 
 /** How often a disk can be written in full. Disks do not report that, so these are assumptions for consumer hardware. */
 const fullWrites = { card: 300, ssd: 600 }
 const minYears = 3
+const dayMs = 86_400_000
 const keptDays = 7
 /** A burst such as a restore may span two days. */
 const ignoredDays = 2
@@ -41,28 +43,58 @@ function usualBytesPerDay(days: readonly number[]): number {
   return usual.reduce((sum, bytes) => sum + bytes / usual.length, 0)
 }
 
+interface History extends FlashDisk {
+  /** Of the last sample, in days since 1970. */
+  day: number
+  /** The bytes of each day on which the node ran, oldest first. The last day is incomplete. */
+  days: number[]
+}
+
+function withSample(last: History | undefined, disk: FlashDisk, day: number): History {
+  if (last?.enduranceBytes !== disk.enduranceBytes) return { ...disk, day, days: [0] }
+  // A boot resets the counter.
+  const addedBytes = disk.writtenBytes - (last.writtenBytes <= disk.writtenBytes ? last.writtenBytes : 0)
+  const days = last.days.with(-1, last.days.at(-1)! + addedBytes)
+  return { ...disk, day, days: day === last.day ? days : [...days.slice(-keptDays), 0] }
+}
+
+/** A missing or damaged file only delays the estimate. */
+async function readHistories(file: string): Promise<Map<string, History>> {
+  try {
+    const entries = Object.entries<History>(JSON.parse(await readFile(file, 'utf8')))
+    return new Map(entries.filter(([, { days }]) => days.length > 0 && days.every(Number.isFinite)))
+  } catch {
+    return new Map()
+  }
+}
+
 export class FlashWear {
-  /** `days` has the bytes of each day, oldest first. */
-  #disks = new Map<string, FlashDisk & { days: number[] }>()
+  #disks: Map<string, History> | undefined
 
-  constructor(private readonly directory = '/sys/block') {}
+  /** @param file keeps the counts, because some servers are switched off every night */
+  constructor(
+    private readonly file: string,
+    private readonly directory = '/sys/block',
+  ) {}
 
-  /** Call it at the start, and then once a day. Never rejects. */
-  async sample(): Promise<void> {
-    const disks = new Map<string, FlashDisk & { days: number[] }>()
+  /** Never rejects. The writes after the last sample of a boot are not counted. */
+  async sample(nowMs: number): Promise<void> {
+    const last = this.#disks ?? (await readHistories(this.file))
+    const disks = new Map<string, History>()
     for (const name of await readdir(this.directory).catch(() => [])) {
-      const [disk, last] = [await flashDiskAt(this.directory, name), this.#disks.get(name)]
-      if (!disk) continue
-      const isSame = last?.enduranceBytes === disk.enduranceBytes && last.writtenBytes <= disk.writtenBytes
-      const days = isSame ? [...last.days, disk.writtenBytes - last.writtenBytes].slice(-keptDays) : []
-      disks.set(name, { ...disk, days })
+      const disk = await flashDiskAt(this.directory, name)
+      if (disk) disks.set(name, withSample(last.get(name), disk, Math.floor(nowMs / dayMs)))
     }
     this.#disks = disks
+    if (disks.size === 0) return
+    await writeAtomically(this.file, JSON.stringify(Object.fromEntries(disks)), { sync: 'none' }).catch(() => {
+      // A full disk has its own warning, and the counts stay in memory.
+    })
   }
 
   warnings(): Warning[] {
-    return [...this.#disks].flatMap(([name, { enduranceBytes, days }]) => {
-      const bytesPerDay = usualBytesPerDay(days)
+    return [...(this.#disks ?? [])].flatMap(([name, { enduranceBytes, days }]) => {
+      const bytesPerDay = usualBytesPerDay(days.slice(0, -1))
       const years = enduranceBytes / bytesPerDay / 365
       return years < minYears ? diskWear(name, bytesPerDay, Math.ceil(years * 12)) : []
     })
