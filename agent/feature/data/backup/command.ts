@@ -105,7 +105,7 @@ const schedule: Subcommand<ScheduleFlags> = {
   examples: {
     'skein backup schedule --every 6h --keep 28': 'Take a backup every six hours and keep those of one week.',
     'skein backup schedule --volumes --volume-rate 2M':
-      'Also back up the data of local-path volumes with each cluster backup, at up to 2 MB per second.',
+      'Also back up the data of volumes with each cluster backup, at up to 2 MB per second.',
     'skein backup schedule': 'Show the schedule.',
   },
   ignoredFlags: ['--plain', ...restoreFlags],
@@ -114,7 +114,7 @@ const schedule: Subcommand<ScheduleFlags> = {
       .option('--every <duration>', 'interval between backups, or never (initially 1d)')
       .option('--keep <number>', 'number of backups to keep on each node and destination (initially 7)')
       .option('--prune', 'remove all backups that exceed --keep now, and list the rest')
-      .option('--volumes', 'back up local-path volumes with each cluster backup')
+      .option('--volumes', 'back up local-path and replicated volumes with each cluster backup')
       .option('--no-volumes', 'do not back up volumes, and do not warn about that')
       .option('--volume-rate <bytes>', "limit of each node's volume uploads per second, such as 500k, or none")
   },

@@ -100,7 +100,7 @@ const enable: Subcommand<RunningNodeFlags> = {
   name: 'enable',
   summary: 'enable BGP, and install the CRDs for BGP and for pools',
   description:
-    'You need this only for MetalLB manifests, not for skein bgp add. Existing BGPPeer objects become active.',
+    "An administrator's first BGP object does this too, unless the CRDs already exist, as after a removed MetalLB. Existing BGPPeer objects become active.",
   examples: { 'skein bgp enable': 'Prepare the cluster for MetalLB manifests.' },
   run: async (flags, _args, context) =>
     printResult(

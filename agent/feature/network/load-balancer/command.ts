@@ -58,7 +58,8 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean }> = {
 const enable: Subcommand<RunningNodeFlags> = {
   name: 'enable',
   summary: 'install the IPAddressPool and L2Advertisement CRDs',
-  description: 'You need this only to apply MetalLB manifests with kubectl: skein pool add installs the CRDs itself.',
+  description:
+    "An administrator's first pool installs them too. Run this before a user who may not create CRDs applies a pool.",
   examples: { 'skein pool enable': 'Prepare the cluster for MetalLB manifests.' },
   ignoredArguments: Infinity,
   async run(flags, _args, context) {
