@@ -7,7 +7,8 @@ export const ingressPortTaken = defineWarning(
     scope: 'node',
     causedBy: [],
     summary: 'The ingress proxy cannot listen on a port because it is in use.',
-    remedy: 'Free the port, or use another port.',
+    remedy:
+      'Free the port, or label the node skein.local/ingress=false. A Gateway can use another port, but an Ingress cannot.',
   },
   (port: number, holder: string) => ({
     subject: String(port),
