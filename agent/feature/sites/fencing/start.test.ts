@@ -6,12 +6,14 @@ import { inFakeTime } from '../../../../mesh/branch/test/fake-time.ts'
 import { sleep } from '../../../../mesh/branch/test/sleep.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { ToySite } from '../../../../mesh/site-log/test/toy-site.ts'
+import { challengeEveryMs, guardHangsAfterMs } from '../../../control/object/failover-timing.ts'
 import type { Reconciler } from '../../../framework/reconciler.ts'
 import { startRunnables } from '../../../framework/runnable.ts'
 import { PodGates } from '../../../framework/state/pod-gates.ts'
 import { StoreError } from '../../../framework/state/site-logs.ts'
 import { MemorySiteLogs } from '../../../framework/test/memory-site-logs.ts'
 import { GuardFiles } from './guard/files.ts'
+import { GuardLauncher } from './guard/launcher.ts'
 import { confirm } from './protocol/confirmation.ts'
 import { Fencer } from './protocol/fencer.ts'
 import { start } from './start.ts'
@@ -153,3 +155,38 @@ test('a fence that keeps failing is a warning, unless the site log has no leader
     apply.mockRestore()
     expect(await after(5000)).toEqual([])
   }))
+
+test.each([0, 300, 700, 1400])('a guard that hangs after %d ms is replaced as soon as its report is overdue', (atMs) =>
+  inFakeTime(1, async () => {
+    const hangMs = performance.now() + atMs
+    const files = {
+      nowMs: () => performance.now(),
+      order: { pods: [], peers: { others: {} } },
+      guardPid: 1,
+      get report() {
+        return { atMs: Math.min(performance.now(), hangMs), frozen: [] }
+      },
+    }
+    const launcher = new GuardLauncher(files as never, undefined)
+    let replacedMs = Infinity
+    launcher.ensure = () => {
+      if (!launcher.isWorking) replacedMs = Math.min(replacedMs, performance.now())
+    }
+    const { runnables } = await start(
+      {
+        neighbours: { status: [], suspect() {} },
+        assignment: { nodeName: 'a' },
+        localApi: { registry: { view: () => ({ get() {} }) } },
+        siteLogs: new MemorySiteLogs('shop', 'a'),
+        podGates: new PodGates(),
+        log: silentLogger,
+      } as never,
+      { files, launcher, supervision: { update() {} } } as never,
+    )
+    const { reconciler: keeper } = runnables![1] as { reconciler: Reconciler }
+    keeper.wake()
+    await sleep(2 * guardHangsAfterMs)
+    await keeper.stop()
+    expect(replacedMs - hangMs).toBeLessThanOrEqual(guardHangsAfterMs + challengeEveryMs)
+  }),
+)

@@ -4,7 +4,7 @@ import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import { routerArbiter } from '../../../../mesh/pair/arbiter.ts'
-import { challengeEveryMs, confirmEveryMs } from '../../../control/object/failover-timing.ts'
+import { challengeEveryMs, confirmEveryMs, guardHangsAfterMs } from '../../../control/object/failover-timing.ts'
 import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
@@ -118,7 +118,10 @@ export async function start(
       if (!server.order?.peers) return siteLogs.of(site()) || server.banned.length > 0 ? confirmEveryMs / 2 : undefined
       // With the router as the third vote, one missed challenge must start the probes of the neighbour.
       const isUrgent = arbiter === routerArbiter || !isWorking || wasFrozen || gate.isHolding
-      return isUrgent ? challengeEveryMs : msUntilNextTick(confirmEveryMs)
+      if (isUrgent) return challengeEveryMs
+      // The watchdog is already counting for a hung guard, so its replacement must not wait for a tick.
+      const overdueInMs = (files.report?.atMs ?? 0) + guardHangsAfterMs - files.nowMs()
+      return Math.min(msUntilNextTick(confirmEveryMs), Math.max(challengeEveryMs, overdueInMs))
     },
     failed: ({ message }) => log.warn('the guard was not started; trying again', { error: message }),
     retry: confirmEveryMs,
