@@ -46,6 +46,11 @@ class AgentNode implements FaultNode {
     await this.server.end('SIGKILL')
   }
 
+  async cutPower(): Promise<void> {
+    await this.server.powerOff()
+    this.#isStopped = false
+  }
+
   suspend(): void {
     if (this.server.pid === undefined) return
     process.kill(this.server.pid, 'SIGSTOP')
@@ -166,6 +171,7 @@ export class AgentLab implements FaultLab {
         this.#disks.push(await SmallDisk.mount(dataDirectory, diskMb))
       },
     })
+    server.disk = this.#disks.at(-1)
     if (slowSyncMs !== undefined) {
       const SHIM_DIRECTORY = join(server.dataDirectory, 'operations')
       server.env = { LD_PRELOAD: await shimLibrary(), SHIM_DIRECTORY, SHIM_SLOW_SYNC_MS: `${slowSyncMs}` }

@@ -14,7 +14,12 @@ export class Clients {
   #values = 0
   #running: Promise<void>[] = []
 
-  constructor(nodes: readonly FaultNode[], count: number) {
+  /** @param readsBack every node reads a register right after each write, when a stale read is most likely */
+  constructor(
+    nodes: readonly FaultNode[],
+    count: number,
+    private readonly readsBack = false,
+  ) {
     this.#nodes = nodes
     this.#running = Array.from({ length: count }, (_, number) => this.#run(number))
   }
@@ -61,6 +66,7 @@ export class Clients {
       const kind = (['get', 'put', 'swap'] as const)[Math.floor(Math.random() * 3)]!
       if (kind === 'get') await this.read(node, key)
       else await this.#write(node, kind, key)
+      if (kind !== 'get' && this.readsBack) await Promise.all(this.#nodes.map((other) => this.read(other, key)))
       await Bun.sleep(5 + Math.random() * 20)
     }
   }

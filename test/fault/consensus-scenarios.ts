@@ -139,7 +139,7 @@ export async function leavesFullDisk(): Promise<void> {
 }
 
 /** What clients saw of one register, in the order of their calls, and values in it that a node had refused to write. */
-function showKey(clients: Clients, key: string): void {
+export function showKey(clients: Clients, key: string): void {
   const of = clients.history.filter((operation) => operation.key === key).toSorted((a, b) => a.callMs - b.callMs)
   for (const operation of of) {
     const { kind, callMs, returnMs } = operation

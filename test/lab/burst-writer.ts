@@ -1,6 +1,6 @@
 // Creates ConfigMaps in concurrent bursts until it is killed, and prints the name of each that is acknowledged. Each has its name as its value.
-// Arguments: kubeconfig, prefix of the names.
-const [kubeconfig, prefix] = process.argv.slice(2) as [string, string]
+// Arguments: kubeconfig, prefix of the names, and optionally the size of a burst.
+const [kubeconfig, prefix, size = '8'] = process.argv.slice(2) as [string, string, string?]
 const text = await Bun.file(kubeconfig).text()
 const field = (key: string): string => new RegExp(`${key}: *"?([^"\\s]+)`).exec(text)![1]!
 const [ca, cert, key] = ['certificate-authority', 'client-certificate', 'client-key'].map((name) =>
@@ -17,6 +17,6 @@ async function create(name: string): Promise<void> {
 
 for (let burst = 0; ; burst++) {
   // Requests fail while the server is off.
-  await Promise.allSettled(Array.from({ length: 8 }, (_, index) => create(`${prefix}-${burst}-${index}`)))
+  await Promise.allSettled(Array.from({ length: Number(size) }, (_, index) => create(`${prefix}-${burst}-${index}`)))
   await Bun.sleep(20)
 }
