@@ -23,11 +23,15 @@ const secondsPerDay = 86_400
 /** Head office, and two servers behind a router that run shop.yaml. */
 export class WorkingShop {
   #storageClass: string | undefined
+  /** The primary comes first. */
+  readonly #servers: Server[]
 
   private constructor(
     readonly shop: Shop,
     readonly hasRealHosts: boolean,
-  ) {}
+  ) {
+    this.#servers = [...shop.servers]
+  }
 
   static async start(executable: string | undefined, hasRealHosts: boolean, signal: AbortSignal): Promise<WorkingShop> {
     const hosts = hasRealHosts ? { realHosts: [{}, {}] } : { diskMb: 8000 }
@@ -71,9 +75,9 @@ export class WorkingShop {
     })
     await resetUplinkMeter(uplink)
     const [startMs, firstSequence] = [performance.now(), this.#sequence()]
-    const before = await Promise.all(shop.servers.map(sample))
+    const before = await Promise.all(this.#servers.map(sample))
     await sleep(seconds * 1000, undefined, { signal: shop.cluster.signal })
-    const after = await Promise.all(shop.servers.map(sample))
+    const after = await Promise.all(this.#servers.map(sample))
     const copies = this.#sequence() - firstSequence
     const { bytes } = await readUplinkMeter(uplink)
     const totalSeconds = (performance.now() - startMs) / 1000
@@ -101,27 +105,36 @@ export class WorkingShop {
     const { shop } = this
     if (storageClass === this.#storageClass) return
     if (this.#storageClass) await shop.kubectl(shop.office, 'delete', 'statefulset', 'db', '--cascade=foreground')
-    const stdin = (await Bun.file(join(import.meta.dir, 'shop.yaml')).text())
-      .replaceAll('PRIMARY', shop.servers[0]!.name)
-      .replaceAll('IMAGE', `${this.hasRealHosts ? 'registry.test' : 'skein.local'}/busybox:1`)
-      .replaceAll('CLASS', storageClass)
-    await shop.office.kubectl(['-n', 'retail', 'apply', '--validate=false', '-f', '-'], { stdin })
-    this.#storageClass = storageClass
+    await this.#apply(storageClass)
     await shop.until('all pods are ready on the primary', async () => {
       await Bun.sleep(1000)
+      // The database only prefers a server, because it must be able to fail over. The other pods follow it.
+      const database = (await shop.pods(shop.office)).find(({ metadata }) => metadata!.name === 'db-0')
+      if (database?.spec?.nodeName === this.#servers[1]!.name) {
+        this.#servers.reverse()
+        await this.#apply(storageClass)
+      }
       await this.#assertRunning()
       return true
     })
   }
 
+  async #apply(storageClass: string): Promise<void> {
+    const stdin = (await Bun.file(join(import.meta.dir, 'shop.yaml')).text())
+      .replaceAll('PRIMARY', this.#servers[0]!.name)
+      .replaceAll('IMAGE', `${this.hasRealHosts ? 'registry.test' : 'skein.local'}/busybox:1`)
+      .replaceAll('CLASS', storageClass)
+    await this.shop.office.kubectl(['-n', 'retail', 'apply', '--validate=false', '-f', '-'], { stdin })
+    this.#storageClass = storageClass
+  }
+
   async #assertRunning(): Promise<void> {
-    const { office, servers } = this.shop
-    const nodes = (await this.shop.pods(office)).filter(isServing).map(({ spec }) => spec!.nodeName)
-    assert.deepEqual(nodes, Array(podCount).fill(servers[0]!.name), 'the pods are not all ready on the primary')
+    const nodes = (await this.shop.pods(this.shop.office)).filter(isServing).map(({ spec }) => spec!.nodeName)
+    assert.deepEqual(nodes, Array(podCount).fill(this.#servers[0]!.name), 'the pods are not all ready on the primary')
   }
 
   /** Of the standby's newest version, whose name is copy-EPOCH-SEQUENCE-... */
   #sequence(): number {
-    return Number(/copy-\d+-(\d+)-[^/]*$/.exec(newestVersionsOn(this.shop.servers[1]!)[0] ?? '')?.[1] ?? 0)
+    return Number(/copy-\d+-(\d+)-[^/]*$/.exec(newestVersionsOn(this.#servers[1]!)[0] ?? '')?.[1] ?? 0)
   }
 }
