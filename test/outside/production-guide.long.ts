@@ -16,6 +16,7 @@ const world = new World()
 afterAll(() => world.close(), 300_000)
 
 const laptop = (script: string): Promise<string> => world.output('laptop', script)
+const asBob = (script: string): string => `export KUBECONFIG=~/bob.config\n${script}`
 const sql = (statement: string): string => `kubectl -n shop exec db-0 -- psql -U postgres -Atc '${statement}'`
 const database = (path: string): Promise<string> => laptop(`kubectl -n shop get pod db-0 -o 'jsonpath={${path}}'`)
 const containerId = (): Promise<string> => database('.status.containerStatuses[0].containerID')
@@ -68,24 +69,16 @@ async function acceptRisk(): Promise<void> {
   await untilHealthy()
 }
 
+/** What the guide's last command printed. */
+let lastOutput = ''
+let powerCut: { server: HostName; earlierAlerts: number }
+
 async function cutPower(): Promise<void> {
-  const primary = (await database('.spec.nodeName')) as HostName
-  const standby = primary === 'server-2' ? 'server-3' : 'server-2'
-  const earlier = world.requestsTo('/chat').length
-  await laptop(sql('insert into orders values (2)'))
-  await world.hosts[primary].powerOff()
-  await untilPrints('kubectl -n shop get pod db-0 -o wide', new RegExp(`1/1 +Running .* ${standby} `))
-  // Both servers have DRBD, so the last write is there.
-  await untilPrints(sql('select count(*) from orders'), /^2$/m)
-  await untilHealth(`${primary} is down`, ({ incidents }) =>
-    incidents.some(({ kind, subject }) => kind === 'node-down' && subject === primary),
-  )
-  const isAlerted = (): boolean => world.requestsTo('/chat').slice(earlier).join().includes(primary)
-  await until('the alert arrives', isAlerted, patienceMs)
-  await untilHealth('the missing standby is a risk', (health) => risksOf(health).some((code) => /^standby-/.test(code)))
-  await world.hosts[primary].boot()
-  await untilStandby()
-  await untilHealthy()
+  const server = /server-[23]/.exec(lastOutput)![0] as HostName
+  const other = server === 'server-2' ? 'server-3' : 'server-2'
+  powerCut = { server, earlierAlerts: world.requestsTo('/chat').length }
+  await world.hosts[server].powerOff()
+  await untilPrints('kubectl -n shop get pod db-0 -o wide', new RegExp(`1/1 +Running .* ${other} `))
 }
 
 let containerBeforeUpgrade: string
@@ -101,6 +94,7 @@ const results: Record<string, () => Promise<void>> = {
   },
   async 2() {
     await laptop('test -s ~/skein-recovery-key && rm ~/alice.kubeconfig')
+    await world.output('server-1', 'rm .ssh/authorized_keys && test ! -e skein-recovery-key')
     expect((await laptop('kubectl get nodes')).match(/ Ready /g)).toHaveLength(3)
     const browser = 'printf \'#!/bin/sh\\ncurl -sSL "$1" >~/dashboard\\n\' >~/browser && chmod +x ~/browser'
     await laptop(`${browser} && BROWSER=~/browser skein dashboard`)
@@ -108,8 +102,8 @@ const results: Record<string, () => Promise<void>> = {
   },
   async 3() {
     await untilPrints(sql('select 1'), /^1$/m)
-    await laptop(sql('create table orders as select 1 as id'))
     await untilStandby()
+    await laptop('skein witness status --site shop')
     await untilRisks(
       'no-alert-destination',
       'no-backup-destination',
@@ -119,33 +113,46 @@ const results: Record<string, () => Promise<void>> = {
     )
   },
   async 4() {
-    const asBob = (script: string) => world.run('laptop', `export KUBECONFIG=~/bob.config\n${script}`)
-    const allowed = [
-      'skein login bob.kubeconfig',
-      'kubectl -n shop create configmap bob',
-      'skein volumes backups -n shop',
-    ]
-    for (const script of allowed) expect({ script, ...(await asBob(script)) }).toMatchObject({ exitCode: 0 })
-    expect(JSON.parse((await asBob('skein health -n shop --output json')).stdout).namespace).toBe('shop')
-    expect((await asBob('kubectl -n default create configmap bob')).stderr).toContain('forbidden')
+    await laptop(asBob('skein login bob.kubeconfig && kubectl -n shop create configmap bob'))
+    expect(JSON.parse(await laptop(asBob('skein health -n shop --output json'))).namespace).toBe('shop')
+    const refusal = async (script: string) => (await world.run('laptop', asBob(script))).stderr
+    expect(await refusal('kubectl -n default create configmap bob')).toContain('forbidden')
+    expect(await refusal('kubectl -n shop run root --image postgres:17 --privileged')).toContain('baseline')
   },
   async 5() {
     await untilPrints('skein backup list', /s3:\/\/backups\/shop/)
     await untilRisks('no-alert-destination', 'no-heartbeat', 'single-way-in')
+    expect(await laptop(asBob('skein volumes backups -n shop'))).toMatch(/shop\/data-db-0 +server-[23] +\w/)
   },
   async 6() {
     expect(world.requestsTo('/chat')).not.toEqual([])
     await until('the heartbeat arrives', () => world.requestsTo('/ping').length > 0, patienceMs)
+    await laptop('rm s3.env chat-url ping-url')
   },
   async 7() {
     await untilPrints('skein health', /^.*working, 1 risk.*3\/3 nodes up, 3\/3 voters up/)
     await untilRisks('single-way-in')
     await world.output('server-1', 'skein status --strict')
     await acceptRisk()
-    await cutPower()
-    containerBeforeUpgrade = await containerId()
   },
   async 8() {
+    // Both servers have DRBD, so the last write is there.
+    expect(lastOutput).toContain('survived')
+    const { server, earlierAlerts } = powerCut
+    await untilHealth(`${server} is down`, ({ incidents }) =>
+      incidents.some(({ kind, subject }) => kind === 'node-down' && subject === server),
+    )
+    const isAlerted = (): boolean => world.requestsTo('/chat').slice(earlierAlerts).join().includes(server)
+    await until('the alert arrives', isAlerted, patienceMs)
+    await untilHealth('the missing standby is a risk', (health) =>
+      risksOf(health).some((code) => /^standby-/.test(code)),
+    )
+    await world.hosts[server].boot()
+    await untilStandby()
+    await untilHealthy()
+    containerBeforeUpgrade = await containerId()
+  },
+  async 9() {
     await expectExecutable(join(world.home, 'clone/release/skein'))
     expect(await containerId()).toBe(containerBeforeUpgrade)
     // The accepted risk has outlasted a restart of every agent.
@@ -164,7 +171,10 @@ testIf(process.arch === 'x64', 'real hosts need x86-64')(
     expect(numbers).toEqual(Object.keys(results))
     await world.open()
     for (const [index, { title, blocks }] of steps.entries()) {
-      for (const block of blocks) await follow(world, block)
+      for (const block of blocks) {
+        if (block.paragraph.startsWith('Cut the power')) await cutPower()
+        lastOutput = await follow(world, block)
+      }
       await results[numbers[index]!]!()
       console.log(`${new Date().toISOString()} passed: ${title}`)
     }

@@ -7,6 +7,8 @@ export type HostName = (typeof hostNames)[number]
 export type MachineName = HostName | 'laptop'
 
 export interface Block {
+  /** The paragraph before the block, on one line. */
+  paragraph: string
   machines: MachineName[]
   text: string
   /** Absent for a block of commands. */
@@ -34,10 +36,10 @@ function readBlock(paragraph: string, language: string, text: string): Block {
   if (place === undefined || other !== undefined)
     return refuse(`the paragraph before it must say "on" and one of: ${Object.keys(places).join('; ')}`)
   const machines = places[place]!
-  if (language === 'sh') return { machines, text }
+  if (language === 'sh') return { paragraph, machines, text }
   const [, name, mode = '644'] = /\bsave [^`]*as `([\w.-]+)`(?: with mode (\d+))?/i.exec(paragraph) ?? []
   if (name === undefined) return refuse('mark it as sh, or write "save this as `FILE`" before it')
-  return { machines, text, file: { name, mode } }
+  return { paragraph, machines, text, file: { name, mode } }
 }
 
 function readBlocks(section: string): Block[] {

@@ -26,7 +26,7 @@ function substitutes(world: World): {
       'https://ping.example.com/YOUR_CHECK': `http://${outside.address}:${webhookPort}/ping`,
     },
     commands: [
-      // The first build is the existing one with a few more bytes, so that the build of step 8 differs from it.
+      // The first build is the existing one with a few more bytes, so that the build of the upgrade differs from it.
       [
         /^scripts\/build$/,
         async () => {
@@ -46,19 +46,24 @@ function substitutes(world: World): {
   }
 }
 
-async function runLine(world: World, machine: MachineName, line: string): Promise<void> {
+async function runLine(world: World, machine: MachineName, line: string): Promise<string> {
   console.log(`${new Date().toISOString()} ${machine}$ ${line}`)
   const [, substitute] = substitutes(world).commands.find(([pattern]) => pattern.test(line)) ?? []
-  if (substitute === undefined || machine !== 'laptop') return console.log(await world.output(machine, line))
+  if (substitute === undefined || machine !== 'laptop') return world.output(machine, line)
   await substitute(line)
   await world.giveHomeToUser()
+  return ''
 }
 
-/** Throws if a command fails. Each line gets its own shell. */
-export async function follow(world: World, { machines, text, file }: Block): Promise<void> {
+/** Throws if a command fails. Each line gets its own shell. Returns what the last command printed. */
+export async function follow(world: World, { machines, text, file }: Block): Promise<string> {
+  let printed = ''
   for (const machine of machines) {
     if (file === undefined) {
-      for (const line of text.trim().split('\n')) await runLine(world, machine, line)
+      for (const line of text.trim().split('\n')) {
+        printed = await runLine(world, machine, line)
+        console.log(printed)
+      }
       continue
     }
     const filledIn = Object.entries(substitutes(world).placeholders).reduce(
@@ -67,4 +72,5 @@ export async function follow(world: World, { machines, text, file }: Block): Pro
     )
     await world.output(machine, `cat >${quote([file.name])} && ${quote(['chmod', file.mode, file.name])}`, filledIn)
   }
+  return printed
 }

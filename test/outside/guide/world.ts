@@ -14,7 +14,7 @@ import type { HostName, MachineName } from './page.ts'
 
 const dockerHub = 'registry-1.docker.io'
 const officeAddress = '51.10.0.2'
-const commandTimeoutMs = 900_000
+const commandTimeoutMs = 1_500_000
 export const webhookPort = 8080
 
 const webhookReceiver = `Bun.serve({ port: ${webhookPort}, async fetch(request) {
