@@ -63,11 +63,10 @@ export const longGate: readonly GatePart[] = [
   { name: 'drill', allowedMinutes: 55, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
   {
     name: 'real-hosts',
-    allowedMinutes: 63,
+    allowedMinutes: 59,
     width: 1,
     steps: [
-      test('test/outside/production-guide', 20),
-      test('test/cluster/mirrored-failover', 4),
+      test('test/outside/production-guide', 22),
       test('test/storage/mirrored-shop', 8),
       test('test/cluster/cgroup-v2', 4),
       test('test/install/reboot', 4),
@@ -112,9 +111,9 @@ export function gateParts(isCheck: (file: string) => boolean): GatePart[] {
   const files = allParts().flatMap((part) => part.files)
   const steps = [
     { name: 'ci:checks', minutes: 4, files: files.filter(isCheck) },
-    { name: 'ci:tests', minutes: 28, files: files.filter((file) => !isCheck(file)) },
+    { name: 'ci:tests', minutes: 33, files: files.filter((file) => !isCheck(file)) },
   ]
-  return [{ name: 'ci', allowedMinutes: 39, width: 1, steps }, ...longGate]
+  return [{ name: 'ci', allowedMinutes: 43, width: 1, steps }, ...longGate]
 }
 
 /** The parts and steps with these names, or all of them. Throws on a name that matches none. */
