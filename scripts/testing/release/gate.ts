@@ -56,17 +56,17 @@ const simulator = (path: string, minutes: number, environment: Record<string, st
 export const longGate: readonly GatePart[] = [
   {
     name: 'conformance',
-    allowedMinutes: 40,
+    allowedMinutes: 38,
     width: 2,
     steps: [conformance('parallel', 25), conformance('serial', 25)],
   },
   { name: 'drill', allowedMinutes: 55, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
   {
     name: 'real-hosts',
-    allowedMinutes: 59,
+    allowedMinutes: 63,
     width: 1,
     steps: [
-      test('test/outside/production-guide', 22),
+      test('test/outside/production-guide', 26),
       test('test/storage/mirrored-shop', 8),
       test('test/cluster/cgroup-v2', 4),
       test('test/install/reboot', 4),
@@ -80,7 +80,7 @@ export const longGate: readonly GatePart[] = [
   },
   {
     name: 'upgrade',
-    allowedMinutes: 12,
+    allowedMinutes: 10,
     width: 1,
     steps: [test('agent/feature/operations/upgrade/rollout/last-release', 8)],
   },
