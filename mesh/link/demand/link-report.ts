@@ -22,6 +22,7 @@ export class LinkReport {
   #path: number | undefined
   #lastPath: number | undefined
   #changedAtMs: number[] = []
+  #peerProcess: string | undefined
 
   constructor(peer: PeerKey, clock: Clock) {
     this.#peer = peer
@@ -31,9 +32,14 @@ export class LinkReport {
 
   /**
    * Returns true if the state has changed. A link that opens on demand usually starts relayed and then becomes direct,
-   * which is not counted as a path change.
+   * which is not counted as a path change. A restart of the peer says nothing about the network, so it resets the count.
    */
-  connected(path: number, state: LinkState, isStanding: boolean): boolean {
+  connected(path: number, state: LinkState, isStanding: boolean, peerProcess: string | undefined): boolean {
+    if (peerProcess !== this.#peerProcess) {
+      this.#peerProcess = peerProcess
+      this.#changedAtMs = []
+      this.#lastPath = undefined
+    }
     const isNewPath = path !== this.#path
     const isUpgrade = !isStanding && this.#path !== undefined && this.#state.way !== state.way
     if (isNewPath && this.#lastPath !== undefined && !isUpgrade) {

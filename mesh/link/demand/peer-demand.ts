@@ -137,7 +137,8 @@ export class PeerDemand {
     this.#wasConnected = true
     this.#demand.connected()
     this.dials.connected(open.connection, transport, this.#link.isWanted || this.#link.isPeerOlder)
-    return this.report.connected(id, { state: 'connected', isLocal, way, via, host }, this.#demand.isStanding)
+    const state = { state: 'connected', isLocal, way, via, host } as const
+    return this.report.connected(id, state, this.#demand.isStanding, this.#link.session?.peer.process)
   }
 
   #updateUnconnected(nowMs: number): boolean {
