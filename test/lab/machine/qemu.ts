@@ -1,11 +1,13 @@
 /** Debian's own kernel in QEMU. Without KVM, Skein costs about thirty times its native CPU time there. */
 
-import { closeSync, cpSync, openSync } from 'node:fs'
+import { closeSync, cpSync, existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Engine, type MachineOptions, macAddress } from './options.ts'
 import { controlLink } from './ssh.ts'
 
+/** Some cloud machines have /dev/kvm without hardware support (PVM), on which an ordinary kernel does not boot. */
 export function hasKvm(): boolean {
+  if (!['kvm_intel', 'kvm_amd'].some((module) => existsSync(`/sys/module/${module}`))) return false
   try {
     closeSync(openSync('/dev/kvm', 'r+'))
     return process.arch === 'x64'
