@@ -88,7 +88,12 @@ export const longGate: readonly GatePart[] = [
     name: 'recovery',
     allowedMinutes: 18,
     width: 2,
-    steps: [test('test/outside/recovery', 15), test('test/fault/restore', 5), test('test/storage/restored-cluster', 3)],
+    steps: [
+      test('test/outside/recovery', 15),
+      test('test/fault/restore', 5),
+      test('test/storage/restored-cluster', 3),
+      test('test/cluster/earlier-releases', 2),
+    ],
   },
   {
     name: 'simulators',
