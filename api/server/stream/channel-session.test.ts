@@ -51,6 +51,16 @@ test('a client that waits with its input goes on when nothing was started', asyn
   session.close()
 })
 
+test('a refusal reaches a client that discards what it receives right after the handshake', async () => {
+  const { socket, source, sent, closed } = client()
+  const refuse = () => Promise.reject(new ApiError(400, 'BadRequest', 'not running'))
+  new ChannelSession(refuse, named('v5.channel.k8s.io'), source).open(socket)
+  await Bun.sleep(1)
+  sent.length = 0
+  await closed
+  expect(sent.map((message) => JSON.parse(message.slice(1).toString()).message)).toEqual(['not running'])
+})
+
 test('input waits for a process that reads late, and all of it comes, with its end', async () => {
   const { promise: may, resolve: read } = Promise.withResolvers<void>()
   const { socket, source, sent, state, closed, free } = client()

@@ -12,6 +12,12 @@ const channel = { stdin: 0, stdout: 1, stderr: 2, status: 3, resize: 4 } as cons
 const nothing = () => {}
 
 /**
+ * Older kubectl releases discard what arrives before they have set up their streams, and take a missing status for success.
+ * Starting a process takes long enough for them, but a refusal could come at once.
+ */
+const refusalDelayMs = 500
+
+/**
  * One exec or attach over a WebSocket. It starts when the WebSocket is open: kubectl throws away what comes before it
  * looks, and tells the reason of a refusal only when it comes this way.
  */
@@ -65,6 +71,7 @@ export class ChannelSession implements StreamSession {
       session = await this.#start()
     } catch (error) {
       void input.cancel().catch(nothing)
+      await Bun.sleep(refusalDelayMs)
       return statusOf(toApiError(error))
     }
     if (this.#isOver) session.close()
