@@ -173,3 +173,27 @@ test('a voter that lost its log does not help to elect a node that lacks an ackn
   expect(nodes.opening.get('2')!.waitsForQuorum).toBe(false)
   await nodes.close()
 }, 120_000)
+
+test.each(['classic', 'compact'])(
+  'a restored value stays in the history after its first change, until an erasure (%s format)',
+  async (format) => {
+    const nodes = copyOf(restored, '1')
+    try {
+      const { store, log } = await nodes.start('1')
+      if (format === 'compact') await log.raiseFeatureLevel(compactStorageLevel)
+      const before = store.revision
+      await store.commit(put('k1', 'changed'))
+      await store.commit(put('k1', 'changed again'))
+      await store.commit({ ...put('k2', ''), changes: [{ key: 'k2', value: null }] })
+      await store.commit(put('later', 'created'))
+      const earlier = async () =>
+        (await store.past.valuesAt(['k1', 'k2', 'later'], before)).map((one) => one && (one.value?.length ?? null))
+      expect(await earlier()).toEqual([9002, 9002, null])
+      await store.past.erase(log, () => false)
+      expect(await earlier()).toEqual([undefined, undefined, null])
+    } finally {
+      await nodes.close()
+    }
+  },
+  120_000,
+)

@@ -98,6 +98,7 @@ export class ViewCompaction {
     }
     if (target.revision <= compacted) return { compacted, isNew: false }
     this.#database.query('UPDATE position SET compacted=?, compactedBlock=?').run(target.revision, target.block)
+    this.#database.query('DELETE FROM originals WHERE replaced<=?').run(target.revision)
     return { compacted: target.revision, isNew: true }
   }
 
@@ -130,8 +131,9 @@ export class ViewCompaction {
     if (!this.#checkpoint('FULL')) syncFile(`${this.#database.filename}-wal`)
   }
 
-  /** Rewrites the file and empties its write-ahead log, because both keep the bytes of replaced values. */
+  /** Deletes the originals, rewrites the file and empties its write-ahead log, because all three keep replaced values. */
   scrub(): void {
+    this.#database.run('DELETE FROM originals')
     const truncate = () => {
       if (!this.#checkpoint('TRUNCATE')) throw new Error('a snapshot or another program is reading the database')
     }

@@ -139,6 +139,7 @@ function open(file: string): Database {
     else if (version !== viewVersion)
       throw new Error(`the view has version ${version}, this build supports ${viewVersion}`)
     addCompactTables(database)
+    addOriginals(database)
     return database
   } catch (error) {
     database.close()
@@ -155,6 +156,13 @@ function addCompactTables(database: Database): void {
     )
     database.run('CREATE TABLE IF NOT EXISTS moved(block INTEGER PRIMARY KEY, payload BLOB NOT NULL)')
   })()
+}
+
+/** Values that came with an image, and so are in no transaction, after their key has changed. Earlier releases ignore the table. */
+function addOriginals(database: Database): void {
+  database.run(
+    'CREATE TABLE IF NOT EXISTS originals(key TEXT PRIMARY KEY, value BLOB NOT NULL, revision INT NOT NULL, replaced INT NOT NULL)',
+  )
 }
 
 function create(database: Database): void {

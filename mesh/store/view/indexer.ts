@@ -10,6 +10,9 @@ import {
   unpackCopies,
   unpackTexts,
 } from './packed-batch.ts'
+import { changeKinds } from './rows.ts'
+
+const durable = changeKinds.indexOf('durable')
 
 /** Writes batches into the view's tables, in the view's thread. */
 export class ViewIndexer {
@@ -48,6 +51,10 @@ export class ViewIndexer {
       `INSERT INTO refs(key, block, revision, created, expires) VALUES(?, ?, ?, ?, ?) ${update}, block=?2`,
     )
     const [dropCopy, dropReference] = [query('DELETE FROM entries WHERE key=?'), query('DELETE FROM refs WHERE key=?')]
+    const keepOriginal = query(
+      'INSERT OR REPLACE INTO originals(key, value, revision, replaced) SELECT key, value, revision, ?2 FROM entries ' +
+        'WHERE key=?1 AND NOT EXISTS (SELECT 1 FROM changes WHERE key=?1)',
+    )
     const hasCopies = query('SELECT 1 FROM entries LIMIT 1').get() !== null
     const keys = unpackTexts(batch.keys)
     const copies = unpackCopies(batch.copies)
@@ -59,6 +66,7 @@ export class ViewIndexer {
       const key = keys[place]!
       const field = (offset: number): number => changes[place * numbersPerChange + offset]!
       const [revision, created, address, deleted, expiresMs] = [field(0), field(1), field(3), field(4), field(6)]
+      if (hasCopies && created !== revision && field(5) === durable) keepOriginal.run(key, revision)
       // An expiry has the same class as the change that it expires.
       change.run(
         key,

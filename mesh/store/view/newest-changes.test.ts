@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import { Random } from '../../../test/random/random.ts'
+import { ViewCompaction } from './compaction.ts'
 import { ViewDatabase } from './database.ts'
 import { newestChanges } from './newest-changes.ts'
 import { rangeBelow, ViewOperations } from './operations.ts'
@@ -37,4 +38,12 @@ test('what came with a snapshot was not absent before its first change', () => {
   database.run("INSERT INTO changes VALUES('changed', 20, 5, 0, 0, 0, 0), ('new', 21, 21, 0, 1, 0, 0)")
   const versions = new ViewOperations(database).versionsAt(['untouched', 'changed', 'new', 'never'], 10)
   expect(versions).toEqual([{ present: new Uint8Array([1]) }, 'unknown', 'absent', 'absent'])
+})
+
+test('an original value is deleted when the change that replaced it is compacted', () => {
+  using database = new ViewDatabase(':memory:').database
+  database.run("INSERT INTO originals VALUES('early', x'01', 5, 20), ('late', x'02', 5, 21)")
+  database.run('INSERT INTO blocks VALUES(0, 20, 1000, 0, 10, 1), (1, 21, 3000, 0, 10, 1)')
+  new ViewCompaction(database).compactionTarget({ durableBeforeMs: 2000, durableBytes: 100 })
+  expect(database.query('SELECT key FROM originals').all()).toEqual([{ key: 'late' }])
 })

@@ -7,7 +7,7 @@ const durable = changeKinds.indexOf('durable')
 const place = 'revision, time AS timeMs, block AS address'
 
 /**
- * Where a key's value at some revision is stored. `present`: only in the current state, with no operation in the log.
+ * Where a key's value at some revision is stored. `present`: only in the view, with no operation in the log.
  */
 export type Version = (OperationPosition & { isWhole: boolean }) | { present: Uint8Array } | 'absent' | 'unknown'
 
@@ -120,6 +120,10 @@ export class ViewOperations {
 
   /** A key that was restored from a snapshot has no change row, although it existed. */
   #versionBeforeHistory(key: string, revision: Revision): Version {
+    const original = this.#database
+      .query('SELECT value AS present FROM originals WHERE key=?1 AND revision<=?2 AND replaced>?2')
+      .get(key, revision)
+    if (original !== null) return original as { present: Uint8Array }
     const next = this.#database.query('SELECT created FROM changes WHERE key=? ORDER BY revision LIMIT 1').get(key)
     if (next !== null) return (next as { created: Revision }).created <= revision ? 'unknown' : 'absent'
     const entry = this.#database.query('SELECT value AS present FROM entries WHERE key=?').get(key)
