@@ -11,7 +11,12 @@ import type { Server } from '../lab/server.ts'
 setDefaultTimeout(300_000)
 
 const equipment = { flags: ['--dht', 'none'], images: ['busybox'] }
-const object = (kind, name, fields) => ({ apiVersion: 'v1', kind, metadata: { name }, ...fields })
+const object = (kind: string, name: string, fields: object) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name },
+  ...fields,
+})
 const application = manifest(
   object('ConfigMap', 'settings', { data: { greeting: 'grüß\ndich' }, binaryData: { bytes: 'AP8=' } }),
   object('Secret', 'password', { stringData: { value: 'sesame' } }),
@@ -28,7 +33,12 @@ const application = manifest(
 async function objectsOf(server: Server) {
   const names = ['configmap/settings', 'secret/password', 'service/till', 'pvc/data']
   const { items } = JSON.parse(await server.kubectl(['get', ...names, '--output', 'json']))
-  return items.map(({ metadata, data, binaryData, spec }) => ({ uid: metadata.uid, data, binaryData, spec }))
+  return items.map(({ metadata, data, binaryData, spec }: Record<string, { uid?: string }>) => ({
+    uid: metadata!.uid,
+    data,
+    binaryData,
+    spec,
+  }))
 }
 
 async function volumeOf(server: Server) {
