@@ -72,7 +72,6 @@ procedure("an edge node's deleted PVC returns with the orders since the backup",
 
 async function replaceWithBackup(): Promise<void> {
   await kubectl('scale statefulset db --replicas 0')
-  await eventually('the pod is gone', async () => expect(await kubectl('get pods -o name')).toBe(''))
   await skein('volumes restore default/db --replace')
   await kubectl('scale statefulset db --replicas 1')
   await expectOrders()

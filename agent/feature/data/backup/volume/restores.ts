@@ -25,6 +25,8 @@ export type Order = RestoreRequest & { node: string; signal: AbortSignal; isAuto
 type Running = Order & { progress: ReportProgress }
 type Details = Pick<Installed, 'leftOut' | 'trashed'>
 
+const podStopTimeoutMs = 120_000
+
 const sourceOf = ({ repository, id }: Found) => ({ kind: 'backup', volume: repository, backup: id }) as const
 
 /** Restores volumes onto this node and onto edge nodes. A replicated volume is filled by its holder, which calls `fill`. */
@@ -110,7 +112,7 @@ export class Restores {
         throw new Error('the volume is not lost: restore into a new PVC with --to, or over its data with --replace')
       if (!isLost && !volume.replicated && !(await disks.of(node).has(volume)))
         throw new Error(`${volume.path} is not in the node's data directory: restore into a new PVC with --to`)
-      if (!isLost) await assertUnused(client, volume)
+      if (!isLost) await assertUnused(client, volume, { signal, timeoutMs: podStopTimeoutMs })
       return { ...volume, isLost }
     }
     return this.#run(claim, order, async (running) => {

@@ -7,8 +7,11 @@ import {
   namespaces,
   persistentvolumes,
   pods,
+  replicasets,
+  statefulsets,
   storageclasses,
 } from '../../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../../api/schema/generated/types/storage-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
 import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
@@ -61,15 +64,52 @@ export async function assertSameTenant(
   )
 }
 
+interface Wait {
+  signal: AbortSignal
+  timeoutMs: number
+}
+
+/** Whether the pod is being deleted, or its controller is about to delete it. */
+async function isStopping(client: Client, namespace: string, { metadata }: Pod): Promise<boolean> {
+  if (metadata?.deletionTimestamp) return true
+  const owner = metadata?.ownerReferences?.find(({ controller }) => controller)
+  if (owner?.apiVersion !== 'apps/v1' || !['StatefulSet', 'ReplicaSet'].includes(owner.kind)) return false
+  const owners =
+    owner.kind === 'StatefulSet' ? client.resource(statefulsets, namespace) : client.resource(replicasets, namespace)
+  const scale = await owners.getScale(owner.name).catch(ignoreNotFound)
+  return scale !== undefined && !scale.spec?.replicas
+}
+
 /** A pod that has finished still blocks the deletion of a PVC, which the replacement of a replicated volume needs. */
-export async function assertUnused(client: Client, volume: LocalVolume): Promise<void> {
+async function assertNoPods(client: Client, volume: LocalVolume, wait: Wait | undefined): Promise<void> {
   const { namespace, claimName, replicated } = volume
-  const user = (await client.resource(pods, namespace).list()).items.find(
-    ({ spec, status }) =>
-      (replicated || !['Succeeded', 'Failed'].includes(status?.phase ?? '')) &&
-      spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claimName),
-  )
-  if (user) throw new Error(inUse(user.metadata?.name))
+  const all = client.resource(pods, namespace)
+  const isUser = ({ spec, status }: Pod) =>
+    (replicated || !['Succeeded', 'Failed'].includes(status?.phase ?? '')) &&
+    spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claimName)
+  const signal = wait && AbortSignal.any([wait.signal, AbortSignal.timeout(wait.timeoutMs)])
+  while (true) {
+    const { items, metadata } = await all.list()
+    const users = items.filter(isUser)
+    if (users.length === 0) return
+    for (const user of users)
+      if (!signal || !(await isStopping(client, namespace, user))) throw new Error(inUse(user.metadata?.name))
+    wait?.signal.throwIfAborted()
+    const names = users.map((user) => user.metadata?.name)
+    if (signal?.aborted)
+      throw new Error(`the pod ${names[0]} uses this PVC and is still stopping: try again when it is gone`)
+    let hasChanged = false
+    for await (const event of all.watch({ resourceVersion: metadata.resourceVersion, signal })) {
+      hasChanged = event.type !== 'BOOKMARK' && names.includes(event.object.metadata?.name)
+      if (hasChanged) break
+    }
+    if (!hasChanged && !signal?.aborted) throw new Error(inUse(names[0]))
+  }
+}
+
+/** @param wait for pods that are stopping */
+export async function assertUnused(client: Client, volume: LocalVolume, wait?: Wait): Promise<void> {
+  await assertNoPods(client, volume, wait)
   const shared = sharedVolumeOf(volume.object) ?? volume.name
   for (const project of projectsSharing(shared, (await client.resource(persistentvolumes).list()).items)) {
     const isMounted = (await client.resource(pods, project).list()).items.some(({ spec }) =>
