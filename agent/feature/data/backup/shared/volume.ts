@@ -122,11 +122,23 @@ function recordOf(annotation = ''): BackupRecord | undefined {
   return uid ? { generation: Number(generation), uid } : undefined
 }
 
+/** Lets the application initialize a new volume, so that its first backup is not empty. */
+const firstBackupDelayMs = 5 * 60_000
+
+/**
+ * When a protected volume without a backup gets one, without waiting for the next snapshot. A volume that was filled from a
+ * backup has that one, and may still belong to the temporary PVC of a replacement.
+ */
+export function firstBackupAtMs({ isOnByDefault, lastBackupMs, source, createdMs }: LocalVolume): number | undefined {
+  return isOnByDefault && !lastBackupMs && !source ? createdMs + firstBackupDelayMs : undefined
+}
+
 /** Whether the cluster's newest snapshot is newer than the last backup. A time in the future must not stop backups. */
 export function isDue(volume: LocalVolume, snapshotMs: number, nowMs: number): boolean {
   const { lastBackupMs = 0, createdMs, predatesDestination = false } = volume
   const past = (ms: number) => (ms > nowMs + 60_000 ? 0 : ms)
-  return past(lastBackupMs) < snapshotMs && (predatesDestination || past(createdMs) <= snapshotMs)
+  const skipsWait = predatesDestination || (firstBackupAtMs(volume) ?? Infinity) <= nowMs
+  return past(lastBackupMs) < snapshotMs && (skipsWait || past(createdMs) <= snapshotMs)
 }
 
 /**

@@ -82,3 +82,26 @@ test.each([
   await backupRound(context, { open: async () => ({ backups }) as unknown as Engine }, 'shop', new Turns(1))
   expect(done).toEqual([...expected])
 })
+
+test('a new protected volume gets its first backup after five minutes, and a failure backs off', async () => {
+  const added = (name: string, more = {}) => ({ ...volume(name), createdMs: 2000, isOnByDefault: true, ...more })
+  const volumes = [added('new'), added('restored', { source: {} }), added('plain', { isOnByDefault: false })]
+  let nowMs = 62_000
+  const context = contextWith({ volumes: () => volumes, isInHours: () => true, clock: { nowMs: () => nowMs } })
+  const [jobs, tried] = [new Jobs(60_000), [] as string[]]
+  async function backUp(one: LocalVolume): Promise<void> {
+    const problem = tried.push(one.name) <= 2 ? 'no room' : undefined
+    if (!jobs.note(one.name, [{ claim: one.name, problem }])) one.lastBackupMs = nowMs
+  }
+  const loaded = { backups: { jobs, backUp } } as unknown as Engine
+  const engine = { loaded, open: async () => loaded }
+  const round = () => backupRound(context, engine, 'shop', new Turns(1))
+  expect([await round(), tried]).toEqual([240_000, []])
+  nowMs += 240_000
+  await round()
+  expect(await round()).toBeGreaterThan(20_000)
+  await round()
+  expect(tried).toEqual(['new', 'new'])
+  jobs.retryNow()
+  expect([await round(), await round(), tried]).toEqual([undefined, undefined, ['new', 'new', 'new']])
+})

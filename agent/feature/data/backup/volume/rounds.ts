@@ -1,6 +1,6 @@
 /** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
 import type { Reconciler } from '../../../../framework/reconciler.ts'
-import { isDue, isInherited, isScheduled, type LocalVolume } from '../shared/volume.ts'
+import { firstBackupAtMs, isDue, isInherited, isScheduled, type LocalVolume } from '../shared/volume.ts'
 import { type BackupContext, hasData, isHere } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Jobs } from './job/jobs.ts'
@@ -33,7 +33,7 @@ export function backupRounds(
   }
 }
 
-/** Backs up the volumes whose last backup is older than the cluster's newest snapshot, or has failed. */
+/** Backs up the volumes whose last backup is older than the cluster's newest snapshot or has failed, and new protected volumes. */
 export async function backupRound(
   context: BackupContext,
   engine: LazyEngine,
@@ -42,17 +42,28 @@ export async function backupRound(
 ): Promise<number | undefined> {
   const snapshotMs = Date.parse(context.snapshots.status()?.newest?.taken ?? '') || 0
   const hasFailed = (name: string) => engine.loaded?.backups.jobs.failures.has(name)
-  const wanted = () =>
+  const selected = () =>
     (context.isInHours() ? ownVolumes(context) : []).filter(
-      (volume) =>
-        volume.namespace === namespace &&
-        isScheduled(volume, context.settings().enabled) &&
-        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) &&
-        hasData(context, volume),
+      (volume) => volume.namespace === namespace && isScheduled(volume, context.settings().enabled),
     )
-  if (wanted().length === 0) return undefined
-  const { backups } = await engine.open()
-  return workThrough(wanted, backups.jobs, turns, (volume) => backups.backUp(volume, snapshotMs))
+  const wanted = () =>
+    selected().filter(
+      (volume) =>
+        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && hasData(context, volume),
+    )
+  const startMs = context.clock.nowMs()
+  let retryMs: number | undefined
+  if (wanted().length > 0) {
+    const { backups } = await engine.open()
+    retryMs = await workThrough(wanted, backups.jobs, turns, (volume) => backups.backUp(volume, snapshotMs))
+  }
+  const delays = selected()
+    .flatMap((volume) => firstBackupAtMs(volume) ?? [])
+    .filter((atMs) => atMs > startMs)
+    // A creation time from a wrong clock must not overflow the timer.
+    .map((atMs) => Math.min(Math.max(1, atMs - context.clock.nowMs()), 24 * 3600_000))
+    .concat(retryMs ?? [])
+  return delays.length === 0 ? undefined : Math.min(...delays)
 }
 
 /** Restores the volumes that were lost with an earlier server of this node's name. */
