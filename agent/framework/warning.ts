@@ -219,7 +219,7 @@ export interface RiskFindings {
 export type RiskCheck = () => RiskFindings | Promise<RiskFindings>
 
 export function defineRisk<Args extends unknown[]>(
-  kind: Pick<WarningKind, 'code' | 'summary' | 'remedy'>,
+  kind: Pick<WarningKind, 'code' | 'summary' | 'remedy' | 'isForTenants'>,
   describe: Parameters<typeof defineWarning<Args>>[1],
 ): WarningDefinition<Args> {
   return defineWarning({ ...kind, severity: 'warning', scope: 'cluster', causedBy: [], part: 'risk' }, describe)

@@ -1,5 +1,7 @@
 import { expect, test } from 'bun:test'
 import { defineWarning, type Warning, warningIdOf } from '../../../framework/warning.ts'
+import type { LocalVolume } from '../../data/backup/shared/volume.ts'
+import { volumeNotBackedUp } from '../../data/backup/volume/model/risks.ts'
 import { crashLoop } from '../alerts/applications/warnings.ts'
 import { describeAlone } from './incident/describe.ts'
 import { namespaceHealth } from './of-namespace.ts'
@@ -68,4 +70,17 @@ test('a namespace without problems is healthy, unless that cannot be known', () 
   expect([stateOf({ hasQuorum: false }), stateOf({ sites: silent as never }), stateOf({}, starting as never)]).toEqual(
     Array(3).fill('unknown'),
   )
+})
+
+test("a namespace's users are told how to make a volume's first backup", () => {
+  const risk = volumeNotBackedUp({ claim: 'shop/data' } as LocalVolume, true)
+  const risks = [{ ...risk, id: 'risk', accepted: false }]
+  const own = namespaceHealth({ health: { ...health, risks }, warnings: [risk], outages: [] }, 'shop')
+  expect(own.risks?.[0]?.remedy).toContain('skein volumes backup shop/data')
+})
+
+test('a summary has no full stop before the time', () => {
+  const incidents = [{ ...alone(conflict('shop/till')), since: health.time }]
+  const own = namespaceHealth({ health: { ...health, incidents, risks: [] }, warnings, outages: [] }, 'shop')
+  expect(healthText(own)).toContain('A port is taken, since 2030')
 })

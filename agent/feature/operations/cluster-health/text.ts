@@ -101,7 +101,8 @@ function riskLines(risks: Risk[], isFull: boolean): string[] {
 function incidentLines(incident: Incident, health: ClusterHealth, isFull: boolean): string[] {
   const { title, since, severity, acknowledged, consequences, details, remedy, code, subject } = incident
   const age = since ? `, since ${timeText(since)} (${durationText(since, health.time)})` : ''
-  const head = `${acknowledged ? 'acknowledged' : severity.toUpperCase()}: ${title}${age} [${warningName({ code, subject })}]`
+  const what = since ? title.replace(/\.$/, '') : title
+  const head = `${acknowledged ? 'acknowledged' : severity.toUpperCase()}: ${what}${age} [${warningName({ code, subject })}]`
   if (acknowledged && !isFull) return [head]
   const listed =
     isFull && incident.kind !== 'other' ? details.map((one) => `${one.text} [${warningName(one)}]`) : consequences

@@ -4,6 +4,7 @@ import { isScheduled, type LocalVolume } from '../../shared/volume.ts'
 export const volumeNotBackedUp = defineRisk(
   {
     code: 'volume-not-backed-up',
+    isForTenants: true,
     summary:
       'A volume has no backup yet, or no scheduled backups. A replica does not protect against deleted or damaged data.',
     remedy: 'Run skein backup schedule --volumes, or annotate the PVC with skein.local/backup=false.',
