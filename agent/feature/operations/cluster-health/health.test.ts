@@ -4,6 +4,7 @@ import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf, warningKey } from '../../../framework/warning.ts'
 import { componentStarting } from '../../../framework/warnings.ts'
 import { diskSpaceLow, quorumLost, votersUnreachable } from '../../../node/status/warnings.ts'
+import { volumeWarnings } from '../../data/volumes/overview/health.ts'
 import { volumeCopyStale, volumePrimaryDead, volumeWithoutCopy } from '../../data/volumes/overview/warnings.ts'
 import { siteOnBranch } from '../../sites/autonomy/node/warnings.ts'
 import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
@@ -202,4 +203,18 @@ test('a starting node or workload is neither healthy nor an incident', () => {
   expect(clusterHealth('c', booting, recorded(booting)).incidents).toHaveLength(1)
   const warning = workloadUnavailable({ kind: 'Deployment', namespace: 'shop', name: 'web' })
   expect(clusterHealth('c', seen([]), [], [{ warning, nodes: [], isStarting: true }])).toMatchObject(unknown)
+})
+
+test("a mirror's pairing error belongs to the incident of its dead peer, and otherwise stands alone", () => {
+  const mirrored = { ...volume('x', 'o1'), status: { primary: 'o1', copies: [], mirror: { peer: 'a2' } } }
+  const idsWith = (error: string, ...down: string[]) => {
+    const report = { volume: 'pv', node: 'o1', role: 'primary', epoch: 1, capacityBytes: 1, error } as const
+    return idsOf(seen([...silent(...down), ...volumeWarnings(mirrored as never, [report], () => ({}))]))
+  }
+  const pairing = 'the mirror is not in sync: a2 did not accept a tunnel for volume-mirror in 10000 ms'
+  const failed = 'volume-image-failed shop/x on o1'
+  expect(idsWith(pairing, 'a2')).toEqual(['node-silent a2'])
+  expect(idsWith(pairing)).toEqual([failed])
+  expect(idsWith(pairing, 'b2')).toContain(failed)
+  expect(idsWith('no room', 'a2')).toContain(failed)
 })

@@ -214,12 +214,13 @@ export const volumeImageFailed = defineWarning(
     code: 'volume-image-failed',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['disk-full', 'disk-failed'],
+    causedBy: ['disk-full', 'disk-failed', 'named-node'],
     summary: 'A node cannot create, mount, grow or verify its image of a replicated volume.',
     remedy: 'Correct the stated cause. The node retries automatically.',
   },
-  (pvc: string, node: string, error: string) => ({
+  (pvc: string, node: string, error: string, peer?: string) => ({
     object: pvc,
+    aboutNodes: peer ? [peer] : undefined,
     text: `the PVC ${pvc} has a problem on ${node}: ${error}`,
   }),
 )
