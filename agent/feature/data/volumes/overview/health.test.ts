@@ -128,3 +128,8 @@ test.each([false, true])('the advice to wait ends with the fence (complete: %p)'
   const [warning] = volumeWarnings(volume, [], (name) => (name === 'a' ? { metadata: { annotations } } : {}), 1000)
   expect(warning!.remedy).toContain(isComplete ? 'skein volumes promote' : 'wait a minute')
 })
+
+test('the remedy for an outdated mirror begins with the resynchronization', () => {
+  const [warning] = volumeWarnings(volumeWith({ mirror: { ...mirror, state: 'outdated' } }), [], nodeOf)
+  expect(warning?.remedy).toStartWith("If the mirror's node is up, wait")
+})

@@ -50,7 +50,8 @@ export const volumeMirrorDegraded = defineWarning(
     causedBy: ['volume-replica'],
     plural: 'PVCs cannot fail over',
     summary: 'A mirrored volume has no current mirror, so it cannot fail over.',
-    remedy: "Bring the mirror's node back, or add a server to the site. The mirror resynchronizes automatically.",
+    remedy:
+      "If the mirror's node is up, wait until the mirror has resynchronized. Otherwise bring that node back, or add a server to the site.",
   },
   (pvc: string, peer?: string) => ({
     object: pvc,
