@@ -2,6 +2,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { until } from '../../test/lab/until.ts'
 import { TestCluster, type TestNode } from './test/cluster.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-consensus-'))
@@ -133,6 +134,10 @@ test('time that was stamped ahead is set back, while others write, and stays so 
   const second = await cluster.start('2')
   const leader = await cluster.settled('1/2')
   await leader.log.propose(Buffer.from('still ahead'))
+  await until(
+    'the second has taken over the wrong time',
+    () => second.consensus.clock.offsetMs > 1e9 && second.consensus.clock.isAnchored,
+  )
   const setBack = () => leader.consensus.setTimeBack().then(Boolean, () => false)
   // Not before the other has said what its build knows.
   while (!(await setBack())) await Bun.sleep(20)
@@ -141,6 +146,7 @@ test('time that was stamped ahead is set back, while others write, and stays so 
   await cluster.caughtUp('2')
   for (const { blocks } of [first, second]) expect(blocks.at(-1)!.timeMs).toBeLessThan(Date.now() + 1000)
   expect(leader.consensus.clock.nowMs()).toBeLessThan(Date.now() + 1000)
+  await until('the second follows', () => Math.abs(second.consensus.status.skewMs!) < 1000, 30_000)
   await cluster.stop('2')
   await cluster.stop('1')
   const again = await cluster.start('1')

@@ -339,6 +339,7 @@ export class Consensus {
       )
     }
     await this.#openLog.setTimeBack(toMs)
+    this.#reports.voidAnswers()
     return { fromMs, toMs }
   }
 

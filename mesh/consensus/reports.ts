@@ -46,7 +46,7 @@ export class Reports {
   /** When each peer was last known to work, up to its latest report. */
   readonly #aliveMs = new Map<PeerKey, number>()
   /** This node's clock at its last response to each peer. */
-  readonly #answers = new Map<PeerKey, { jumps: number; offsetMs: number }>()
+  readonly #answers = new Map<PeerKey, { jumps: number; offsetMs: number; isVoid?: boolean }>()
   #leadership: Pick<Leadership, 'leader' | 'term'> = { leader: null, term: 0 }
   #isCompared = false
   #firstStamp: FirstStamp | undefined
@@ -86,12 +86,18 @@ export class Reports {
     this.#reporter.check()
     if (!this.#leads) return
     this.#agreeOnTime()
-    for (const [peer, { jumps, offsetMs }] of this.#answers) {
-      const isOutdated = jumps !== clock.jumps || Math.abs(offsetMs - clock.offsetMs) > clockToleranceMs
+    for (const [peer, { jumps, offsetMs, isVoid }] of this.#answers) {
+      const isOutdated = isVoid || jumps !== clock.jumps || Math.abs(offsetMs - clock.offsetMs) > clockToleranceMs
       if (isOutdated && this.#received.get(peer)?.isSparse && this.#isFresh(peer)) {
         this.#channel.send(peer, { number: 0, compareAgain: true })
       }
     }
+  }
+
+  /** On the leader, after cluster time was set back: each peer still adds the old difference to its clock. */
+  voidAnswers(): void {
+    for (const answer of this.#answers.values()) answer.isVoid = true
+    this.check()
   }
 
   /**
