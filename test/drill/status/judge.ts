@@ -23,9 +23,12 @@ interface View {
 }
 
 /** The CronJob writes to the first ledger, so it really fails while that is down. Skein cannot know of this dependency. */
-function isExpected(world: World, finding: Pick<Finding, 'code' | 'remedy'>): boolean {
+function isExpected(world: World, { states }: Diagnosis, finding: Pick<Finding, 'code' | 'remedy'>): boolean {
   if (finding.code !== 'job-failed' || !world.has('cron')) return isLasting(world, finding)
-  return Date.now() - (world.ledgers[0]!.writes.at(-1)?.acknowledgedMs ?? 0) > ledgerDownMs
+  const { held, writes } = world.ledgers[0]!
+  // An unplugged server still serves the client beside it.
+  if ((states?.[held.primary ?? ''] ?? 'up') !== 'up') return true
+  return Date.now() - (writes.at(-1)?.acknowledgedMs ?? 0) > ledgerDownMs
 }
 
 /** One server of each site. */
@@ -51,7 +54,7 @@ export async function judgeStatus(world: World, expected: Expected): Promise<Ver
     if (views.some(({ health }) => !health.risks)) return verdict
     errors = answers.flatMap(({ machine, diagnosis, health }) =>
       (health
-        ? healthErrors(health, diagnosis, (one) => one.code === expected.ignores || isExpected(world, one))
+        ? healthErrors(health, diagnosis, (one) => one.code === expected.ignores || isExpected(world, diagnosis, one))
         : ['fails']
       ).map((text) => `health on ${machine.name} ${text}`),
     )
@@ -84,7 +87,7 @@ async function alertErrors(world: World, { diagnosis, health: { risks = [], loss
   const found = open.find((alert) => isAlertOf(diagnosis, alert))
   const others = open
     .filter((alert) => alert !== found && alert.sentMs > world.round.startMs)
-    .filter(({ code = '', remedy = '' }) => !isExpected(world, { code, remedy }))
+    .filter(({ code = '', remedy = '' }) => !isExpected(world, diagnosis, { code, remedy }))
     .filter(({ code }) => ![...risks, ...losses].some((one) => one.code === code))
   return [...(found ? [] : ['no alert names the cause']), ...others.map(({ text }) => `another alert is open: ${text}`)]
 }
