@@ -1,11 +1,13 @@
 import { expect, test } from 'bun:test'
+import type { ContainerState } from '../model/state.ts'
 import { OomKills } from './oom-kills.ts'
 
-const exited = (id, reason = 'Error', exitCode = 137) => ({ id, state: 'exited', exitCode, reason })
+const exited = (id: string, reason = 'Error', exitCode = 137) =>
+  ({ id, state: 'exited', exitCode, reason }) as ContainerState
 
-function watch(count, pod = {}) {
+function watch(count: number, pod = {}) {
   const kills = new OomKills(() => count)
-  return (nextCount, ...containers) => {
+  return (nextCount: number, ...containers: ContainerState[]) => {
     count = nextCount
     kills.correct(pod, containers)
     return containers.map(({ reason }) => reason)
