@@ -5,12 +5,14 @@ import { allContainers, type ContainerState, formatPod } from '../model/state.ts
 import type { KnownPodState } from '../runtime/pod-state.ts'
 import { terminationLog } from '../volume/mounts.ts'
 import type { PodContext } from './context/pod-context.ts'
+import { countOomKills, OomKills } from './oom-kills.ts'
 
 /** Reports each exit and each back-off of a pod's containers once, although every sync sees them again. */
 export class ContainerReporter {
   readonly #context: PodContext
   readonly #messagesRead = new Set<string>()
   readonly #waitsReported = new Map<string, string>()
+  readonly #oomKills = new OomKills((pod) => countOomKills(this.#context.parts.cgroups.parentOf(pod)))
 
   constructor(context: PodContext) {
     this.#context = context
@@ -37,9 +39,10 @@ export class ContainerReporter {
     return exitCode !== 0 && reason !== 'Unknown' && !wasStopped
   }
 
-  /** Reads the termination message of each exited container once. */
+  /** Reads the termination message of each exited container once, and corrects its reason. */
   readTerminationMessages(known: KnownPodState): void {
     const { parts, pod, runtime } = this.#context
+    this.#oomKills.correct(pod, runtime.containers)
     for (const container of runtime.containers) {
       if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
       this.#messagesRead.add(container.id)

@@ -1,7 +1,15 @@
+import { existsSync, readFileSync } from 'node:fs'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ContainerState } from '../model/state.ts'
 
 const sigkillExitCode = 137
+
+/** Includes the cgroups below, also removed ones. Always 0 with cgroup v1, which has no such counter. */
+export function countOomKills(cgroup: string): number {
+  const file = `/sys/fs/cgroup${cgroup}/memory.events`
+  const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
+  return Number(rows.map((row) => row.split(' ')).find(([name]) => name === 'oom_kill')?.[1] ?? 0)
+}
 
 function isReportedAsOom({ status }: Pod, id: string): boolean {
   const all = [status?.initContainerStatuses, status?.containerStatuses, status?.ephemeralContainerStatuses].flat()

@@ -21,7 +21,6 @@ import { ContainerReporter } from './container-reporter.ts'
 import type { PodContext } from './context/pod-context.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 import { PodExecutor } from './executor.ts'
-import { OomKills } from './oom-kills.ts'
 import { forgetOldImages } from './plan/image-change.ts'
 import { planPod } from './plan/plan.ts'
 import { lostRunFailure } from './plan/restart.ts'
@@ -51,7 +50,6 @@ export class PodWorker {
   readonly #resizer: PodResizer
   readonly #known: KnownPodState = { containers: new Map(), ips: new Map() }
   readonly #reporter: ContainerReporter
-  readonly #oomKills = new OomKills((pod) => this.#parts.cgroups.oomKillsOf(pod))
   readonly #onForgotten: () => void
   #runtime: PodRuntimeState = unread
   #gone = false
@@ -286,7 +284,6 @@ export class PodWorker {
     const { clock } = this.#parts
     if (!this.#isAsRead) this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
     this.#isAsRead = false
-    this.#oomKills.correct(this.pod, this.#runtime.containers)
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#reporter.readTerminationMessages(this.#known)
     this.#resizer.settle()

@@ -116,13 +116,6 @@ export class PodCgroups {
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : undefined
   }
 
-  /** Including those of containers that are gone. Always 0 with version 1, which counts each cgroup alone. */
-  oomKillsOf(pod: Pod): number {
-    if (this.#facts.cgroupVersion !== 2) return 0
-    const file = join(hierarchy, this.#path(cgroupNames(pod)), 'memory.events')
-    return existsSync(file) ? Number(/^oom_kill (\d+)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? 0) : 0
-  }
-
   /** Undefined where the container is gone, or the kernel does not count what it uses. */
   useOf(pod: Pod, containerId: string): CgroupUsage | undefined {
     const path = this.#path(cgroupNames(pod))

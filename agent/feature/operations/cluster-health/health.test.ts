@@ -207,11 +207,12 @@ test('a starting node or workload is neither healthy nor an incident', () => {
 
 test("a mirror's pairing error belongs to the incident of its dead peer, and otherwise stands alone", () => {
   const mirrored = { ...volume('x', 'o1'), status: { primary: 'o1', copies: [], mirror: { peer: 'a2' } } }
+  const pairing = 'the mirror is not in sync: a2 did not accept a tunnel for volume-mirror in 10000 ms'
+  const mirror = { state: 'disconnected', pairingError: pairing } as const
   const idsWith = (error: string, ...down: string[]) => {
-    const report = { volume: 'pv', node: 'o1', role: 'primary', epoch: 1, capacityBytes: 1, error } as const
+    const report = { volume: 'pv', node: 'o1', role: 'primary', epoch: 1, capacityBytes: 1, error, mirror } as const
     return idsOf(seen([...silent(...down), ...volumeWarnings(mirrored as never, [report], () => ({}))]))
   }
-  const pairing = 'the mirror is not in sync: a2 did not accept a tunnel for volume-mirror in 10000 ms'
   const failed = 'volume-image-failed shop/x on o1'
   expect(idsWith(pairing, 'a2')).toEqual(['node-silent a2'])
   expect(idsWith(pairing)).toEqual([failed])

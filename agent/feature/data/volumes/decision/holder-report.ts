@@ -42,6 +42,8 @@ export interface HolderReport {
     resyncPercent?: number
     /** Of the peer: its own disk says that it may lack acknowledged writes, whatever the Volume says. */
     isBehind?: boolean
+    /** Of the primary: why the last exchange with the peer failed. It is also the `error`, unless there is a worse one. */
+    pairingError?: string
   }
   /** Versions that this node wrote while another node was primary. */
   diverged?: { snapshot: string; keptAtMs: number }[]

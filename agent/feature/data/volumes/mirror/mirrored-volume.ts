@@ -116,10 +116,11 @@ export class MirroredVolume implements VolumeHooks {
         ...kept,
       }
     if (!device || !this.layer.isUp || modeOf(side.held.volume) === 'copied') return kept
-    const error = this.#error ?? this.#primary.pairingError
+    const { pairingError } = this.#primary
+    const error = this.#error ?? pairingError
     const state = this.#isDiverged ? 'split-brain' : reportedState(device)
     const mirror = { state, resyncPercent: device.resyncPercent, isBehind: !mayPromote(device, side.note) } as const
-    return { mirror, ...kept, ...(error && { error }) }
+    return { mirror: { ...mirror, ...(pairingError && { pairingError }) }, ...kept, ...(error && { error }) }
   }
 
   shutDown(): Promise<void> {

@@ -5,7 +5,6 @@ import { within } from '../../../../../mesh/clock/deadline.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { withoutDrbd } from '../decision/mode.ts'
 import { withDiskEpoch } from '../holder/decisions.ts'
-import { pairingFailure } from '../shared/text.ts'
 import {
   decline,
   fence,
@@ -37,7 +36,7 @@ export class Primary {
   readonly pairing = new Reconciler({
     reconcile: () => this.#pair(),
     failed: ({ message }) => {
-      this.pairingError = `${pairingFailure}: ${message}`
+      this.pairingError = `the mirror is not in sync: ${message}`
     },
     retry: { firstMs: 500, maxMs: 300_000, factor: 1.5 },
   })

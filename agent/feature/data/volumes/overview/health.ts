@@ -17,7 +17,7 @@ import { nodesOf } from '../control/node-view.ts'
 import { isStale } from '../decision/loss.ts'
 import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
-import { pairingFailure, periodText } from '../shared/text.ts'
+import { periodText } from '../shared/text.ts'
 import { lossWarnings } from './losses.ts'
 import * as warn from './warnings.ts'
 
@@ -97,7 +97,7 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: 
   const pvc = pvcOf(volume)
   const { node, error, mirror, usedBytes = 0, capacityBytes } = report
   const isPrimary = node === volume.status.primary
-  const failedPeer = isPrimary && error?.startsWith(pairingFailure) ? volume.status.mirror?.peer : undefined
+  const failedPeer = isPrimary && error === mirror?.pairingError ? volume.status.mirror?.peer : undefined
   const found: Warning[] = []
   if (report.missing && isPrimary) found.push(warn.volumeImageMissing(pvc, node, error))
   else if (report.isWaiting && isPrimary) found.push(warn.volumeAwaitsHolder(pvc, node, error))

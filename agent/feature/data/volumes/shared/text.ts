@@ -1,9 +1,6 @@
 import { sizeText } from '../../../../../api/schema/size-text.ts'
 import type { CopySummary, VolumeSummary } from './summary.ts'
 
-/** Begins a primary's error if an exchange with the mirror's node has failed. */
-export const pairingFailure = 'the mirror is not in sync'
-
 /** In the units of a PVC's size. */
 export const bytesText = (bytes: number): string => sizeText(bytes, 'quantity')
 
