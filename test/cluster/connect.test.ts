@@ -153,8 +153,11 @@ test('after one login, kubectl and the dashboard work without a variable or an o
   process.kill((await laptop.tunnels())[0]!, 'SIGKILL')
   const port = config().match(/127\.0\.0\.1:(\d+)/)![1]
   const script = `Bun.listen({ hostname: '127.0.0.1', port: ${port}, socket: { data: (one) => one.end() } }); console.log()`
-  await until('the tunnel has ended', async () => (await laptop.tunnels()).length === 0)
-  await laptop.spawn([process.execPath, '-e', script]).stdout.getReader().read()
+  // The killed process may keep its socket after it has left the process list.
+  await until('the other program listens', async () => {
+    const { done } = await laptop.spawn([process.execPath, '-e', script]).stdout.getReader().read()
+    return !done
+  })
   await whoami()
   expect(config()).not.toContain(`127.0.0.1:${port}`)
   expect(await whoami()).toBe('0 dana')
