@@ -37,6 +37,17 @@ async function databaseFiles(scratch: string): Promise<Record<string, string>> {
 export async function engineFiles(scratch: string): Promise<Record<string, string>> {
   const main = resolve(import.meta.dir, '../../agent/feature/data/volumes/mirror/test/main.ts')
   await output([process.execPath, 'build', '--target=bun', '--outdir', scratch, main])
+  // `startThread` looks for it two folders above the bundle.
+  const worker = '/agent/feature/data/volumes/image/btrfs.worker.ts'
+  const workerBundle = join(scratch, 'worker.js')
+  await output([
+    process.execPath,
+    'build',
+    '--target=bun',
+    '--outfile',
+    workerBundle,
+    join(import.meta.dir, '../..', worker),
+  ])
   const { file } = fetchPackages('linux-x64').find(({ name }) => name === drbdPin.name)!
   await output(['dpkg-deb', '--extract', file, join(scratch, 'drbd')])
   const tools = Object.entries(drbdPin.files).map(([path, from]) => [
@@ -47,6 +58,7 @@ export async function engineFiles(scratch: string): Promise<Record<string, strin
     ...Object.fromEntries(tools),
     ...(await databaseFiles(scratch)),
     ...(await withLibraries(['btrfs', 'mkfs.btrfs', 'btrfstune'].map((name) => Bun.which(name)!))),
+    [worker]: workerBundle,
     '/opt/bun': process.execPath,
     '/opt/main.js': join(scratch, 'main.js'),
   }
