@@ -55,7 +55,7 @@ test('a refusal reaches a client that discards what it receives right after the 
   const { socket, source, sent, closed } = client()
   const refuse = () => Promise.reject(new ApiError(400, 'BadRequest', 'not running'))
   new ChannelSession(refuse, named('v5.channel.k8s.io'), source).open(socket)
-  await Bun.sleep(1)
+  await new Promise(setImmediate)
   sent.length = 0
   await closed
   expect(sent.map((message) => JSON.parse(message.slice(1).toString()).message)).toEqual(['not running'])
