@@ -32,10 +32,12 @@ exec nsenter --net=/run/lab-network busybox nc -l -p 22 -e /usr/bin/nsenter -n -
 `
 
 const units = {
+  // systemd-tmpfiles empties /tmp, where the shares are mounted. The lab cannot connect after a failure, so that ends the boot.
   'lab-setup': `[Unit]
 DefaultDependencies=no
-After=systemd-remount-fs.service local-fs.target
+After=systemd-remount-fs.service local-fs.target systemd-tmpfiles-setup.service
 Before=sysinit.target network-pre.target
+FailureAction=poweroff-immediate
 [Service]
 Type=oneshot
 RemainAfterExit=yes
