@@ -1,6 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
+import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { createFifo } from '../host/mount.ts'
@@ -10,6 +11,19 @@ const drainMs = 5000
 const chunkBytes = 64 << 10
 /** Output that nobody asked for. */
 const nowhere = '/dev/null'
+
+const openForReading = (fifo: string): number => openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK)
+const openForWriting = (fifo: string): number => openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK)
+
+function hasReader(fifo: string): boolean {
+  try {
+    closeSync(openForWriting(fifo))
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENXIO') return false
+    throw error
+  }
+}
 
 /**
  * The FIFOs of one command. Bun 1.4.5: a blocking open or read of a FIFO holds one of few pool threads, and a handful
@@ -21,6 +35,10 @@ export class ExecPipes {
   readonly #folder: string
   readonly #own: OwnDirectory
   #input: number | undefined
+  /** Reads nothing. A FIFO without a reader can be neither opened for writing nor written. */
+  #ownReader: number | undefined
+  /** Holds a duplicate of `#input` until it is ended. */
+  #sink: Bun.FileSink | undefined
   readonly #stdout: OutputPipe | undefined
   readonly #stderr: OutputPipe | undefined
   readonly #outputs: OutputPipe[]
@@ -40,14 +58,16 @@ export class ExecPipes {
       // A terminal has one output. containerd 1.7's shim opens both otherwise, also when the path is empty.
       stderr: make('2', stderr && !tty, tty ? '' : nowhere),
     }
-    // Opened for both: a FIFO that nobody reads yet cannot be opened for writing without blocking.
-    if (stdin) this.#input = openSync(this.paths.stdin, constants.O_RDWR | constants.O_NONBLOCK)
+    if (stdin) {
+      this.#ownReader = openForReading(this.paths.stdin)
+      this.#input = openForWriting(this.paths.stdin)
+    }
     if (stdout) this.#stdout = new OutputPipe(this.paths.stdout)
     if (stderr && !tty) this.#stderr = new OutputPipe(this.paths.stderr)
     this.#outputs = [this.#stdout, this.#stderr].filter((pipe) => pipe !== undefined)
   }
 
-  /** The shim has opened its sides now. `closeInput` tells it that no more input comes. */
+  /** The shim has opened the outputs now. `closeInput` tells it that no more input comes. */
   open(closeInput: () => Promise<void>) {
     for (const output of this.#outputs) output.release()
     return { stdin: this.#openInput(closeInput), stdout: this.#stdout?.stream, stderr: this.#stderr?.stream }
@@ -69,9 +89,11 @@ export class ExecPipes {
   #openInput(closeInput: () => Promise<void>): WritableStream<Uint8Array> | undefined {
     if (this.#input === undefined) return undefined
     const writer = Bun.file(this.#input).writer({ highWaterMark: chunkBytes })
+    this.#sink = writer
     const finish = async () => {
       if (this.#input === undefined) return
       await this.#ended.race(Promise.resolve(writer.end()))
+      await this.#untilShimReads()
       this.#closeInput()
       await closeInput()
     }
@@ -88,7 +110,20 @@ export class ExecPipes {
     })
   }
 
+  /** The shim opens stdin in the background. If the FIFO were closed before that, its data would be lost and the open would block. */
+  async #untilShimReads(): Promise<void> {
+    this.#closeOwnReader()
+    for (let failures = 1; this.#input !== undefined && !hasReader(this.paths.stdin); failures++)
+      await Bun.sleep(backoffMs({ firstMs: 1, maxMs: 1000 }, failures))
+  }
+
+  #closeOwnReader(): void {
+    if (this.#ownReader !== undefined) closeSync(this.#ownReader)
+    this.#ownReader = undefined
+  }
+
   #closeInput(): void {
+    this.#closeOwnReader()
     if (this.#input !== undefined) closeSync(this.#input)
     this.#input = undefined
   }
@@ -102,6 +137,8 @@ export class ExecPipes {
   remove(): void {
     this.endInput()
     this.#closeInput()
+    // Input that the command has not read fails with EPIPE.
+    void Promise.try(() => this.#sink?.end()).catch(() => {})
     for (const output of this.#outputs) void output.end()
     this.#own.removeSync(this.#folder)
   }
@@ -117,8 +154,8 @@ class OutputPipe {
   #open = true
 
   constructor(path: string) {
-    this.#reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
-    this.#writer = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK)
+    this.#reader = openForReading(path)
+    this.#writer = openForWriting(path)
     this.#source = Bun.file(this.#reader).stream().getReader()
     this.stream = new ReadableStream<Uint8Array>(
       {

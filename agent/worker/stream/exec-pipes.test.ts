@@ -1,0 +1,61 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { output } from '../../../test/lab/command.ts'
+import { until } from '../../../test/lab/until.ts'
+import { ExecPipes } from './exec-pipes.ts'
+
+let directory: string
+let pipes: ExecPipes
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'skein-exec-pipes-'))
+  mkdirSync(join(directory, 'exec'))
+  pipes = new ExecPipes(join(directory, 'exec'), {
+    container: 'main',
+    command: [],
+    stdin: true,
+    stdout: false,
+    stderr: false,
+    tty: false,
+  })
+})
+
+afterEach(() => rmSync(directory, { recursive: true }))
+
+async function send(text: string): Promise<void> {
+  const writer = pipes.open(async () => {}).stdin!.getWriter()
+  await writer.write(Buffer.from(text))
+  await writer.close()
+}
+
+test.each(['short input', ''])(
+  'a shim that opens stdin late gets %j and its end',
+  async (text) => {
+    const sent = send(text)
+    const shim = Bun.spawn(['sh', '-c', 'sleep 0.2; exec cat "$0"', pipes.paths.stdin], { timeout: 20_000 })
+    expect([await shim.stdout.text(), await shim.exited]).toEqual([text, 0])
+    await sent
+    pipes.remove()
+  },
+  30_000,
+)
+
+test('stdin closes when the command ends without a reader', async () => {
+  const sent = send('unread')
+  expect(await Promise.race([sent, Bun.sleep(50).then(() => 'waiting')])).toBe('waiting')
+  pipes.remove()
+  await sent
+})
+
+test('no descriptor stays open after a command whose stdin never ended', async () => {
+  await pipes
+    .open(async () => {})
+    .stdin!.getWriter()
+    .write(Buffer.from('exit\n'))
+  const descriptors = () => output(['ls', '-l', `/proc/${process.pid}/fd`]).catch(() => directory)
+  expect(await descriptors()).toContain(pipes.paths.stdin)
+  pipes.remove()
+  await until('the FIFO is closed', async () => !(await descriptors()).includes(directory), 10_000)
+}, 30_000)
