@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { output } from '../../../test/lab/command.ts'
 import { until } from '../../../test/lab/until.ts'
-import { ExecPipes } from './exec-pipes.ts'
+import { ExecPipes, hasReader } from './exec-pipes.ts'
 
 let directory: string
 let pipes: ExecPipes
@@ -30,11 +30,14 @@ async function send(text: string): Promise<void> {
   await writer.close()
 }
 
+const untilSent = () => until('the agent has closed its own reader', () => !hasReader(pipes.paths.stdin))
+
 test.each(['short input', ''])(
   'a shim that opens stdin late gets %j and its end',
   async (text) => {
     const sent = send(text)
-    const shim = Bun.spawn(['sh', '-c', 'sleep 0.2; exec cat "$0"', pipes.paths.stdin], { timeout: 20_000 })
+    await untilSent()
+    const shim = Bun.spawn(['cat', pipes.paths.stdin], { timeout: 20_000 })
     expect([await shim.stdout.text(), await shim.exited]).toEqual([text, 0])
     await sent
     pipes.remove()
@@ -44,7 +47,8 @@ test.each(['short input', ''])(
 
 test('stdin closes when the command ends without a reader', async () => {
   const sent = send('unread')
-  expect(await Promise.race([sent, Bun.sleep(50).then(() => 'waiting')])).toBe('waiting')
+  await untilSent()
+  expect(await Promise.race([sent, 'waiting'])).toBe('waiting')
   pipes.remove()
   await sent
 })

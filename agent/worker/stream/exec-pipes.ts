@@ -15,7 +15,7 @@ const nowhere = '/dev/null'
 const openForReading = (fifo: string): number => openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK)
 const openForWriting = (fifo: string): number => openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK)
 
-function hasReader(fifo: string): boolean {
+export function hasReader(fifo: string): boolean {
   try {
     closeSync(openForWriting(fifo))
     return true
