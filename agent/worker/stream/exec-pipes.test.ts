@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { output } from '../../../test/lab/command.ts'
+import { run } from '../../../test/lab/command.ts'
 import { until } from '../../../test/lab/until.ts'
 import { ExecPipes, hasReader } from './exec-pipes.ts'
 
@@ -58,7 +58,8 @@ test('no descriptor stays open after a command whose stdin never ended', async (
     .open(async () => {})
     .stdin!.getWriter()
     .write(Buffer.from('exit\n'))
-  const descriptors = () => output(['ls', '-l', `/proc/${process.pid}/fd`]).catch(() => directory)
+  // ls fails if any descriptor closes meanwhile, but still lists the others.
+  const descriptors = async () => (await run(['ls', '-l', `/proc/${process.pid}/fd`])).stdout
   expect(await descriptors()).toContain(pipes.paths.stdin)
   pipes.remove()
   await until('the FIFO is closed', async () => !(await descriptors()).includes(directory), 10_000)
