@@ -36,6 +36,12 @@ export interface NetworkAccess {
   admit(owner: string, allowRules: AllowRule[]): void
   /** Replaces what BGP routes bring to this node. */
   setRouted(routed: RoutedTraffic): void
+  /** Records whether this node's ingress proxy was observed to answer. */
+  setProxyServing(isServing: boolean): void
+  /** Undefined until this run of the agent has observed the proxy. */
+  isProxyServing(): boolean | undefined
+  /** Calls the listener whenever `isProxyServing` changes. */
+  followProxy(changed: () => void): void
 }
 
 interface NetworkParts {
@@ -48,6 +54,8 @@ interface NetworkParts {
 
 export function networkAccess({ view, endpoints, sync, rules, firewall }: NetworkParts): NetworkAccess {
   const led = new Map<string, Frontend[]>()
+  const proxyListeners: (() => void)[] = []
+  let isProxyServing: boolean | undefined
   return {
     service: (key) => view.service(key),
     slices: (key) => endpoints.slices(key),
@@ -59,6 +67,13 @@ export function networkAccess({ view, endpoints, sync, rules, firewall }: Networ
     followServices: (changed) => sync.follow(changed),
     admit: (owner, allowRules) => firewall.admit(owner, allowRules),
     setRouted: (routed) => rules.setRouted(routed),
+    setProxyServing(isServing) {
+      if (isServing === isProxyServing) return
+      isProxyServing = isServing
+      for (const changed of proxyListeners) changed()
+    },
+    isProxyServing: () => isProxyServing,
+    followProxy: (changed) => void proxyListeners.push(changed),
     async leadHere(owner, frontends) {
       if (Bun.deepEquals(frontends, led.get(owner) ?? [])) return
       led.set(owner, frontends)

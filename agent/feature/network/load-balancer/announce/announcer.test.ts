@@ -49,6 +49,9 @@ beforeAll(async () => {
     followServices() {},
     admit() {},
     setRouted() {},
+    setProxyServing() {},
+    isProxyServing: () => true,
+    followProxy() {},
     async leadHere() {},
   }
   const unused = { client: {} as Client, events: { record() {} }, apiEndpoint: { host: '127.0.0.1', port: 1 } }
