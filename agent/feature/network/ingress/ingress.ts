@@ -50,6 +50,7 @@ export class IngressWatch {
   async #look(): Promise<void> {
     await this.#objects.synced()
     if (!this.#isAskedFor()) {
+      this.#options.network.setProxyServing(false)
       this.#looking = undefined
       return
     }

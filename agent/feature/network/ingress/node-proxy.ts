@@ -11,6 +11,7 @@ import {
   services,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
+import { msUntilNextTick } from '../../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
@@ -23,6 +24,7 @@ import { machineResources } from './haproxy/capacity.ts'
 import { type Configuration, configure, type Machine, withClosed } from './haproxy/configuration.ts'
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
 import { programDirectory, proxyDirectory } from './haproxy/paths.ts'
+import type { Observation } from './haproxy/responsiveness.ts'
 import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
 import { digestOf } from './model/model.ts'
@@ -36,14 +38,14 @@ import type { Overview } from './shared/overview.ts'
 import { overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
-import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
+import { ingressFailed, ingressPortTaken, proxyHung, routeRefused } from './warnings.ts'
 import { ExternalNames, type LookUp } from './watch/external-names.ts'
 import { pacing } from './watch/pacing.ts'
 import { tlsSecrets, type WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
-  network: Pick<NetworkAccess, 'slices' | 'surroundings' | 'followServices' | 'admit'>
+  network: Pick<NetworkAccess, 'slices' | 'surroundings' | 'followServices' | 'admit' | 'setProxyServing'>
   nodeName: string
   serviceCidr: string
   clusterCidr?: string
@@ -68,6 +70,8 @@ const freeLooks = 10
 /** Certificates expire, and events are forgotten, without a change of any object. */
 const replanMs = 10 * 60_000
 const pollMs = 1000
+/** For how long health shows a hang. */
+const hangShownMs = 3_600_000
 
 /** Keeps this node's HAProxy in line with the cluster's Ingresses and Gateways. */
 export class NodeProxy {
@@ -87,16 +91,17 @@ export class NodeProxy {
   #plannedMs = 0
   #state: ProxyState = { ports: [], taken: [] }
   #failure: string | undefined
+  #hungMs = Number.NEGATIVE_INFINITY
   #reporter: Reporter | undefined
   readonly #sockets: AgentSockets
   readonly #names: ExternalNames
-  /** Runs only while the plan has ports. */
+  /** Runs until the first plan is served, and then only while the plan has ports. */
   readonly #poller = new Reconciler({
-    reconcile: async () => (this.#isPolling ? this.#look().then(() => pollMs) : undefined),
+    reconcile: async () => (this.#isPolling ? this.#look().then(() => msUntilNextTick(pollMs)) : undefined),
     failed: ({ message }) => this.#options.log.warn('the proxy was not checked', { error: message }),
     retry: pollMs,
   })
-  #isPolling = false
+  #isPolling = true
 
   constructor(options: IngressOptions, objects: WatchedObjects) {
     this.#options = options
@@ -106,6 +111,7 @@ export class NodeProxy {
       directory: proxyDirectory(directory.run),
       program: programDirectory(directory.network),
       payload,
+      observed: (observation) => this.#observed(observation),
       log,
     })
     this.#sockets = new AgentSockets(directory, log)
@@ -138,6 +144,7 @@ export class NodeProxy {
       else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plans)
     }
     this.#replan()
+    this.#poller.wake()
   }
 
   get reloads(): number {
@@ -150,6 +157,7 @@ export class NodeProxy {
       ...this.#unloadable.backendsOf(this.#endpoints.configuration).map(routeRefused),
       ...planWarnings(this.#plans?.own, this.#objects),
       ...(this.#failure ? [ingressFailed(this.#failure)] : []),
+      ...(performance.now() - this.#hungMs < hangShownMs ? [proxyHung()] : []),
     ]
   }
 
@@ -255,7 +263,7 @@ export class NodeProxy {
     this.#setState({ ports: [...ports.keys()], taken, readsIngressRoutes: true })
     this.#unloadable.keepOnly(plan, configuration)
     this.#isPolling = plan.ports.size > 0
-    if (this.#isPolling) this.#poller.wakeAfter(pollMs)
+    if (this.#isPolling) this.#poller.wakeAfter(msUntilNextTick(pollMs))
     else this.#busy.clear()
     return true
   }
@@ -274,6 +282,22 @@ export class NodeProxy {
       'proxy',
       state.ports.map((port) => ({ protocol: 'tcp', port })),
     )
+    if (state.ports.length === 0) this.#options.network.setProxyServing(false)
+    else this.#haproxy.confirm()
+  }
+
+  #observed(observation: Observation): void {
+    const { network, log } = this.#options
+    if (observation === 'answers') {
+      // The previous agent's process counts only after this agent has tried to replace it.
+      if (this.#state.ports.length > 0) network.setProxyServing(true)
+      return
+    }
+    log.warn(`the proxy ${observation === 'hung' ? 'does not respond' : 'exited'}; restarting it`)
+    if (observation === 'hung') this.#hungMs = performance.now()
+    this.#state = { ...this.#state, ports: [] }
+    network.setProxyServing(false)
+    this.#replan()
   }
 
   async #describeMachine(): Promise<Machine> {
@@ -286,7 +310,7 @@ export class NodeProxy {
     }
   }
 
-  /** Polls for changes that have no event: freed ports, expiry, and an HAProxy that has died. */
+  /** Polls for changes that have no event: freed ports, expiry, and an HAProxy that hangs or has died. */
   async #look(): Promise<void> {
     this.#names.refresh()
     for (const [port, looks] of this.#busy) {
@@ -296,10 +320,7 @@ export class NodeProxy {
       this.#replan()
     }
     if (performance.now() - this.#plannedMs > replanMs) this.#replan()
-    if (!(await this.#haproxy.hasDied())) return
-    this.#options.log.warn('the proxy exited; restarting it')
-    this.#state = { ...this.#state, ports: [] }
-    this.#replan()
+    await this.#haproxy.check()
   }
 
   async #tell(): Promise<void> {

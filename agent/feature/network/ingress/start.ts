@@ -36,8 +36,10 @@ export async function start({
 }: Needs): Promise<Started> {
   const { clock } = mesh
   const client = routingSwitch.client('system:skein-proxy')
-  if (options.disabled?.includes('traefik'))
+  if (options.disabled?.includes('traefik')) {
+    networkAccess.setProxyServing(false)
     return { ...releaseProxy(client, assignment.nodeName, directory, log), admin: [handle(listRoutesCall, () => [])] }
+  }
   const watch = new IngressWatch({
     directory,
     payload,

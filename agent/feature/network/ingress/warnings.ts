@@ -45,6 +45,18 @@ export const ingressFailed = defineWarning(
   (reason: string) => ({ text: `routes cannot be applied on this node: ${reason}` }),
 )
 
+export const proxyHung = defineWarning(
+  {
+    code: 'ingress-proxy-hung',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: ['cpu'],
+    summary: 'The ingress proxy stopped responding within the last hour. It was killed, which closed its connections.',
+    remedy: "Skein restarts the proxy. If this repeats, check the server's memory and CPU load.",
+  },
+  () => ({ text: 'the ingress proxy hung within the last hour, and was killed' }),
+)
+
 export const routeClosed = defineWarning(
   {
     code: 'ingress-route-closed',

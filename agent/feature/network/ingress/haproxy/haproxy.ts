@@ -6,13 +6,16 @@ import { processesOf, signal } from '../../../../payload/processes.ts'
 import { unpackProxy } from '../../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
 import { configurationName, jailName, logSocket, passwordSocket } from './paths.ts'
-import { leastBusy } from './processes.ts'
+import { killHung, leastBusy, newestProcess } from './processes.ts'
+import { type Observation, Responsiveness } from './responsiveness.ts'
 import { command, Servers } from './servers.ts'
 
 export interface HaproxyOptions {
   directory: string
   program: string
   payload?: { path(name: string): string }
+  /** Reports on the process that holds the ports. After `hung` or `gone` there is none until the next `load`. */
+  observed(observation: Observation): void
   log: Logger
 }
 
@@ -49,14 +52,18 @@ const maxRetired = 64
 
 /**
  * This node's HAProxy. Each new configuration starts a new process, which takes over the listening sockets, while the
- * old process finishes its connections. All keep running while the agent is down. Calls other than `setServers` must
- * not overlap.
+ * old process finishes its connections. All keep running while the agent is down. Calls other than `setServers` and
+ * `check` must not overlap.
  */
 export class Haproxy {
   reloads = 0
   readonly #options: HaproxyOptions
   #command: string[] | undefined
-  #loaded: { pid: number; head: string; servers: Servers } | undefined
+  #loaded: { head: string; servers: Servers } | undefined
+  /** The process that holds the ports, even if an earlier agent started it. */
+  #current: Responsiveness | undefined
+  /** Resolves when the process of an earlier agent has been found, and a hung one has exited. */
+  #settled: Promise<void>
   /** Undefined until the processes of an earlier agent have been looked up. */
   #pids: number[] | undefined
   #written = new Set<string>()
@@ -64,15 +71,22 @@ export class Haproxy {
 
   constructor(options: HaproxyOptions) {
     this.#options = options
+    this.#settled = newestProcess(options.program, options.directory).then(
+      (found) => found && this.#watch(found.pid, found.socketPath),
+      // The first `load` replaces that process in any case.
+      (error) => options.log.warn("the previous agent's proxy was not found", { error: String(error) }),
+    )
   }
 
-  /** Returns true, once, if the process has exited unexpectedly. */
-  async hasDied(): Promise<boolean> {
-    const loaded = this.#loaded
-    if (!loaded || (await processesOf(this.#options.program, [loaded.pid])).length > 0) return false
-    if (loaded !== this.#loaded) return false
-    this.#loaded = undefined
-    return true
+  /** Call it once a second. It kills a process that hangs. */
+  async check(): Promise<void> {
+    await this.#settled
+    await this.#current?.check()
+  }
+
+  /** Asks the process now, so that its answer is observed before the next `check`. */
+  confirm(): void {
+    void this.#current?.request()
   }
 
   /** Also true of a process that an earlier agent started. */
@@ -89,7 +103,7 @@ export class Haproxy {
    * Rejects with NotLoaded or a file system error.
    */
   async load(configuration: Configuration): Promise<void> {
-    if (this.#loaded?.head === configuration.head) return
+    if (this.#current && this.#loaded?.head === configuration.head) return
     this.#isReloading = true
     try {
       await this.#reload(configuration)
@@ -117,6 +131,8 @@ export class Haproxy {
 
   /** Releases all ports. Open connections are allowed to finish. */
   async close(): Promise<void> {
+    await this.#settled
+    this.#current = undefined
     await this.#retire()
     this.#loaded = undefined
     await this.#keepOnly(new Set(), '')
@@ -134,17 +150,20 @@ export class Haproxy {
     await writeFile(join(directory, configurationName), text, { mode: 0o600 })
     // Each process has its own admin socket, so that no command reaches the previous one.
     const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
-    const before = await this.#answeringSocket()
+    // A slow process still holds the ports, and only it can pass them on.
+    const before = (await this.#answeringSocket()) ?? this.#current?.silentSocket
+    await this.#settled
     const command = [...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])]
     const env = { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' }
     const { exitCode, stderr } = await tryProgram(command, { cwd: directory, env })
     if (exitCode !== 0) throw new NotLoaded(stderr, text)
     const pid = Number(await readFile(join(directory, pidName), 'utf8'))
+    this.#watch(pid, join(directory, adminSocket))
     await this.#retire()
     // The old process accepts connections until it has handled the signal.
     for (let tries = 0; before && tries < 500 && (await answers(join(directory, before))); tries++) await Bun.sleep(2)
     this.#pids.push(pid)
-    this.#loaded = { pid, head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
+    this.#loaded = { head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
     this.reloads++
     await this.#keepOnly(new Set([...configuration.files.keys(), configurationName, adminSocket]), configuration.head)
   }
@@ -161,6 +180,20 @@ export class Haproxy {
     await chmod(join(directory, jailName), 0o711)
     this.#command = await unpackProxy(payload, program)
     return this.#command
+  }
+
+  #watch(pid: number, socketPath: string): void {
+    const { program, observed, log } = this.#options
+    const current = new Responsiveness(pid, socketPath, (observation) => {
+      if (current !== this.#current) return
+      if (observation !== 'answers') this.#current = this.#loaded = undefined
+      if (observation === 'hung')
+        this.#settled = killHung(program, pid).catch((error) =>
+          log.warn('the hung proxy could not be killed', { error: String(error) }),
+        )
+      observed(observation)
+    })
+    this.#current = current
   }
 
   /** The admin socket of the process that holds the ports, even if an earlier agent started it. */

@@ -91,6 +91,8 @@ export class ProxyLab {
   readonly seen: Seen[] = []
   /** Warnings and errors of the proxy. */
   readonly complaints: string[] = []
+  /** The changes of whether the proxy serves. */
+  readonly serving: boolean[] = []
   /** The addresses of outside host names. */
   readonly dns = new Map<string, string[]>()
   client!: Client
@@ -136,6 +138,9 @@ export class ProxyLab {
         slices: (key) => this.#slices.get(key) ?? [],
         followServices: (changed) => (this.#sliceChanged = changed),
         admit() {},
+        setProxyServing: (isServing) => {
+          if (this.serving.at(-1) !== isServing) this.serving.push(isServing)
+        },
       },
       makeStandIn: async () => Object.values(await this.certificate('stand-in')).join(''),
     }
