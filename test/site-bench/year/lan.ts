@@ -1,0 +1,183 @@
+/** Three servers and a client on one LAN, with the benchmark's application and its clients. */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import type { PoolsInUse } from '../../../agent/feature/network/load-balancer/shared/responses.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { Clients } from '../../lab/connections/clients.ts'
+import { pullCables, type Repair } from '../../lab/faults/lan.ts'
+import { manifest } from '../../lab/script-pod.ts'
+import type { Server } from '../../lab/server.ts'
+import { isServing } from '../../lab/sites/shop.ts'
+import { SiteCluster } from '../../lab/sites/site-cluster.ts'
+import { until } from '../../lab/until.ts'
+import type { Role } from './accounting.ts'
+import { addresses, chatObjects, clientCount, databaseObjects, outsideGroups, podGroups, pool } from './application.ts'
+
+const patienceMs = 300_000
+/** The unit's RestartSec. */
+const restartMs = 1000
+
+export const peerOf = ({ metadata, spec }: Pod): string => `${metadata!.name}@${spec!.nodeName}`
+
+/** The state before an event. */
+export interface Placement {
+  roles: Map<string, Role[]>
+  /** The pods of the WebSocket server and of the database. */
+  peers: string[]
+}
+
+export class Lan implements AsyncDisposable {
+  readonly clients: Clients
+  /** The servers whose agent is restarted when it exits. */
+  readonly #supervised = new Set<Server>()
+
+  private constructor(
+    readonly cluster: SiteCluster,
+    readonly executable: string,
+  ) {
+    this.clients = new Clients(join(this.servers[0]!.directory, '../records'))
+  }
+
+  static async open(name: string, executable: string, signal: AbortSignal): Promise<Lan> {
+    const options = { nodes: 3, perSite: 3, siteNames: ['lan'], images: ['python', 'postgres'], executable, signal }
+    return new Lan(await SiteCluster.open(name, { ...options, flags: ['--eviction-hard', 'none'] }), executable)
+  }
+
+  get servers(): Server[] {
+    return this.cluster.servers
+  }
+
+  named(name: string): Server {
+    return this.servers.find((server) => server.name === name)!
+  }
+
+  other(server: Server): Server {
+    return this.servers.find((other) => other !== server)!
+  }
+
+  async install(): Promise<void> {
+    const { cluster, clients } = this
+    const first = this.servers[0]!
+    const apply = (namespace: string, objects: object[]): Promise<string> =>
+      first.kubectl(['-n', namespace, 'create', '--validate=false', '-f', '-'], { stdin: manifest(...objects) })
+    await cluster.start()
+    for (const server of this.servers) {
+      await server.writeKubeconfig()
+      this.#supervise(server)
+    }
+    await first.kubectl(['create', 'namespace', 'shop'])
+    await cluster.eventually('shop is protected', () => first.ask('protect', 'shop', '--site', 'lan', '--yes'))
+    await first.ask('pool', 'add', 'lan', pool)
+    await apply('shop', databaseObjects)
+    await apply('default', [...(await chatObjects(first.directory)), clients.daemonSet(podGroups)])
+    const host = await (await cluster.lab.segment()).networkHost('client', cluster.sites[0]!.uplink, 1, 100)
+    await this.untilWhole()
+    clients.startOn(host, outsideGroups)
+    await clients.untilServed(clientCount(3))
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(Math.max(0, ms), undefined, { signal: this.cluster.signal })
+  }
+
+  /** A check that throws counts as false. */
+  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
+    const { signal } = this.cluster
+    let failure = ''
+    const remember = (error: Error): boolean => {
+      failure = `; ${error.message}`
+      return false
+    }
+    await until(what, async () => signal?.aborted || holds().catch(remember), patienceMs).catch((error: Error) => {
+      throw new Error(error.message + failure)
+    })
+    signal?.throwIfAborted()
+  }
+
+  /** The pods of the application and of the clients. */
+  async pods(server: Server): Promise<Pod[]> {
+    return JSON.parse(await server.kubectl(['get', '--raw', '/api/v1/pods?labelSelector=app&resourceVersion=0'])).items
+  }
+
+  /** Every server is ready and has its pods, and the database's volume has a recent copy. */
+  async untilWhole(): Promise<void> {
+    const first = this.servers[0]!
+    await this.until('all servers are ready', async () =>
+      (await Promise.all(this.servers.map((server) => server.status()))).every((status) => status?.ready),
+    )
+    await this.until('all seven pods are ready', async () => {
+      const pods = await this.pods(first)
+      return pods.length === 7 && pods.every(isServing)
+    })
+    await this.until('the volume has a recent copy', async () => {
+      const { state, copies }: VolumeSummary = JSON.parse(
+        await first.ask('volumes', 'describe', 'shop/data-db-0', '-o', 'json'),
+      )
+      return state === 'ready' && copies.length > 0
+    })
+  }
+
+  async placement(): Promise<Placement> {
+    const first = this.servers[0]!
+    const pods = (await this.pods(first)).filter(({ metadata }) => metadata!.labels!.app !== 'clients')
+    const roles = new Map<string, Role[]>(this.servers.map(({ name }) => [name, []]))
+    roles.get(pods.find(({ metadata }) => metadata!.name === 'db-0')!.spec!.nodeName!)!.push('database')
+    let holders: (string | undefined)[] = []
+    await this.until('each address has a holder', async () => {
+      const inUse: PoolsInUse = JSON.parse(await first.ask('pool', 'list', '-o', 'json'))
+      holders = Object.values(addresses).map((own) => inUse.addresses.find(({ address }) => address === own)?.node)
+      return holders.every((name) => name !== undefined && roles.has(name))
+    })
+    for (const [index, role] of Object.keys(addresses).entries()) roles.get(holders[index]!)!.push(role as Role)
+    return { roles, peers: pods.map(peerOf) }
+  }
+
+  pullCable(server: Server): Promise<Repair> {
+    return pullCables({ router: this.cluster.sites[0]!.uplink, name: `host${this.servers.indexOf(server) + 2}` })
+  }
+
+  /** The cable is pulled first, so that the kernel reports nothing of the dying processes. The repair plugs it in. */
+  async cutPower(server: Server): Promise<Repair> {
+    this.#supervised.delete(server)
+    const plugIn = await this.pullCable(server)
+    await server.powerOff()
+    return plugIn
+  }
+
+  /** As systemd does: the agent stops, and the remaining processes are killed while the network is still up. */
+  async shutDown(server: Server): Promise<Repair> {
+    this.#supervised.delete(server)
+    await server.end('SIGTERM')
+    await server.powerOff()
+    return this.pullCable(server)
+  }
+
+  /** For a server that is off: it keeps only the executable and the image archives. */
+  async wipe({ dataDirectory }: Server): Promise<void> {
+    for await (const name of new Bun.Glob('*').scan({ cwd: dataDirectory, onlyFiles: false, dot: true }))
+      if (name !== 'images') await rm(join(dataDirectory, name), { recursive: true })
+  }
+
+  async boot(server: Server, flags: string[] = []): Promise<void> {
+    await server.start(flags)
+    this.#supervise(server)
+  }
+
+  #supervise(server: Server): void {
+    const exited = server.exited!
+    this.#supervised.add(server)
+    void exited.then(async () => {
+      if (!this.#supervised.has(server)) return
+      await Bun.sleep(restartMs)
+      if (this.#supervised.has(server)) await this.boot(server)
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#supervised.clear()
+    await this.clients[Symbol.asyncDispose]()
+    await this.cluster.close()
+  }
+}
