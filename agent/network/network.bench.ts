@@ -1,11 +1,13 @@
 /**
  * `scripts/bench network [seconds]`: service changes in a large table, changes of network policies, DNS, and pods on two
- * hosts by each way beside the plain route and the kernel's VXLAN, and held to policies. Needs root, iperf3 and dnsperf.
+ * hosts by each way beside the plain route and the kernel's VXLAN, and held to policies. Also the reset of a dead pod's
+ * connections. Needs root, iperf3, dnsperf and python3.
  */
 import { quantile } from '../../scripts/benchmark/quantile.ts'
 import { NetworkLab } from '../../test/lab/network-lab.ts'
 import { measureDns } from './benchmark/dns.ts'
 import { measurePolicies } from './benchmark/policies.ts'
+import { measureResets } from './benchmark/resets.ts'
 import { measureServices } from './benchmark/services.ts'
 import {
   type Load,
@@ -31,6 +33,10 @@ const [pods, policies] = [10_000, 1000]
 const { wholeMs, podChangesMs, policyChangesMs } = await measurePolicies(pods, policies, 100)
 const ofPolicies = `a pod changes ${times(podChangesMs)}, a policy ${times(policyChangesMs)}`
 console.log(`${policies} network policies, ${pods} pods: all at once ${wholeMs.toFixed(0)} ms; ${ofPolicies}`)
+const flows = 50_000
+const { totalMs, mainStallMs, threadStallMs } = await measureResets(flows)
+const stalls = `main thread ${mainStallMs.toFixed(0)} ms, nftables thread ${threadStallMs.toFixed(0)} ms`
+console.log(`${flows} connections to a dead pod: reset in ${totalMs.toFixed(0)} ms; longest stall: ${stalls}`)
 const dns = await measureDns(seconds)
 const dnsFigures = `${dns.queriesPerSecond.toFixed(0)} queries/s, ${dns.lost} lost, ${dns.queriesPerCpuSecond.toFixed(0)} for a second of CPU`
 console.log(`DNS by dnsperf, the server on one core: ${dnsFigures}`)

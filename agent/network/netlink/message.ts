@@ -77,6 +77,17 @@ export function decodeAttributes(bytes: Uint8Array): Map<number, Uint8Array> {
   return attributes
 }
 
+/** The first attribute with this number, from the offset `start` on. Faster than `decodeAttributes` in long dumps. */
+export function findAttribute(bytes: Uint8Array | undefined, type: number, start = 0): Uint8Array | undefined {
+  for (let at = start; bytes !== undefined && at + 4 <= bytes.length; ) {
+    const length = bytes[at]! | (bytes[at + 1]! << 8)
+    if (length < 4 || at + length > bytes.length) break
+    if (((bytes[at + 2]! | (bytes[at + 3]! << 8)) & 0x3fff) === type) return bytes.subarray(at + 4, at + length)
+    at += align(length)
+  }
+  return undefined
+}
+
 export const concatenate = (...parts: Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(parts))
 
 export function uint32(value: number): Uint8Array {
@@ -88,6 +99,8 @@ export function uint32(value: number): Uint8Array {
 export function uint16BigEndian(value: number): Uint8Array {
   return Uint8Array.of(value >> 8, value & 255)
 }
+
+export const uint32BigEndian = (value: number): Uint8Array => uint32(value).reverse()
 
 export const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(`${value}\0`))
 

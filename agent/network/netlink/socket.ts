@@ -69,6 +69,11 @@ export class NetlinkSocket {
 
   /** Sends a request and returns what the kernel answers; throws NetlinkError, whose text begins with `what`. */
   request(what: string, type: number, requestFlags: number, body: Uint8Array): Message[] {
+    return [...this.stream(what, type, requestFlags, body)]
+  }
+
+  /** Like `request`, but reads the responses as they are consumed. Consume all of them before the next request. */
+  stream(what: string, type: number, requestFlags: number, body: Uint8Array): Generator<Message> {
     const sequence = this.#sequence++
     send(this.#fd, encodeMessage({ type, flags: requestFlags | flags.request | flags.ack, sequence, body }))
     return this.#responses(what, sequence)
@@ -81,24 +86,23 @@ export class NetlinkSocket {
       this.#fd,
       Buffer.concat(messages.map((one) => encodeMessage({ ...one, flags: one.flags | flags.request, sequence }))),
     )
-    this.#responses(what, sequence)
+    Array.from(this.#responses(what, sequence))
   }
 
-  #responses(what: string, sequence: number): Message[] {
-    const answers: Message[] = []
+  *#responses(what: string, sequence: number): Generator<Message> {
     for (;;) {
       const size = receive(this.#fd, this.#buffer, 0)
       if (size === undefined) throw new Error(`${what}: no response from the kernel within 5 s`)
       for (const message of decodeMessages(this.#buffer.subarray(0, size))) {
         if (message.sequence !== sequence) continue
-        if (message.type === types.done) return answers
+        if (message.type === types.done) return
         if (message.type !== types.error) {
-          answers.push(message)
+          yield message
           continue
         }
         const errno = -new DataView(message.body.buffer, message.body.byteOffset).getInt32(0, true)
         if (errno !== 0) throw new NetlinkError(errno, what)
-        return answers
+        return
       }
     }
   }

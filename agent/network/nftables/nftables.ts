@@ -4,6 +4,7 @@ import { startThread } from '../../../mesh/thread/thread.ts'
 import type { Frontend } from '../address/frontend.ts'
 import { type ForeignChanges, nftablesGroup } from '../netlink/ruleset.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
+import type { Target } from './flow-selection.ts'
 import type { NftablesCall, NftablesOptions } from './nftables.worker.ts'
 import { scriptFor } from './table-family.ts'
 
@@ -84,6 +85,16 @@ export class Nftables {
    */
   forgetUnansweredFlows(addresses: string[]): Promise<number> {
     return this.#call('forgetUnansweredFlows', addresses)
+  }
+
+  /** Resets the TCP connections of the targets at their other end. Returns how many. */
+  resetFlows(targets: readonly Target[]): Promise<number> {
+    return this.#call('resetFlows', targets)
+  }
+
+  /** Ends those TCP connections of the targets that their remote end no longer knows. Returns how many were probed. */
+  probeFlows(remote: readonly Target[], local: readonly Target[]): Promise<number> {
+    return this.#call('probeFlows', remote, local)
   }
 
   async close(): Promise<void> {

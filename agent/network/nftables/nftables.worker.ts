@@ -3,6 +3,8 @@ import type { Frontend } from '../address/frontend.ts'
 import { ConntrackNetlink, type Flow, ipProtocols } from '../netlink/conntrack.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { RulesetWatch } from '../netlink/ruleset.ts'
+import { probeFlows, resetFlows } from './flow-resets.ts'
+import type { Target } from './flow-selection.ts'
 import { NftProgram, type PackedNft } from './nft-program.ts'
 import { promptSyn } from './prompt-syn.ts'
 import { staleUdpFlows, unansweredFlows } from './stale-flows.ts'
@@ -14,7 +16,7 @@ export interface NftablesOptions {
   nft?: PackedNft
 }
 
-/** Calls are answered in order, one after the other. */
+/** Calls are answered in order, except for `resetFlows` and `probeFlows`, which take seconds and let later calls pass. */
 export type NftablesCall =
   | 'open'
   | 'run'
@@ -23,6 +25,8 @@ export type NftablesCall =
   | 'forgetStaleFlows'
   | 'forgetFlowsTo'
   | 'forgetUnansweredFlows'
+  | 'resetFlows'
+  | 'probeFlows'
   | 'close'
 
 declare const self: Worker
@@ -38,13 +42,14 @@ let opened: Opened | undefined
 let last: Promise<void> = Promise.resolve()
 
 self.onmessage = ({ data }: MessageEvent<{ id: number; call: NftablesCall; args: unknown[] }>) => {
-  last = last.then(async () => {
+  const answered = last.then(async () => {
     try {
       self.postMessage({ id: data.id, result: await answer(data.call, data.args) })
     } catch (error) {
       self.postMessage({ id: data.id, error: (error as Error).message })
     }
   })
+  if (data.call !== 'resetFlows' && data.call !== 'probeFlows') last = answered
 }
 
 async function answer(call: NftablesCall, args: unknown[]): Promise<unknown> {
@@ -64,6 +69,10 @@ async function answer(call: NftablesCall, args: unknown[]): Promise<unknown> {
       return forgetFlows(opened, ({ replySource }) => formatAddress(replySource) === args[0])
     case 'forgetUnansweredFlows':
       return restartFlows(opened, unansweredFlows(new Set(args[0] as string[])))
+    case 'resetFlows':
+      return resetFlows(args[0] as Target[])
+    case 'probeFlows':
+      return probeFlows(args[0] as Target[], args[1] as Target[])
     case 'close':
       watch.close()
       conntrack.close()
@@ -104,7 +113,7 @@ function forgetFlows({ conntrack }: Opened, isStale: (flow: Flow) => boolean): n
 /** Removes TCP flows that are still opening, and prompts their clients to repeat the SYN. Returns how many. */
 function restartFlows({ conntrack }: Opened, isStale: (flow: Flow) => boolean): number {
   let count = 0
-  for (const flow of [2, 10].flatMap((family) => conntrack.flows(family, ipProtocols.tcp)).filter(isStale)) {
+  for (const flow of conntrack.unansweredFlows().filter(isStale)) {
     // A late reply may have established the connection while the list was read.
     if (conntrack.current(flow)?.isAnswered !== false) continue
     conntrack.remove(flow)

@@ -2,6 +2,7 @@ import type { NodeFacts } from '../address/frontend.ts'
 import type { Chain, Element } from './elements.ts'
 import { type CleartextSenders, guardDeclarations, hostGuard, sendersCommands } from './guard.ts'
 import { baseChains, mapDeclarations, tableName } from './layout.ts'
+import { resetDeclarations } from './reset-rules.ts'
 import { usedRangesDeclarations } from './used-ranges.ts'
 
 /** What brings the table from one state to the next, in the order in which it must be done. */
@@ -55,6 +56,7 @@ table ${table} {
   ${mapDeclarations().join('\n  ')}
   ${baseChains(facts).join('\n  ')}
   ${guardDeclarations(facts, instance).join('\n  ')}
+  ${resetDeclarations(facts).join('\n  ')}
   ${usedRangesDeclarations(facts).join('\n  ')}
 }
 ${changeScript({ addChains: chains, deleteElements: [], addElements: elements, deleteChains: [], senders }, instance)}`
