@@ -36,6 +36,12 @@ if (process.argv0 === 'skein-guard') {
   process.exit(0)
 }
 
+if (process.argv0 === 'skein-responder') {
+  const { runResponder } = await import('./feature/network/load-balancer/announce/process/run.ts')
+  await runResponder(process.argv[2]!)
+  process.exit(0)
+}
+
 const words = commandLine()
 // Here, and not in the command: what a node loads would be loaded twice.
 if (words[0] === 'start') restartWithRuntimeSettings()

@@ -9,6 +9,7 @@ import type { HostFirewall } from './host-firewall/host-firewall.ts'
 import type { Listener } from './ownership/node-report.ts'
 import type { PortOwners } from './ownership/port-owners.ts'
 import type { RoutedTraffic } from './services/guard.ts'
+import type { HealthChecks } from './services/health-checks.ts'
 import type { ServiceRules } from './services/service-rules.ts'
 import type { ServiceSync } from './services/service-sync.ts'
 
@@ -36,6 +37,8 @@ export interface NetworkAccess {
   admit(owner: string, allowRules: AllowRule[]): void
   /** Replaces what BGP routes bring to this node. */
   setRouted(routed: RoutedTraffic): void
+  /** False if changes of Services do not reach the kernel, or this node does not learn of them any more. */
+  areRulesCurrent(): boolean
   /** Records whether this node's ingress proxy was observed to answer. */
   setProxyServing(isServing: boolean): void
   /** Undefined until this run of the agent has observed the proxy. */
@@ -50,9 +53,10 @@ interface NetworkParts {
   sync: ServiceSync
   rules: ServiceRules
   firewall: HostFirewall
+  healthChecks: Pick<HealthChecks, 'isHealthy'>
 }
 
-export function networkAccess({ view, endpoints, sync, rules, firewall }: NetworkParts): NetworkAccess {
+export function networkAccess({ view, endpoints, sync, rules, firewall, healthChecks }: NetworkParts): NetworkAccess {
   const led = new Map<string, Frontend[]>()
   const proxyListeners: (() => void)[] = []
   let isProxyServing: boolean | undefined
@@ -67,6 +71,7 @@ export function networkAccess({ view, endpoints, sync, rules, firewall }: Networ
     followServices: (changed) => sync.follow(changed),
     admit: (owner, allowRules) => firewall.admit(owner, allowRules),
     setRouted: (routed) => rules.setRouted(routed),
+    areRulesCurrent: () => healthChecks.isHealthy,
     setProxyServing(isServing) {
       if (isServing === isProxyServing) return
       isProxyServing = isServing

@@ -246,7 +246,7 @@ class NodeNetwork implements Network {
 
   access(): NetworkAccess {
     const opened = { view: this.#view!, rules: this.#rules!, firewall: this.#firewall! }
-    return networkAccess({ ...opened, endpoints: this.#endpoints, sync: this.#sync })
+    return networkAccess({ ...opened, endpoints: this.#endpoints, sync: this.#sync, healthChecks: this.#healthChecks })
   }
 
   probeAccess(): ProbeAccess {

@@ -28,6 +28,11 @@ export class OrderedThread<Order, Report> {
     this.#running.worker.postMessage(order)
   }
 
+  /** Resolves when the thread has answered 'stopped', or has failed. */
+  get ended(): Promise<void> | undefined {
+    return this.#running?.ended
+  }
+
   async stop(): Promise<void> {
     if (this.#running !== undefined) {
       this.#running.worker.postMessage('stop')

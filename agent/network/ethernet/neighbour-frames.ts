@@ -2,7 +2,7 @@
 import { type Address, addressOf } from '../address/address.ts'
 import { uint16BigEndian } from '../netlink/message.ts'
 
-export const etherTypes = { arp: 0x0806, ipv6: 0x86dd, bids: 0x88b5 }
+export const etherTypes = { ipv4: 0x0800, arp: 0x0806, ipv6: 0x86dd, bids: 0x88b5 }
 export const ethernetBytes = 14
 export const broadcastMac = new Uint8Array(6).fill(255)
 export const icmpv6 = 58

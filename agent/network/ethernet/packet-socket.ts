@@ -7,10 +7,13 @@ import { advertisement, ethernetBytes, etherTypes, icmpv6, solicitation } from '
 const domains = { ipv6: 10, packet: 17 }
 const [datagram, raw, nonBlocking, closeOnExec] = [2, 3, 0x800, 0x80000]
 
-/** A packet(7) socket for the frames of one type on one device. Throws SystemCallError. */
-export function openPacketSocket(device: number, type: number): number {
+/**
+ * A packet(7) socket for the frames of one type on one device. Throws SystemCallError.
+ * @param conditions BPF instructions that end the program for unwanted frames, and fall through for the others
+ */
+export function openPacketSocket(device: number, type: number, conditions = neighbourConditions(type)): number {
   return prepared(openSocket(domains.packet, raw | nonBlocking | closeOnExec, 0), (fd) => {
-    const program = filterOf(device, type)
+    const program = filterOf(device, conditions)
     // struct sock_fprog, with the program behind it: one buffer, which lives as long as the call.
     const option = new Uint8Array(new ArrayBuffer(16 + program.length))
     option.set(program, 16)
@@ -42,26 +45,50 @@ function prepared(fd: number, prepare: (fd: number) => void): number {
   }
 }
 
-/**
- * A classic BPF filter. Without it the socket would also get frames for other hosts and VLANs, and all IPv6 traffic.
- */
-function filterOf(device: number, type: number): Uint8Array {
-  const [loadWord, loadByte, ifAbove, ifAtLeast, keep] = [0x20, 0x30, 0x25, 0x35, 0x06]
-  const [packetType, deviceIndex, multicast] = [0xfffff004, 0xfffff008, 2]
-  const instruction = (code: number, value: number, skipIf = 0, skipElse = 0) =>
-    concatenate(Uint8Array.of(code, 0, skipIf, skipElse), uint32(value))
-  const within = (load: number, at: number, least: number, most = least) => [
-    instruction(load, at),
-    instruction(ifAbove, most, 1),
-    instruction(ifAtLeast, least, 1),
+const [loadWord, loadByte, ifEqual, ifAbove, ifAtLeast, keep] = [0x20, 0x30, 0x15, 0x25, 0x35, 0x06]
+
+const instruction = (code: number, value: number, skipIf = 0, skipElse = 0): Uint8Array =>
+  concatenate(Uint8Array.of(code, 0, skipIf, skipElse), uint32(value))
+
+const within = (load: number, at: number, least: number, most = least): Uint8Array[] => [
+  instruction(load, at),
+  instruction(ifAbove, most, 1),
+  instruction(ifAtLeast, least, 1),
+  instruction(keep, 0),
+]
+
+/** Without these, the socket would get all IPv6 traffic. */
+function neighbourConditions(type: number): Uint8Array[] {
+  if (type !== etherTypes.ipv6) return []
+  return [
+    ...within(loadByte, ethernetBytes + 6, icmpv6),
+    ...within(loadByte, ethernetBytes + 40, solicitation, advertisement),
+  ]
+}
+
+/** Selects the TCP SYNs to these addresses of one family, by their last four bytes. Beyond 255 addresses, it selects all SYNs. */
+export function synConditions(addresses: readonly Address[]): Uint8Array[] {
+  const [protocolAt, headerBytes] = addresses[0]!.length === 4 ? [9, 20] : [6, 40]
+  const [tcp, and, syn, ack] = [6, 0x54, 0x02, 0x10]
+  const isSyn = [
+    ...within(loadByte, ethernetBytes + protocolAt, tcp),
+    instruction(loadByte, ethernetBytes + headerBytes + 13),
+    instruction(and, syn | ack),
+    instruction(ifEqual, syn, 1),
     instruction(keep, 0),
   ]
-  const program = [...within(loadWord, packetType, 0, multicast), ...within(loadWord, deviceIndex, device)]
-  if (type === etherTypes.ipv6) {
-    program.push(...within(loadByte, ethernetBytes + 6, icmpv6))
-    program.push(...within(loadByte, ethernetBytes + 40, solicitation, advertisement))
-  }
-  return concatenate(...program, instruction(keep, 0xffff))
+  if (addresses.length > 255) return isSyn
+  const comparisons = addresses.map((address, index) =>
+    instruction(ifEqual, Buffer.from(address).readUInt32BE(address.length - 4), addresses.length - index),
+  )
+  return [...isSyn, instruction(loadWord, ethernetBytes + headerBytes - 4), ...comparisons, instruction(keep, 0)]
+}
+
+/** A classic BPF filter. Without it the socket would also get frames for other hosts and VLANs. */
+function filterOf(device: number, conditions: Uint8Array[]): Uint8Array {
+  const [packetType, deviceIndex, multicast] = [0xfffff004, 0xfffff008, 2]
+  const isForUs = [...within(loadWord, packetType, 0, multicast), ...within(loadWord, deviceIndex, device)]
+  return concatenate(...isForUs, ...conditions, instruction(keep, 0xffff))
 }
 
 /** Errors of an interface that is down, gone or full count as lost frames. */

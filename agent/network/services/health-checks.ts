@@ -117,7 +117,7 @@ export class HealthChecks {
     }
   }
 
-  get #isHealthy(): boolean {
+  get isHealthy(): boolean {
     if (this.#options.isStoreStopped?.()) return false
     const since = this.#options.waitingSinceMs()
     return since === undefined || this.#options.clock.monotonicMs() - since < patienceMs
@@ -125,7 +125,7 @@ export class HealthChecks {
 
   #answerService(key: string, localEndpoints: number): Response {
     const [namespace, name] = key.split('/')
-    const serviceProxyHealthy = this.#isHealthy
+    const serviceProxyHealthy = this.isHealthy
     const body = { service: { namespace, name }, localEndpoints, serviceProxyHealthy }
     const weight = { 'x-load-balancing-endpoint-weight': `${localEndpoints}` }
     return answer(localEndpoints > 0 && serviceProxyHealthy, body, weight)
@@ -133,7 +133,7 @@ export class HealthChecks {
 
   #answerProxy(path: string): Response {
     if (path !== '/healthz' && path !== '/livez') return new Response('404 page not found\n', { status: 404 })
-    const healthy = this.#isHealthy
+    const healthy = this.isHealthy
     const time = new Date(this.#options.clock.nowMs()).toISOString()
     const status = Object.fromEntries(this.#families.map((family) => [family, { lastUpdated: time, healthy }]))
     const body = { lastUpdated: time, currentTime: time, healthy, status }

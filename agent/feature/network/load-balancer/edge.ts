@@ -5,7 +5,9 @@ import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
+import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { ResponderFiles } from './announce/process/files.ts'
 
 interface Needs extends ComponentSources {
   roster: { clusterKey: string }
@@ -26,6 +28,8 @@ export async function start(node: Needs): Promise<Started> {
     log,
     access: node.networkAccess,
     nodeName: node.assignment.nodeName,
+    files: ResponderFiles.of(node.directory),
+    nft: node.payload && packedNft(node.payload),
     keys: () => [key],
     isFallback: true,
   })

@@ -16,6 +16,7 @@ export const loadBalancer = defineFeature({
   ],
   warnings: () => [import('./announce/warnings.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
+  hooks: { uninstallBeforePods: () => import('./announce/process/stop.ts') },
   use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: {

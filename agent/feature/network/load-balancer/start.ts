@@ -10,8 +10,10 @@ import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
+import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { type ApiAddress, apiAddressText } from '../../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { ResponderFiles } from './announce/process/files.ts'
 import type { loadBalancerFlags } from './flags.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
 
@@ -37,6 +39,8 @@ export async function start(node: Needs): Promise<Started> {
     log,
     access: node.networkAccess,
     nodeName: node.assignment.nodeName,
+    files: ResponderFiles.of(node.directory),
+    nft: node.payload && packedNft(node.payload),
     apiEndpoint: node.apiEndpoint,
     ownApiAddresses: node.options.apiAddresses,
     certify: node.certifyApi,

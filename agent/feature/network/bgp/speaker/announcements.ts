@@ -25,7 +25,7 @@ export interface Announcement {
 
 export interface NodeFacts {
   nodeName: string
-  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'>
+  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes' | 'isProxyServing'>
   podRanges: string[]
   alwaysEncrypts: boolean
   /** Of nodes and routers. A route to one of them would cut it off. */

@@ -42,6 +42,7 @@ function stateOf({
         ],
       },
       access: {
+        isProxyServing: () => false,
         nodes: () => [{ metadata: { name: 'n', labels } }],
         service: () => ({
           spec: { externalTrafficPolicy: 'Local' },

@@ -8,6 +8,7 @@ import { RouteNetlink } from '../../../../network/netlink/route.ts'
 import type { NetworkAccess } from '../../../../network/network-access.ts'
 import { readTable } from '../../../../network/ownership/listeners.ts'
 import { transientIpv6Addresses } from '../../../../network/ownership/offered-addresses.ts'
+import { processesOf } from '../../../../payload/processes.ts'
 import type { BgpPlan } from '../model/plan.ts'
 import { Bird, type BirdOptions } from './bird.ts'
 import { configurationText } from './configuration.ts'
@@ -42,10 +43,13 @@ export class Speaker {
   #desired: DesiredState | undefined
   #services = new Set<string>()
   #mayBeRunning = true
+  /** Until the agent has observed its proxy, a restart withdraws no route, and a boot announces none. */
+  readonly #wasRunning: Promise<boolean>
 
   constructor(options: SpeakerOptions) {
     const { access, log, wake } = options
     this.#options = options
+    this.#wasRunning = processesOf(options.paths.program).then((pids) => pids.length > 0)
     this.monitor = new SessionMonitor(log)
     this.#reporter = sessionReporter(options, () => this.monitor.sessions)
     this.#bird = new Bird({
@@ -61,6 +65,7 @@ export class Speaker {
       },
     })
     access.followServices((key) => this.#services.has(key) && wake())
+    access.followProxy(wake)
   }
 
   /** Calls must not overlap. */
@@ -68,7 +73,7 @@ export class Speaker {
     const { access, nodeName } = this.#options
     const peers = plan.peers.filter(({ nodes }) => nodes.includes(nodeName))
     this.#services = new Set(plan.advertisements.flatMap(({ routes }) => routes.flatMap(({ services }) => services)))
-    const desired = desiredState(plan, this.#surroundings(), this.#desired?.neighbours)
+    const desired = desiredState(plan, this.#surroundings(await this.#wasRunning), this.#desired?.neighbours)
     this.#desired = desired
     const ports = desired.neighbours
       .filter(({ bfd }) => bfd)
@@ -112,11 +117,11 @@ export class Speaker {
     this.#mayBeRunning = false
   }
 
-  #surroundings(): Surroundings {
+  #surroundings(wasRunning: boolean): Surroundings {
     const { nodeName, access, alwaysEncrypts, ranges, meshHosts } = this.#options
     return {
       nodeName,
-      access,
+      access: { ...access, isProxyServing: () => access.isProxyServing() ?? wasRunning },
       alwaysEncrypts,
       host: {
         routes: this.#netlink.routes(),

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { createWorkQueue } from '../../../../../api/client/work-queue.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -9,6 +10,7 @@ import {
   apiAddressName,
   apiAddressText,
 } from '../../../../network/ownership/api-address.ts'
+import { isMachineStopping } from '../../../../worker/shutdown/inhibitor-lock.ts'
 import type { Announcer, AnnouncerOptions } from './announcer.ts'
 
 export interface AnnouncedAddressesOptions extends AnnouncerOptions {
@@ -26,6 +28,7 @@ export class AnnouncedAddresses {
   readonly #queue
   readonly #informers
   #stored: ConfigMap | undefined
+  #isSynced = false
   #isStopped = false
 
   constructor(options: AnnouncedAddressesOptions) {
@@ -43,6 +46,7 @@ export class AnnouncedAddresses {
 
   async start(): Promise<void> {
     await Promise.all(this.#informers.map((informer) => informer.synced()))
+    this.#isSynced = true
     this.#apiChanged(this.#stored)
   }
 
@@ -57,7 +61,7 @@ export class AnnouncedAddresses {
     for (const informer of this.#informers) informer.stop()
     // Not awaited, because without quorum a write takes seconds to fail.
     void this.#queue.stop()
-    await this.announcer?.stop()
+    await this.announcer?.stop({ keepsAddresses: !(await isMachineStopping()) })
   }
 
   get #ownText(): string {
@@ -71,8 +75,11 @@ export class AnnouncedAddresses {
   }
 
   async #announce(): Promise<void> {
+    // The responder would give up the addresses that are missing from an incomplete first order.
+    if (!this.#isSynced) return
     const { plan, api } = this
-    if (this.announcer === undefined && plan.addresses.length + api.length === 0) return
+    const isNeeded = plan.addresses.length + api.length > 0 || existsSync(this.#options.files.directory)
+    if (this.announcer === undefined && !isNeeded) return
     const { Announcer } = await import('./announcer.ts')
     if (this.#isStopped) return
     this.announcer ??= new Announcer(this.#options)

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { existsSync } from 'node:fs'
 import type { Client } from '../../../../../api/client/client.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { until, untilEqual } from '../../../../../test/lab/until.ts'
@@ -9,6 +10,7 @@ import { type Echo, echo, source, udpClient } from '../../../../network/test/ech
 import { join, Namespace } from '../../../../network/test/namespace.ts'
 import { Announcer } from './announcer.ts'
 import { bidFrames, readBidFrame, readUnverifiedBidFrame } from './bid-frames.ts'
+import { ResponderFiles } from './process/files.ts'
 import { Responder } from './responder.ts'
 
 /** One node, and a client whose kernel asks it by ARP and NDP. Several nodes: test/cluster/addresses.long.ts. */
@@ -17,6 +19,7 @@ let client: Namespace
 let leave: () => void
 let announcer: Announcer
 let server: Echo
+const files = new ResponderFiles(`/run/skein-test-${process.pid}-responder`)
 const key = new Uint8Array(32)
 const spec = { clusterIP: '127.0.0.1', ports: [{ port: 8080 }, { port: 8080, protocol: 'UDP' }] }
 
@@ -52,10 +55,11 @@ beforeAll(async () => {
     setProxyServing() {},
     isProxyServing: () => true,
     followProxy() {},
+    areRulesCurrent: () => true,
     async leadHere() {},
   }
   const unused = { client: {} as Client, events: { record() {} }, apiEndpoint: { host: '127.0.0.1', port: 1 } }
-  announcer = new Announcer({ ...unused, access, nodeName: 'one', keys: () => [key], log: silentLogger })
+  announcer = new Announcer({ ...unused, access, files, nodeName: 'one', keys: () => [key], log: silentLogger })
   const all = ['192.168.9.240', 'fd09::f0', 'fd09::f1', '192.168.9.2', '192.168.9.254', '192.168.77.1']
   const addresses = all.map((address) => ({ address, pool: 'shop', services: [address], group: 0 }))
   announcer.set({ addresses, groups: [[{ node: 'one', weight: 0 }]] }, [])
@@ -63,7 +67,7 @@ beforeAll(async () => {
 }, 120_000)
 
 afterAll(async () => {
-  await announcer?.stop()
+  await announcer?.stop({ keepsAddresses: false })
   server?.stop()
   leave?.()
   for (const namespace of [node, client]) namespace?.remove()
@@ -92,6 +96,7 @@ test('nothing stays of addresses that are given up', async () => {
   announcer.set({ addresses: [], groups: [] }, [])
   await until('lo is as before', () => !node.sh('ip addr show lo').includes('fd09'))
   await until('no socket is left', () => node.sh('ss -H0') === '')
+  await until('no file is left', () => !existsSync(files.directory))
 })
 
 test('edge nodes elect one announcer, which yields to a full peer and takes over when that is silent', async () => {
@@ -102,7 +107,7 @@ test('edge nodes elect one announcer, which yields to a full peer and takes over
     const [link] = JSON.parse(node.sh(`ip -j link show v${n}`))
     const self = { node: `n${n}`, hardware: link.address.replaceAll(':', '') }
     const responder = new Responder(link.ifindex, self, [n === 0 ? key : Uint8Array.of(1)], n > 0)
-    responder.wish([{ address, weight: n }])
+    responder.wish({ wishes: [{ address, weight: 0, canServe: true }], nextHops: [] }, 0)
     return responder
   })
   let nowMs = 0
@@ -111,18 +116,23 @@ test('edge nodes elect one announcer, which yields to a full peer and takes over
     return running.map(({ election }) => election.holds(address))
   }
   try {
-    await untilEqual('one edge node', holdersAmong(all.slice(1)), [false, true])
+    const ofEdges = await holdersAmong(all.slice(1))()
+    expect(ofEdges.filter(Boolean)).toHaveLength(1)
     await untilEqual('the peer', holdersAmong(all), [true, false, false])
     expect(all[0]!.strangers(nowMs)).toEqual([])
-    await untilEqual('the edge node again', holdersAmong(all.slice(1)), [false, true])
+    await untilEqual('the edge node again', holdersAmong(all.slice(1)), ofEdges)
   } finally {
-    for (const one of all) one.close(nowMs)
+    for (const one of all) one.close()
   }
 })
 
 test('bids of another cluster, and damaged ones, are not heard', () => {
-  const from = { node: 'n'.repeat(253), hardware: '020000000001' }
-  const bids = Array(20).fill({ address: 'fd00:1111:2222:3333:4444:5555:6666:7777', score: 2 ** 44, state: 'leaves' })
+  const from = {
+    node: 'n'.repeat(253),
+    hardware: '020000000001',
+    nextHops: ['192.168.100.100', 'fe80::1111:2222:3333:4444'],
+  }
+  const bids = Array(20).fill({ address: 'fd00:1111:2222:3333:4444:5555:6666:7777', score: 2 ** 52, state: 'leaves' })
   const frames = bidFrames(from, bids, key)
   expect(frames[0]!.length).toBeLessThan(1280)
   expect(frames.flatMap((frame) => readBidFrame(frame, key)!.bids)).toEqual(bids)

@@ -1,23 +1,22 @@
+import { basename } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import type { EventSink, EventType } from '../../../../../api/client/event/event-sink.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { startThread } from '../../../../../mesh/thread/thread.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { contains, parseAddress } from '../../../../network/address/address.ts'
 import type { Frontend } from '../../../../network/address/frontend.ts'
 import { RouteNetlink } from '../../../../network/netlink/route.ts'
 import type { NetworkAccess } from '../../../../network/network-access.ts'
-import { OrderedThread } from '../../../../network/ordered-thread.ts'
+import type { PackedNft } from '../../../../network/nftables/nft-program.ts'
 import { networksAnnotation, networksOf, type Plan } from '../../../../network/ownership/announcement-plan.ts'
 import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
 import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from './devices.ts'
-import type { Ipv6Relay } from './ipv6-relay.ts'
-import type { RelayErrors } from './ipv6-relay.worker.ts'
-import type { RespondersCommand, RespondersReport } from './responders.worker.ts'
+import type { ResponderFiles, ResponderReport } from './process/files.ts'
+import { ResponderLauncher } from './process/launcher.ts'
 import { routedRelays, servedOfApi, servedOfPlan } from './served-addresses.ts'
 import {
   addressConflict,
@@ -25,6 +24,7 @@ import {
   addressTaken,
   announcementFailed,
   apiAddressUnreachable,
+  handoverFailed,
 } from './warnings.ts'
 
 export interface AnnouncerOptions {
@@ -32,6 +32,8 @@ export interface AnnouncerOptions {
   events: EventSink
   access: NetworkAccess
   nodeName: string
+  files: ResponderFiles
+  nft?: PackedNft
   /** Where this node's API listens. Absent on an edge node. */
   apiEndpoint?: ApiAddress
   /** See `Responder.isFallback`. */
@@ -43,6 +45,8 @@ export interface AnnouncerOptions {
 
 /** The interval for reading the host's interfaces. Other nodes notice a lost carrier at once. */
 const lookMs = 3000
+/** A proxy that the agent has not observed within this time of its start counts as not serving. */
+const proxyUnknownMs = 120_000
 /** A peer of release 0.3.0 refuses every report of an edge node's networks. */
 const reportRetryMs = 60_000
 
@@ -52,16 +56,16 @@ type Fault = [address: string, warning: Warning]
 export class Announcer {
   readonly #options: AnnouncerOptions
   readonly #netlink = new RouteNetlink()
-  readonly #wires: OrderedThread<RespondersCommand, RespondersReport>
-  readonly #relays: OrderedThread<Ipv6Relay[], RelayErrors>
+  readonly #responder: ResponderLauncher
+  readonly #startedMs = performance.now()
   #plan: Plan = { addresses: [], groups: [] }
   #services = new Set<string>()
   #api: ApiAddress[] = []
   #refused: Fault[] = []
   #told = new Set<string>()
   readonly #reconciler = new Reconciler({
-    reconcile: () => {
-      this.#look()
+    reconcile: async () => {
+      await this.#look()
       return this.#plan.addresses.length + this.#api.length > 0 ? lookMs : undefined
     },
     failed: ({ message }) => this.#options.log.error('addresses cannot be announced; trying again', { error: message }),
@@ -72,17 +76,8 @@ export class Announcer {
 
   constructor(options: AnnouncerOptions) {
     this.#options = options
-    const tell = () => this.#tell()
-    this.#wires = new OrderedThread(
-      () => startThread('agent/feature/network/load-balancer/announce/responders.worker.ts'),
-      tell,
-      options.log,
-    )
-    this.#relays = new OrderedThread(
-      () => startThread('agent/feature/network/load-balancer/announce/ipv6-relay.worker.ts'),
-      tell,
-      options.log,
-    )
+    this.#responder = new ResponderLauncher(options.files, options.log)
+    options.access.followProxy(() => this.#reconciler.wake())
     options.access.followServices((key) => this.#services.has(key) && this.#reconciler.wake())
   }
 
@@ -93,24 +88,27 @@ export class Announcer {
     this.#reconciler.wake()
   }
 
-  /** The announcing node of each address for which this node is a candidate. */
+  /** The announcing node of each address on this node's networks. */
   get holders(): Map<string, string> {
-    return new Map(this.#wires.report?.holders)
+    return new Map(this.#responder.report?.holders)
   }
 
   get warnings(): Warning[] {
+    const { report } = this.#responder
     return [
-      ...this.#faults.map(([, warning]) => warning),
-      ...(this.#wires.report?.faults ?? []).map(([device, reason]) => announcementFailed(device, reason)),
+      ...this.#faults(report).map(([, warning]) => warning),
+      ...(report?.faults ?? []).map(([device, reason]) => announcementFailed(device, reason)),
+      ...(report?.handoverProblem ? [handoverFailed(report.handoverProblem)] : []),
       ...this.#unreachedApi,
     ]
   }
 
-  /** Other nodes take over at once. */
-  async stop(): Promise<void> {
-    void this.#reconciler.stop()
-    await Promise.all([this.#wires.stop(), this.#relays.stop()])
+  /** With `keepsAddresses`, the responder continues until the next agent starts. Otherwise other nodes take over at once. */
+  async stop({ keepsAddresses }: { keepsAddresses: boolean }): Promise<void> {
+    await this.#reconciler.stop()
     this.#netlink.close()
+    if (keepsAddresses) this.#responder.detach()
+    else await this.#responder.stop()
   }
 
   keysChanged(): void {
@@ -127,8 +125,8 @@ export class Announcer {
     return { ...this.#plan, addresses: this.#plan.addresses.filter(({ site }) => !site || site === own) }
   }
 
-  #look(): void {
-    const { access, nodeName, apiEndpoint, keys, isFallback } = this.#options
+  async #look(): Promise<void> {
+    const { access, nodeName, apiEndpoint, keys, isFallback, files, nft } = this.#options
     const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
     const taken = takenAddresses(host)
     const site = this.#site
@@ -138,29 +136,43 @@ export class Announcer {
     for (const node of access.nodes().filter((node) => !isEdgeNode(node) || siteOf(node) === site))
       for (const { address } of node.status?.addresses ?? [])
         if (siteOf(node) === site || !ofSite.has(address)) taken.set(address, 'a node')
-    const served = [
-      ...servedOfPlan(plan, nodeName, access),
-      ...(apiEndpoint ? servedOfApi(this.#api, apiEndpoint) : []),
-    ]
+    const ofApi = apiEndpoint ? servedOfApi(this.#api, apiEndpoint) : []
+    const isProxyOverdue = performance.now() - this.#startedMs > proxyUnknownMs
+    const isProxyServing = () => access.isProxyServing() ?? (isProxyOverdue ? false : undefined)
+    const { wires: previous } = this.#responder
+    const followed = new Set(previous.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
+    const served = [...servedOfPlan(plan, nodeName, { ...access, isProxyServing }, followed), ...ofApi]
+    const isReluctant = access.nodes().find(({ metadata }) => metadata?.name === nodeName)?.spec?.unschedulable
     const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
       taken.has(wish.address) ? 'refused' : 'free',
     )
-    this.#refused = refused.map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
+    this.#refused = refused
+      .filter(({ wish }) => wish.canServe !== false)
+      .map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
     void access.leadHere('api-address', this.#apiFrontends)
     const wires = assignToDevices(
-      free.map(({ wish }) => wish),
+      free.map(({ wish }) => ({ ...wish, isReluctant })),
       host,
+      previous,
     )
     const placed = new Set(wires.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
     const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
     relays.push(...routedRelays(plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)))
-    this.#relays.order(relays.length > 0 ? relays : undefined, true)
-    this.#wires.order(
-      served.length > 0 ? { node: nodeName, keys: keys(), isFallback, wires } : undefined,
-      !!this.#wires.report?.faults.length,
-    )
-    this.#tell()
     this.#tellNetworks(host)
+    if (wires.length + relays.length === 0) await this.#responder.stop()
+    else
+      this.#responder.order({
+        node: nodeName,
+        keys: keys().map((key) => key.toHex()),
+        isFallback,
+        wires,
+        relays,
+        apiAddresses: ofApi.map(({ wish }) => wish.address),
+        agentPid: process.pid,
+        table: basename(files.directory),
+        nft,
+      })
+    this.#tell()
   }
 
   get #apiFrontends(): Frontend[] {
@@ -187,12 +199,12 @@ export class Announcer {
     })
   }
 
-  get #faults(): Fault[] {
-    const strangers = (this.#wires.report?.strangers ?? []).map(([address, hardware]): Fault => {
+  #faults(report: ResponderReport | undefined): Fault[] {
+    const strangers = (report?.strangers ?? []).map(([address, hardware]): Fault => {
       const device = hardware.match(/../g)!.join(':')
       return [address, addressConflict(address, device)]
     })
-    const relays = (this.#relays.report ?? []).map(
+    const relays = (report?.relayErrors ?? []).map(
       ([address, endpoint, reason]): Fault => [address, addressNotServed(endpoint, reason)],
     )
     return [...this.#refused, ...strangers, ...relays]
@@ -212,9 +224,10 @@ export class Announcer {
         if (object) events.record({ object, type, reason, message, component: 'skein-announcer', host: nodeName })
       }
     }
-    for (const [address, node] of this.holders)
+    const { report } = this.#responder
+    for (const [address, node] of report?.holders ?? [])
       if (node === nodeName) say(address, 'Normal', 'Announced', `node ${node} announces ${address}`)
-    for (const [address, { line }] of this.#faults) say(address, 'Warning', 'AnnouncementFailed', line)
+    for (const [address, { line }] of this.#faults(report)) say(address, 'Warning', 'AnnouncementFailed', line)
   }
 
   #tellNetworks(host: HostNetwork): void {

@@ -18,6 +18,10 @@ export interface DeviceCandidacies {
   name: string
   hardware: string
   wishes: Candidacy[]
+  /** See `Bidder.nextHops`. */
+  nextHops: string[]
+  /** A router on this interface's network. */
+  router?: string
 }
 
 const canAnnounce = ({ name, ethernet }: Link): boolean => ethernet?.hasCarrier === true && !isSkeinDevice(name)
@@ -45,13 +49,39 @@ export function takenAddresses({ links, routes, addresses }: HostNetwork): Map<s
   return taken
 }
 
-/** Decides on which interfaces to bid for each address. An address of another site gets none. */
-export function assignToDevices(wishes: readonly DeviceCandidacy[], host: HostNetwork): DeviceCandidacies[] {
+/**
+ * Decides on which interfaces to bid for each address. An address of another site gets none. An interface that has lost
+ * its carrier keeps its `previous` addresses, so that its connections can continue when the link returns.
+ */
+export function assignToDevices(
+  wishes: readonly DeviceCandidacy[],
+  host: HostNetwork,
+  previous: readonly DeviceCandidacies[] = [],
+): DeviceCandidacies[] {
   const routes = localRoutes(host)
   const linkTo = (address: string) => routes.find(({ destination }) => contains(destination, addressOf(address)))?.link
   const placed = wishes.map(({ devices, ...wish }) => ({ wish, devices, link: linkTo(wish.address) }))
-  return host.links.filter(canAnnounce).flatMap(({ index, name, ethernet }) => {
-    const here = placed.filter(({ devices, link }) => devices?.includes(name) ?? link === index)
-    return here.length === 0 ? [] : { index, name, hardware: ethernet!.hardware, wishes: here.map(({ wish }) => wish) }
+  return host.links.flatMap((device): DeviceCandidacies | [] => {
+    const { index, name, ethernet } = device
+    if (!canAnnounce(device)) {
+      const before = previous.find((one) => one.index === index && one.hardware === ethernet?.hardware)
+      const had = new Set(before?.wishes.map(({ address }) => address))
+      const kept = placed.filter(({ wish, link }) => link === undefined && had.has(wish.address))
+      return before && kept.length > 0 ? { ...before, wishes: kept.map(({ wish }) => wish) } : []
+    }
+    const here = placed.filter(({ devices, link }) => devices?.includes(name) ?? link === index).map(({ wish }) => wish)
+    return here.length === 0 ? [] : { index, name, hardware: ethernet!.hardware, wishes: here, ...hopsOf(index, host) }
   })
+}
+
+function hopsOf(index: number, { addresses, routes }: HostNetwork): Pick<DeviceCandidacies, 'nextHops' | 'router'> {
+  const own = addresses.filter(({ link, isTentative }) => link === index && !isTentative).map(({ address }) => address)
+  // A link-local address does not change with the provider's prefix.
+  const six =
+    own.find((address) => address.length === 16 && address[0] === 0xfe) ?? own.find(({ length }) => length === 16)
+  const nextHops = [own.find(({ length }) => length === 4), six].flatMap((one) => (one ? formatAddress(one) : []))
+  const router = routes.find(
+    ({ link, gateway, protocol }) => link === index && gateway && protocol !== skeinRouteProtocol,
+  )
+  return { nextHops, router: router && formatAddress(router.gateway!) }
 }

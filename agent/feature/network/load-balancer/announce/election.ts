@@ -1,4 +1,5 @@
 /** Elects the node that announces each address on one network segment. Pure: time and received bids are inputs. */
+import { Contact } from './contact.ts'
 
 /** The interval between bids. */
 export const heartbeatMs = 125
@@ -10,14 +11,24 @@ const settleMs = 2 * heartbeatMs
 const tellingMs = [0, 250, 1000, 3000, 10_000]
 /** Only the two best candidates send bids, the holder and a standby, so traffic is the same with 50 nodes as with 3. */
 const speakers = 2
-/** Above the hash, which decides between equal weights. */
-const weightUnit = 2 ** 32
+/** A node that has started or returned does not displace a holder for this long, because its rules may be out of date. */
+export const probationMs = 30_000
+/** Nodes notice a change of endpoints at different times. An impairment must outlast that before it moves an address. */
+export const impairmentMs = 10_000
+const maxWeight = 2 ** 16 - 1
+
+/** Decides between nodes of equal ability and weight, so an address stays with its holder. The hash decides last. */
+const standings = { reluctant: 0, waiting: 1, newHolder: 2, isolatedHolder: 3, holder: 4 }
 
 export interface Candidacy {
   address: string
   weight: number
-  /** The address stays with its holder when a better node appears. */
-  stays?: boolean
+  /** False: this node only listens. Absent: not observed yet, so the last observation stays in force. */
+  canServe?: boolean
+  /** This node reaches no endpoint or has outdated rules. It holds the address only if no other node does better. */
+  isImpaired?: boolean
+  /** This node is about to reboot. It keeps the address, but is the last choice as a successor. */
+  isReluctant?: boolean
 }
 
 export interface Bid {
@@ -30,14 +41,29 @@ export interface Bid {
 export interface Bidder {
   node: string
   hardware: string
+  /** The interface's own addresses, at most one of each family. Release 0.5.0 sends none. */
+  nextHops?: string[]
 }
 
 type Rival = Bid & Bidder & { heardMs: number }
 
-interface Seat {
-  score: number
-  stays: boolean
+/** What the responder of the next release needs in order to continue without a gap. */
+export interface SeatState {
+  address: string
+  canServe: boolean
   isHeld: boolean
+}
+
+interface Seat {
+  wish: Candidacy
+  hash: number
+  canServe: boolean
+  isHeld: boolean
+  heldSinceMs: number
+  /** Has held the address for a while, within reach of other stations. */
+  isEstablished: boolean
+  /** When the impairment last began or ended. */
+  impairmentChangedMs: number
   biddingSinceMs?: number
   tellAtMs: number[]
   /** By their hardware addresses. */
@@ -45,38 +71,58 @@ interface Seat {
 }
 
 export class Election {
+  readonly contact = new Contact(silenceMs)
   readonly #self: Bidder
   readonly #seats = new Map<string, Seat>()
   #left: Bid[] = []
   #nextBeatMs = 0
+  #probationFromMs = Number.NEGATIVE_INFINITY
 
   constructor(self: Bidder) {
     this.#self = self
   }
 
-  /** Replaces the addresses for which this node is a candidate. */
-  wish(wishes: readonly Candidacy[]): void {
+  /** When `step` has bids to send at the latest. */
+  get nextBeatMs(): number {
+    return this.#nextBeatMs
+  }
+
+  get states(): SeatState[] {
+    return [...this.#seats].map(([address, { canServe, isHeld }]) => ({ address, canServe, isHeld }))
+  }
+
+  /** Replaces the addresses whose election this node follows. */
+  wish(wishes: readonly Candidacy[], nowMs: number): void {
     const wished = new Set(wishes.map(({ address }) => address))
     for (const address of this.#seats.keys()) {
       if (wished.has(address)) continue
       this.#seats.delete(address)
       this.#left.push({ address, score: 0, state: 'leaves' })
     }
-    for (const { address, weight, stays = false } of wishes) {
-      const score = weight * weightUnit + Bun.hash.murmur32v3(`${this.#self.node} ${address}`)
-      this.#seats.set(address, {
-        isHeld: false,
-        tellAtMs: [],
-        rivals: new Map(),
-        ...this.#seats.get(address),
-        score,
-        stays,
-      })
+    for (const wish of wishes) {
+      const seat = this.#seats.getOrInsertComputed(wish.address, () => newSeat(this.#self, wish))
+      if (Boolean(wish.isImpaired) !== Boolean(seat.wish.isImpaired)) seat.impairmentChangedMs = nowMs
+      seat.canServe = wish.canServe ?? seat.canServe
+      seat.wish = wish
     }
+  }
+
+  /** Continues the work of another process on this interface. */
+  inherit(states: readonly SeatState[]): void {
+    for (const { address, canServe, isHeld } of states) {
+      const seat = this.#seats.get(address)
+      if (seat) Object.assign(seat, { canServe: seat.wish.canServe ?? canServe, isHeld, isEstablished: isHeld })
+    }
+  }
+
+  /** Starts the time again in which this node displaces no holder. */
+  restartProbation(nowMs: number): void {
+    this.#probationFromMs = nowMs
   }
 
   hear(from: Bidder, bids: readonly Bid[], nowMs: number): void {
     if (from.hardware === this.#self.hardware) return
+    this.contact.heard(nowMs)
     for (const bid of bids) {
       const seat = this.#seats.get(bid.address)
       if (bid.state === 'leaves') seat?.rivals.delete(from.hardware)
@@ -100,7 +146,8 @@ export class Election {
       // A node that yields repeats that it held the address. The winner may not know, and must correct the neighbours'
       // caches.
       if (before === 'holds' && state !== 'holds') bids.push({ address, score: 0, state: 'holds' })
-      if (state !== before || (isBeat && state !== 'leaves')) bids.push({ address, score: scoreOf(seat), state })
+      if (state !== before || (isBeat && state !== 'leaves'))
+        bids.push({ address, score: this.#scoreOf(seat, nowMs), state })
       if (!seat.isHeld || !seat.tellAtMs.some((atMs) => atMs <= nowMs)) continue
       seat.tellAtMs = seat.tellAtMs.filter((atMs) => atMs > nowMs)
       tell.push(address)
@@ -108,11 +155,20 @@ export class Election {
     return { bids, tell }
   }
 
+  follows(address: string): boolean {
+    return this.#seats.has(address)
+  }
+
   holds(address: string): boolean {
     return this.#seats.get(address)?.isHeld ?? false
   }
 
-  /** The announcing node of each address for which this node is a candidate. */
+  /** The hardware addresses of the other nodes that bid for an address. */
+  rivalsFor(address: string): string[] {
+    return [...(this.#seats.get(address)?.rivals.keys() ?? [])]
+  }
+
+  /** The announcing node of each address. */
   holders(): [address: string, node: string][] {
     return [...this.#seats].flatMap(([address, { isHeld, rivals }]): [string, string][] => {
       const holder = isHeld ? this.#self : rivals.values().find(({ state }) => state === 'holds')
@@ -121,21 +177,62 @@ export class Election {
   }
 
   #decide(seat: Seat, nowMs: number): void {
-    for (const [hardware, { heardMs }] of seat.rivals) if (nowMs - heardMs >= silenceMs) seat.rivals.delete(hardware)
-    const own = scoreOf(seat)
+    for (const [hardware, { heardMs }] of seat.rivals) {
+      if (nowMs - heardMs < silenceMs) continue
+      seat.rivals.delete(hardware)
+      this.contact.lostRival(nowMs)
+    }
+    if (!seat.canServe) {
+      Object.assign(seat, { isHeld: false, biddingSinceMs: undefined })
+      return
+    }
+    const own = this.#scoreOf(seat, nowMs)
     const isBetter = ({ score, hardware }: Rival) => score > own || (score === own && hardware > this.#self.hardware)
     const better = [...seat.rivals.values()].filter(isBetter)
     // Yields only once the better node announces the address, so that there is no gap.
     if (better.some(({ state }) => state === 'holds')) seat.isHeld = false
-    if (seat.isHeld) return
+    if (seat.isHeld) {
+      const isInContact = !this.contact.isInDoubt && !this.contact.isIsolated(nowMs)
+      seat.isEstablished ||= isInContact && nowMs - seat.heldSinceMs >= silenceMs
+      return
+    }
     seat.biddingSinceMs = better.length < speakers ? (seat.biddingSinceMs ?? nowMs) : undefined
     if (better.length > 0 || nowMs - seat.biddingSinceMs! < settleMs) return
-    seat.isHeld = true
+    Object.assign(seat, { isHeld: true, isEstablished: false, heldSinceMs: nowMs })
     seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
+  }
+
+  /** One number, because nodes of every release compare only that. Any order is safe as long as all nodes see the same. */
+  #scoreOf(seat: Seat, nowMs: number): number {
+    const { weight, isImpaired, isReluctant } = seat.wish
+    const score = (isAble: boolean, countedWeight: number, standing: number): number =>
+      ((isAble ? maxWeight + 1 : 0) + Math.min(countedWeight, maxWeight)) * 2 ** 35 + standing * 2 ** 32 + seat.hash
+    const isRecentChange = nowMs - seat.impairmentChangedMs < impairmentMs
+    if (seat.isHeld) {
+      const isIsolated = this.contact.isIsolated(nowMs)
+      const established = isIsolated ? standings.isolatedHolder : standings.holder
+      const standing = seat.isEstablished ? established : standings.newHolder
+      return score(!isImpaired || isRecentChange, isIsolated ? 0 : weight, standing)
+    }
+    const isOnProbation = nowMs - Math.max(this.#probationFromMs, this.contact.returnedMs) < probationMs
+    if (isOnProbation && seat.rivals.values().some(({ state }) => state === 'holds'))
+      return score(false, 0, standings.reluctant)
+    const standing = isOnProbation || isReluctant ? standings.reluctant : standings.waiting
+    return score(!isImpaired && !isRecentChange, weight, standing)
   }
 }
 
-const scoreOf = ({ score, stays, isHeld }: Seat): number => (stays && isHeld ? score + weightUnit : score)
+const newSeat = ({ node }: Bidder, wish: Candidacy): Seat => ({
+  wish,
+  hash: Bun.hash.murmur32v3(`${node} ${wish.address}`),
+  canServe: false,
+  isHeld: false,
+  heldSinceMs: 0,
+  isEstablished: false,
+  impairmentChangedMs: Number.NEGATIVE_INFINITY,
+  tellAtMs: [],
+  rivals: new Map(),
+})
 
 function stateOf({ isHeld, biddingSinceMs }: Seat): Bid['state'] {
   if (isHeld) return 'holds'

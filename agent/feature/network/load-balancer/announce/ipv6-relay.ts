@@ -17,11 +17,17 @@ export interface Ipv6Relay {
 const maxClients = 4096
 const udpIdleMs = 60_000
 
-/** Returns a function that closes the relay. Rejects if the port is in use. */
-export const openRelay = (relay: Ipv6Relay): Promise<() => void> =>
+export interface OpenRelay {
+  close(): void
+  /** Frees the port for another process, and resolves when the open connections have ended. */
+  drain(): Promise<void>
+}
+
+/** Rejects if the port is in use. */
+export const openRelay = (relay: Ipv6Relay): Promise<OpenRelay> =>
   relay.protocol === 'tcp' ? openTcp(relay) : openUdp(relay)
 
-async function openTcp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<() => void> {
+async function openTcp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<OpenRelay> {
   const isAllowed = sourceTest(allowedFrom)
   const clients = new Set<Socket>()
   const server = createServer(socketSettings, (client) => {
@@ -31,9 +37,12 @@ async function openTcp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<(
     splice(client, connect({ ...to, ...socketSettings }))
   })
   await once(server.listen(port, address), 'listening')
-  return () => {
-    server.close()
-    for (const client of clients) client.destroy()
+  return {
+    close() {
+      server.close()
+      for (const client of clients) client.destroy()
+    },
+    drain: () => new Promise((resolve) => server.close(() => resolve())),
   }
 }
 
@@ -45,7 +54,7 @@ interface Flow {
 /** Errors are ignored, because UDP may lose any datagram. */
 const lose = () => {}
 
-async function openUdp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<() => void> {
+async function openUdp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<OpenRelay> {
   const isAllowed = sourceTest(allowedFrom)
   const flows = new Map<string, Flow>()
   const end = (client: string) => {
@@ -82,8 +91,9 @@ async function openUdp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<(
       },
     },
   })
-  return () => {
+  const close = () => {
     server.close()
     for (const client of flows.keys()) end(client)
   }
+  return { close, drain: async () => close() }
 }

@@ -1,15 +1,20 @@
-import { addressOf, formatAddress } from '../../../../network/address/address.ts'
+import { addressOf, familyOfText, formatAddress, ofFamily } from '../../../../network/address/address.ts'
 import {
   announcementFrames,
   etherTypes,
   readNeighbourFrame,
   replyFrame,
+  requestFrame,
   solicitedGroup,
 } from '../../../../network/ethernet/neighbour-frames.ts'
 import { joinGroup, openPacketSocket, whileUp } from '../../../../network/ethernet/packet-socket.ts'
 import { closeDescriptor, receive, send } from '../../../../network/netlink/libc.ts'
-import { bidFrames, readBidFrame, readUnverifiedBidFrame } from './bid-frames.ts'
-import { type Bid, type Bidder, type Candidacy, Election } from './election.ts'
+import { bidFrames, pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from './bid-frames.ts'
+import type { DeviceCandidacies } from './devices.ts'
+import { type Bid, type Bidder, Election } from './election.ts'
+import { Carriers } from './handover/carriers.ts'
+import { PageSender } from './handover/connection-pages.ts'
+import { SynWatch } from './handover/syn-watch.ts'
 
 /** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256
@@ -19,14 +24,25 @@ const strangerMs = 300_000
 const strangerDoubtMs = 1000
 /** Further bidders on one segment still take part, but may be reported as a conflict. */
 const maxMembers = 4096
+/** How often a node that hears nobody asks its router for a sign of life. */
+const askRouterMs = 500
 
 /** A fallback yields while the other node still waits. Otherwise it would answer that node's probe, and be reported as a conflict. */
 const unbeatable = (bid: Bid): Bid =>
   bid.state === 'leaves' ? bid : { ...bid, state: 'holds', score: Number.POSITIVE_INFINITY }
 
+interface NeighbourRequest {
+  address: string
+  reply: Buffer
+}
+
 /** Bids for addresses on one interface, and answers ARP and neighbour discovery for those that it holds. */
 export class Responder {
   readonly election: Election
+  readonly carriers = new Carriers()
+  readonly pages = new PageSender()
+  /** Set when a client has opened a connection. The reader resets it. */
+  hasNewConnections = true
   readonly #device: number
   readonly #self: Bidder
   /** Bids are sent under each key, so that a neighbour that has missed a key rotation does not take the address too. */
@@ -42,6 +58,11 @@ export class Responder {
   /** By address. */
   readonly #strangers = new Map<string, { hardware: string; firstMs: number; lastMs: number }>()
   readonly #buffer = Buffer.alloc(2048)
+  readonly #syns: SynWatch
+  /** The addresses whose announcement waits for `mayAnnounce`. */
+  readonly #unannounced = new Set<string>()
+  #router: string | undefined
+  #askRouterAtMs = 0
 
   constructor(device: number, self: Bidder, keys: readonly Uint8Array[], isFallback = false) {
     this.isFallback = isFallback
@@ -50,6 +71,7 @@ export class Responder {
     this.keys = keys
     this.#members.add(self.hardware)
     this.election = new Election(self)
+    this.#syns = new SynWatch(device)
   }
 
   get sockets(): number[] {
@@ -57,11 +79,14 @@ export class Responder {
   }
 
   /** Throws SystemCallError. */
-  wish(wishes: readonly Candidacy[]): void {
+  wish({ wishes, nextHops, router }: Pick<DeviceCandidacies, 'wishes' | 'nextHops' | 'router'>, nowMs: number): void {
+    this.#self.nextHops = nextHops
+    this.#router = router
     const sixes = new Set(wishes.map(({ address }) => address).filter((address) => address.includes(':')))
     for (const type of [etherTypes.bids, etherTypes.arp, ...(sixes.size > 0 ? [etherTypes.ipv6] : [])])
       if (!this.#sockets.has(type)) this.#sockets.set(type, openPacketSocket(this.#device, type))
-    this.election.wish(wishes)
+    this.election.wish(wishes, nowMs)
+    this.#syns.watch(wishes.map(({ address }) => address))
     for (const [address, fd] of this.#groups) {
       if (sixes.delete(address)) continue
       closeDescriptor(fd)
@@ -70,19 +95,36 @@ export class Responder {
     for (const address of sixes) this.#groups.set(address, joinGroup(this.#device, solicitedGroup(addressOf(address))))
   }
 
-  /** Reads before it decides, so that a pause of this node does not make the others seem silent. */
-  step(nowMs: number): void {
+  /**
+   * Reads before it decides, so that a pause of this node does not make the others seem silent.
+   * @param mayAnnounce whether clients may be told of a held address yet; called after the election's step
+   */
+  step(nowMs: number, mayAnnounce: (address: string) => boolean = () => true): void {
+    const requests: NeighbourRequest[] = []
     for (const [type, fd] of this.#sockets) {
       for (let count = 0; count < framesATurn; count++) {
         const size = whileUp(() => receive(fd, this.#buffer, 0))
         if (size === undefined) break
         if (type === etherTypes.bids) this.#hearNode(this.#buffer.subarray(0, size), nowMs)
-        else this.#hearNeighbour(this.#buffer.subarray(0, size), nowMs)
+        else requests.push(...this.#hearNeighbour(this.#buffer.subarray(0, size), nowMs))
       }
+    }
+    if (nowMs >= this.election.nextBeatMs && this.#syns.hasSeenAny()) {
+      this.hasNewConnections = true
+      this.election.contact.heard(nowMs)
     }
     const { bids, tell } = this.election.step(nowMs)
     this.#send(this.keys.flatMap((key) => bidFrames(this.#self, bids, key)))
-    for (const address of tell) this.#send(announcementFrames(this.#station(address)))
+    for (const address of tell) this.#unannounced.add(address)
+    for (const address of this.#unannounced) {
+      if (this.election.holds(address) && !mayAnnounce(address)) continue
+      if (this.election.holds(address)) this.#send(announcementFrames(this.#station(address)))
+      this.#unannounced.delete(address)
+    }
+    for (const { address, reply } of requests)
+      if (this.election.holds(address) && !this.#unannounced.has(address)) this.#send([reply])
+    this.#sendPages(nowMs)
+    this.#askRouter(nowMs)
   }
 
   /** Other devices that use an address that this node holds. */
@@ -95,32 +137,62 @@ export class Responder {
   }
 
   /** Withdraws all bids, so that other nodes take over at once. */
-  close(nowMs: number): void {
-    this.election.wish([])
+  withdraw(nowMs: number): void {
+    this.election.wish([], nowMs)
     this.step(nowMs)
+  }
+
+  close(): void {
+    this.#syns.close()
     for (const fd of [...this.sockets, ...this.#groups.values()]) closeDescriptor(fd)
   }
 
   #hearNode(frame: Buffer, nowMs: number): void {
     const said = this.keys.map((key) => readBidFrame(frame, key)).find(Boolean)
+    const page = said ? undefined : this.keys.map((key) => readPageFrame(frame, key)).find(Boolean)
     if (said) {
       if (this.#members.size < maxMembers) this.#members.add(said.from.hardware)
       this.election.hear(said.from, said.bids, nowMs)
+      for (const { address, state } of said.bids)
+        if (state === 'holds' && this.election.follows(address)) this.carriers.heardHolder(address, said.from, nowMs)
+    } else if (page) {
+      if (this.election.follows(page.address)) this.carriers.heardPage(page, nowMs)
     } else if (this.isFallback) {
       const other = readUnverifiedBidFrame(frame)
       if (other) this.election.hear(other.from, other.bids.map(unbeatable), nowMs)
     }
   }
 
-  #hearNeighbour(frame: Buffer, nowMs: number): void {
+  #hearNeighbour(frame: Buffer, nowMs: number): NeighbourRequest[] {
     const { from, asked } = readNeighbourFrame(frame) ?? {}
-    if (from === undefined) return
-    const wanted = asked && formatAddress(asked)
-    if (wanted && this.election.holds(wanted)) this.#send([replyFrame(this.#station(wanted), from)])
+    if (from === undefined) return []
+    this.election.contact.heard(nowMs)
     const used = formatAddress(from.address)
     const hardware = from.hardware.toHex()
     if (this.election.holds(used) && !this.#members.has(hardware))
       this.#strangers.set(used, { firstMs: nowMs, ...this.#strangers.get(used), hardware, lastMs: nowMs })
+    const address = asked && formatAddress(asked)
+    return address && this.election.holds(address) ? [{ address, reply: replyFrame(this.#station(address), from) }] : []
+  }
+
+  /** The pages go to the nodes that may succeed this one. If none bids yet, any node may get the next ready pod. */
+  #sendPages(nowMs: number): void {
+    const { hardware, nextHops = [] } = this.#self
+    for (const page of this.pages.due(this.election, nowMs)) {
+      const [nextHop] = ofFamily(nextHops, familyOfText(page.address))
+      if (nextHop === undefined) continue
+      const rivals = this.election.rivalsFor(page.address)
+      for (const to of rivals.length > 0 ? rivals : [undefined])
+        this.#send(this.keys.map((key) => pageFrame({ ...page, hardware, nextHop }, key, to)))
+    }
+  }
+
+  /** With two servers on a quiet network, the survivor has nobody else to hear. */
+  #askRouter(nowMs: number): void {
+    if (!this.election.contact.isInDoubt || this.#router === undefined || nowMs < this.#askRouterAtMs) return
+    this.#askRouterAtMs = nowMs + askRouterMs
+    const [own] = ofFamily(this.#self.nextHops ?? [], familyOfText(this.#router))
+    if (own) this.#send([requestFrame(this.#station(own), addressOf(this.#router))])
   }
 
   #station(address: string) {
@@ -128,6 +200,9 @@ export class Responder {
   }
 
   #send(frames: Buffer[]): void {
-    for (const frame of frames) whileUp(() => send(this.#sockets.get(frame.readUInt16BE(12))!, frame))
+    for (const frame of frames) {
+      const fd = this.#sockets.get(frame.readUInt16BE(12))
+      if (fd !== undefined) whileUp(() => send(fd, frame))
+    }
   }
 }

@@ -5,26 +5,29 @@ import { serviceFamilies } from '../../../../network/address/service-families.ts
 import { type NetworkAccess, readyNodes } from '../../../../network/network-access.ts'
 import type { Plan } from '../../../../network/ownership/announcement-plan.ts'
 import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
-import { proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
 import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
 import { isServedByNodes } from '../../../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../../../network/services/source-ranges.ts'
 import type { DeviceCandidacy } from './devices.ts'
 import type { Ipv6Relay } from './ipv6-relay.ts'
 
-/** An address for which this node is a candidate, with the relays that it needs if it is IPv6. */
+/** An address that the plan allows this node to announce, with the relays that it needs if it is IPv6. */
 export interface Served {
   wish: DeviceCandidacy
   relays: Ipv6Relay[]
 }
 
-/** Returns a test of whether a node can take a Service's outside traffic for an address. */
+type Access = Pick<NetworkAccess, 'service' | 'slices' | 'nodes' | 'isProxyServing'>
+
+/**
+ * Returns a test of whether this node can take a Service's outside traffic for an address. The result is undefined
+ * while the agent has not observed its proxy yet.
+ */
 export function servedOn(
   nodeName: string,
-  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'> & Partial<Pick<NetworkAccess, 'namespace'>>,
-): (key: string, address: string) => boolean {
+  access: Access & Partial<Pick<NetworkAccess, 'namespace'>>,
+): (key: string, address: string) => boolean | undefined {
   const node = access.nodes().find(({ metadata }) => metadata?.name === nodeName) ?? {}
-  const proxy = proxyStateOf(node)
   const podRanges = node.spec?.podCIDRs ?? []
   return (key, address) => {
     const service = access.service(key)
@@ -34,7 +37,7 @@ export function servedOn(
     // The relay connects to an IPv4-only Service by IPv4.
     const family = serviceFamilies(service).includes('IPv6') ? familyOfText(address) : 'IPv4'
     if (podRanges.length > 0 && ofFamily(podRanges, family).length === 0) return false
-    if (isServedByNodes(service)) return proxy.ports.length > 0
+    if (isServedByNodes(service)) return access.isProxyServing()
     const keepsLocal = service.spec?.externalTrafficPolicy === 'Local'
     return (
       !keepsLocal ||
@@ -43,18 +46,28 @@ export function servedOn(
   }
 }
 
-/** The plan's addresses at which this node can serve every Service. */
+/** The plan's addresses for this node, each with its present ability to serve every Service there. */
 export function servedOfPlan(
   plan: Plan,
   nodeName: string,
-  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'>,
+  access: Access & Pick<NetworkAccess, 'surroundings' | 'areRulesCurrent'>,
+  followed: ReadonlySet<string>,
 ): Served[] {
   const isServedHere = servedOn(nodeName, access)
+  const { avoided } = access.surroundings()
+  const reachesEndpoint = (key: string): boolean =>
+    isServedByNodes(access.service(key) ?? {}) ||
+    readyNodes(access.slices(key)).some((node) => node === undefined || !avoided.has(node))
   return plan.addresses.flatMap(({ address, services, group }) => {
     const own = plan.groups[group]!.find(({ node }) => node === nodeName)
-    if (own === undefined || !services.every((key) => isServedHere(key, address))) return []
-    const relays = address.includes(':') ? services.flatMap((key) => relaysOf(address, access.service(key))) : []
-    return { wish: { address, weight: own.weight, devices: own.devices }, relays }
+    // A node that was excluded keeps following the election, because it may still carry connections.
+    if (own === undefined && !followed.has(address)) return []
+    const results = services.map((key) => isServedHere(key, address))
+    const canServe = own === undefined || results.includes(false) ? false : results.every(Boolean) || undefined
+    const isImpaired = !access.areRulesCurrent() || !services.every(reachesEndpoint)
+    const hasRelays = own !== undefined && address.includes(':')
+    const relays = hasRelays ? services.flatMap((key) => relaysOf(address, access.service(key))) : []
+    return { wish: { address, weight: own?.weight ?? 0, devices: own?.devices, canServe, isImpaired }, relays }
   })
 }
 
@@ -76,14 +89,12 @@ function relaysOf(address: string, service: Service | undefined): Ipv6Relay[] {
   })
 }
 
-/**
- * Every node serves the API. Its address does not move back to a returning node, which would cut watches and shells.
- */
+/** Every node serves the API. */
 export function servedOfApi(addresses: readonly ApiAddress[], to: ApiAddress): Served[] {
   return addresses
     .filter(({ host }) => parseAddress(host))
     .map(({ host: address, port }) => ({
-      wish: { address, weight: 0, stays: true },
+      wish: { address, weight: 0, canServe: true },
       relays: address.includes(':') ? [{ address, protocol: 'tcp', port, to }] : [],
     }))
 }

@@ -62,6 +62,18 @@ export const announcementFailed = defineWarning(
   }),
 )
 
+export const handoverFailed = defineWarning(
+  {
+    code: 'connection-handover-failed',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    summary: 'The node cannot take over open connections when an address moves to it, so they are reset.',
+    remedy: 'Check that the kernel has the modules nft_dup_ipv4 and nft_dup_ipv6.',
+  },
+  (reason: string) => ({ text: `open connections are reset when an address moves to this node: ${reason}` }),
+)
+
 export const apiAddressUnreachable = defineWarning(
   {
     code: 'api-address-unreachable',

@@ -1,0 +1,87 @@
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Subprocess } from 'bun'
+import type { Logger } from '../../../../../../mesh/logger/logger.ts'
+import { startProgram } from '../../../../../../mesh/program/program.ts'
+import { isCompiled } from '../../../../../../mesh/thread/thread.ts'
+import { signal } from '../../../../../payload/processes.ts'
+import { type ResponderFiles, type ResponderOrder, type ResponderReport, responderName } from './files.ts'
+import { stopResponder } from './stop.ts'
+
+/** A responder that has not touched its report during this many checks, at least 2 s apart, hangs. */
+const maxSilentChecks = 4
+const checkIntervalMs = 2000
+
+/** Keeps a responder of this release running, and passes the agent's orders to it. */
+export class ResponderLauncher {
+  #ordered: ResponderOrder | undefined
+  #child: Subprocess | undefined
+  #startedMs = Number.NEGATIVE_INFINITY
+  #seen = { stamp: '', atMs: 0, silentChecks: 0 }
+
+  constructor(
+    private readonly files: ResponderFiles,
+    private readonly log: Logger,
+  ) {}
+
+  /** Undefined while no responder runs. */
+  get report(): ResponderReport | undefined {
+    const { report } = this.files
+    return this.files.runningPid(report) === undefined ? undefined : report
+  }
+
+  /** The interfaces of the last order, which may be the previous agent's. */
+  get wires(): ResponderOrder['wires'] {
+    return (this.#ordered ?? this.files.order)?.wires ?? []
+  }
+
+  /** Call this every few seconds, also with the same order: the responder takes it as a sign of life. */
+  order(order: ResponderOrder): void {
+    if (!Bun.deepEquals(order, this.#ordered) || !this.files.touch('order')) this.files.write('order', order)
+    this.#ordered = order
+    const { report } = this
+    if (report && this.#isHung()) {
+      this.log.warn('the address responder hangs; restarting it')
+      signal([report.pid], 'SIGKILL')
+    } else if (report?.executable === statSync('/proc/self/exe').ino) return
+    const isStarting = this.#child?.killed === false && this.#child.pid !== report?.pid
+    if (!isStarting && performance.now() - this.#startedMs >= checkIntervalMs) this.#start()
+  }
+
+  /** The responder keeps the pool addresses, and gives up the API's. */
+  detach(): void {
+    if (this.#ordered) this.files.write('order', { ...this.#ordered, agentPid: undefined })
+  }
+
+  async stop(): Promise<void> {
+    this.#ordered = undefined
+    await stopResponder(this.files)
+  }
+
+  #isHung(): boolean {
+    const [stamp, atMs] = [this.files.stampOf('report') ?? '', performance.now()]
+    if (stamp !== this.#seen.stamp) this.#seen = { stamp, atMs, silentChecks: 0 }
+    else if (atMs - this.#seen.atMs >= checkIntervalMs)
+      this.#seen = { stamp, atMs, silentChecks: this.#seen.silentChecks + 1 }
+    return this.#seen.silentChecks >= maxSilentChecks
+  }
+
+  #start(): void {
+    const { directory, errorsPath } = this.files
+    const errors = existsSync(errorsPath) ? readFileSync(errorsPath, 'utf8').trim() : ''
+    if (errors) this.log.error('the address responder has failed; starting it again', { error: errors.slice(-2000) })
+    rmSync(errorsPath, { force: true })
+    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../../main.ts')]
+    this.#startedMs = performance.now()
+    this.#seen.silentChecks = 0
+    // The installed file may have been replaced by another release.
+    this.#child = startProgram([`/proc/${process.pid}/exe`, ...script, directory], {
+      argv0: responderName,
+      cwd: '/',
+      stdio: ['ignore', 'ignore', Bun.file(errorsPath)],
+      detached: true,
+      isUrgent: true,
+    })
+    this.#child.unref()
+  }
+}

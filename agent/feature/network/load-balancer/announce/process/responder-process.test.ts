@@ -1,0 +1,224 @@
+/** Real responder processes on one LAN. Each node's kernel serves the addresses, as the Service rules would. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
+import { until, untilEqual } from '../../../../../../test/lab/until.ts'
+import { join, Namespace } from '../../../../../network/test/namespace.ts'
+import { abandonedAfterMs, agentStateOf, impairedAfterMs, wishDuring } from './agent-absence.ts'
+import { ResponderFiles, type ResponderOrder } from './files.ts'
+import { ResponderLauncher } from './launcher.ts'
+
+setDefaultTimeout(120_000)
+
+const addresses = ['192.168.9.240', 'fd09::f0']
+const api = '192.168.9.200'
+const relayed = 'fd09::f1'
+let lan: Namespace
+let client: Namespace
+const nodes: TestNode[] = []
+
+class TestNode {
+  readonly namespace: Namespace
+  readonly files: ResponderFiles
+  readonly order: ResponderOrder
+  readonly server
+  launcher: ResponderLauncher
+  #timer: Timer | undefined
+
+  constructor(
+    readonly name: string,
+    n: number,
+  ) {
+    const namespace = new Namespace(name)
+    this.namespace = namespace
+    join([namespace, 'eth0', `192.168.9.${n}/24`], [lan, name])
+    lan.sh(`ip link set ${name} master switch`)
+    namespace.sh(
+      `ip addr add fd09::${n}/64 dev eth0 nodad; sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`,
+    )
+    for (const address of addresses) namespace.sh(`ip addr add ${address} dev lo`)
+    namespace.sh(`nft "table inet tracking { chain c { type filter hook input priority 0; ct state new counter; }; }"`)
+    this.server = namespace.enter(() =>
+      Bun.listen({ hostname: '::', port: 80, socket: { data: (socket) => void socket.write(name), error() {} } }),
+    )
+    const [link] = JSON.parse(namespace.sh('ip -j link show eth0'))
+    const wishes = [...addresses, api, relayed].map((address) => ({ address, weight: 0, canServe: true }))
+    const hops = { nextHops: [`192.168.9.${n}`, `fd09::${n}`], router: '192.168.9.99' }
+    this.order = {
+      node: name,
+      keys: ['00'],
+      table: 'handover',
+      wires: [{ index: link.ifindex, name: 'eth0', hardware: link.address.replaceAll(':', ''), wishes, ...hops }],
+      relays: [{ address: relayed, protocol: 'tcp', port: 81, to: { host: '127.0.0.1', port: 80 } }],
+      apiAddresses: [api],
+      agentPid: process.pid,
+    }
+    this.files = new ResponderFiles(`/run/skein-test-${process.pid}-${name}`)
+    this.launcher = this.startAgent()
+  }
+
+  startAgent(): ResponderLauncher {
+    this.launcher = new ResponderLauncher(this.files, silentLogger)
+    const order = () => this.namespace.enter(() => this.launcher.order(structuredClone(this.order)))
+    order()
+    this.#timer = setInterval(order, 200)
+    return this.launcher
+  }
+
+  stopAgent(): void {
+    clearInterval(this.#timer)
+    this.launcher.detach()
+  }
+
+  holds(address: string): boolean {
+    return new Map(this.launcher.report?.holders).get(address) === this.name
+  }
+
+  setServing(canServe: boolean): void {
+    for (const wish of this.order.wires[0]!.wishes) wish.canServe = canServe
+  }
+
+  plug(state: 'up' | 'down'): void {
+    lan.sh(`ip link set ${this.name} ${state}`)
+  }
+}
+
+/** A client with no timeout. `ask` resolves to the answering node's name, or to `closed`. */
+async function connect(hostname: string, port = 80) {
+  const closed = Promise.withResolvers<string>()
+  let answered = (_name: string) => {}
+  const socket = await client.enter(() =>
+    Bun.connect({
+      hostname,
+      port,
+      socket: { data: (_, data) => answered(`${data}`), close: () => closed.resolve('closed'), error() {} },
+    }),
+  )
+  const ask = () => {
+    socket.write('?')
+    return Promise.race([closed.promise, new Promise<string>((resolve) => (answered = resolve))])
+  }
+  return { ask, closed: closed.promise, end: () => void socket.end() }
+}
+
+async function answerAt(address: string, port = 80): Promise<string> {
+  const { ask, end } = await connect(address, port)
+  return ask().finally(end)
+}
+
+const holdersOf = (all: string[], among = nodes) =>
+  all.map((one) =>
+    among
+      .filter((node) => node.holds(one))
+      .map(({ name }) => name)
+      .join(),
+  )
+
+/** Moves all addresses to one node, and opens a connection to each. */
+async function connectTo(holder: TestNode) {
+  const all = [...addresses, api, relayed]
+  for (const node of nodes) node.setServing(node === holder)
+  await untilEqual(
+    'one holder',
+    async () => holdersOf(all),
+    all.map(() => holder.name),
+  )
+  for (const one of [...addresses, relayed]) await untilEqual('the client knows', () => answerAt(one), holder.name)
+  for (const node of nodes) node.setServing(true)
+  const connections = await Promise.all([...addresses.map((one) => connect(one)), connect(relayed, 81)])
+  expect(await askAll(connections)).toEqual([holder.name])
+  return connections
+}
+
+const askAll = async (connections: Awaited<ReturnType<typeof connect>>[]) => [
+  ...new Set(await Promise.all(connections.map(({ ask }) => ask()))),
+]
+
+/** Resolves once the node has sent its lists of connections for all three addresses. */
+const listsSent = (node: TestNode) =>
+  node.namespace.run(
+    `for text in ${[...addresses, relayed].join(' ')}; do
+      tcpdump -Q out -lAni eth0 'ether proto 0x88b5 and ether[14] == 2' 2>/dev/null | grep -qm1 "$text.*connections...[^,]\\{8\\}" &
+    done; wait`,
+  )
+
+beforeAll(async () => {
+  lan = new Namespace('lan')
+  client = new Namespace('client')
+  lan.sh('ip link add switch type bridge; ip link set switch up')
+  join([client, 'eth0', '192.168.9.99/24'], [lan, 'client'])
+  lan.sh('ip link set client master switch')
+  client.sh('ip addr add fd09::99/64 dev eth0 nodad')
+  for (const n of [1, 2, 3]) nodes.push(new TestNode(`n${n}`, n))
+  await until('all responders run', () => nodes.every(({ launcher }) => launcher.report?.holders.length === 4))
+})
+
+afterAll(async () => {
+  for (const node of nodes) {
+    node.stopAgent()
+    await node.launcher.stop()
+    node.server.stop(true)
+  }
+  for (const namespace of [lan, client, ...nodes.map((node) => node.namespace)]) namespace?.remove()
+})
+
+test('without the agent, only the API address moves; a new responder continues the old one', async () => {
+  const holder = nodes[0]!
+  const connections = await connectTo(holder)
+  holder.stopAgent()
+  await until('the API has moved', () => nodes.slice(1).some((node) => node.holds(api)))
+  const before = holder.launcher.report!
+  // The next agent takes this responder for one of another release.
+  holder.files.write('report', { ...before, executable: 0 })
+  holder.startAgent()
+  await until('it is replaced', () => (holder.launcher.report?.pid ?? before.pid) !== before.pid)
+  expect(holdersOf([...addresses, relayed])).toEqual(['n1', 'n1', 'n1'])
+  expect(await askAll(connections)).toEqual(['n1'])
+  await until('the new relay listens', () => answerAt(relayed, 81).then(Boolean, () => false))
+  for (const { end } of connections) end()
+  await until('the old process has exited', () => holder.files.runningPid(before) === undefined)
+})
+
+test('connections stay with their node when the address moves on, twice', async () => {
+  const first = await connectTo(nodes[0]!)
+  await listsSent(nodes[0]!)
+  const second = await connectTo(nodes[1]!)
+  const third = await connectTo(nodes[2]!)
+  expect(await Promise.all([first, second, third].map(askAll))).toEqual([['n1'], ['n2'], ['n3']])
+  for (const { end } of [first, second, third].flat()) end()
+})
+
+test("a short loss of the holder's link moves the addresses, and resets nothing", async () => {
+  const holder = nodes[2]!
+  const connections = await connectTo(holder)
+  holder.plug('down')
+  const others = nodes.slice(0, 2)
+  await until('others have taken over', () => holdersOf([...addresses, relayed], others).every(Boolean))
+  const answers = askAll(connections)
+  for (const address of addresses) expect(await answerAt(address)).toMatch(/n[12]/)
+  holder.plug('up')
+  expect(await answers).toEqual(['n3'])
+  for (const { end } of connections) end()
+})
+
+test('clients that only wait are reset when the holder is gone, or has shut down', async () => {
+  const waiting = await connectTo(nodes[0]!)
+  await listsSent(nodes[0]!)
+  nodes[0]!.plug('down')
+  await Promise.all(waiting.map(({ closed }) => closed))
+  nodes[0]!.plug('up')
+
+  const later = await connectTo(nodes[1]!)
+  nodes[1]!.stopAgent()
+  await nodes[1]!.launcher.stop()
+  nodes[1]!.plug('down')
+  await Promise.all(later.map(({ closed }) => closed))
+  expect(nodes.flatMap(({ launcher }) => launcher.report?.handoverProblem ?? [])).toEqual([])
+})
+
+test('a long absence of the agent first lowers its rank, and then ends its candidacy', () => {
+  const after = (silentMs: number) =>
+    wishDuring(agentStateOf(false, silentMs), { address: 'a', weight: 9, canServe: true }, [])
+  expect(after(impairedAfterMs - 1)).toEqual({ address: 'a', weight: 9, canServe: true })
+  expect(after(impairedAfterMs)).toMatchObject({ weight: 0, isImpaired: true, canServe: true })
+  expect(after(abandonedAfterMs).canServe).toBe(false)
+})

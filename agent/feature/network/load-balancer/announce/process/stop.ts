@@ -1,0 +1,39 @@
+/** Ends the responder, also without a running agent. */
+import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import type { DataDirectory } from '../../../../../framework/data-directory.ts'
+import { signal } from '../../../../../payload/processes.ts'
+import { ResponderFiles, responderName } from './files.ts'
+
+const exitWithinMs = 5000
+
+/** Includes a responder that is still starting, and those of earlier releases that still relay connections. */
+function respondersOf({ directory }: ResponderFiles, among = readdirSync('/proc').map(Number)): number[] {
+  return among.filter((pid) => {
+    try {
+      const words = pid > 0 ? readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0') : []
+      return words[0] === responderName && words.includes(directory)
+    } catch {
+      // It has exited.
+      return false
+    }
+  })
+}
+
+/** Other nodes take the addresses at once. Removes the bid keys too. */
+export async function stopResponder(files: ResponderFiles): Promise<void> {
+  if (!existsSync(files.directory)) return
+  let pids = respondersOf(files)
+  signal(pids, 'SIGTERM')
+  // The process may be the child of an earlier agent, so there is no exit event.
+  for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs; ) {
+    await Bun.sleep(20)
+    pids = respondersOf(files, pids)
+  }
+  signal(pids, 'SIGKILL')
+  for (const name of readdirSync(files.directory)) rmSync(join(files.directory, name), { force: true })
+  rmdirSync(files.directory)
+}
+
+export const uninstallBeforePods = (directory: DataDirectory): Promise<void> =>
+  stopResponder(ResponderFiles.of(directory))
