@@ -28,6 +28,7 @@ import { SecondaryFamily, type SecondaryState } from './pod-network/secondary-fa
 import { DualStackPolicies } from './policy/dual-stack-policies.ts'
 import { policyTableName } from './policy/script.ts'
 import { type ProbeAccess, probeAccess } from './probe/probe-access.ts'
+import { ConnectionResets } from './reset/connection-resets.ts'
 import { type CleartextSenders, vxlanPort } from './services/guard.ts'
 import { HealthChecks } from './services/health-checks.ts'
 import { ServiceRules, type ServiceRulesCounters } from './services/service-rules.ts'
@@ -105,6 +106,7 @@ class NodeNetwork implements Network {
   readonly #sync: ServiceSync
   readonly #peers: PeerNetwork
   readonly #delays: DelayWatch
+  readonly #resets: ConnectionResets
   #view: ClusterView | undefined
   #rules: ServiceRules | undefined
   #policies: DualStackPolicies | undefined
@@ -142,6 +144,7 @@ class NodeNetwork implements Network {
     const secondaryAddress = () => ranges?.families[1]?.nodeAddress
     this.#peers = new PeerNetwork({ ...options, secondaryAddress, holdsEndpoints, changed })
     this.#delays = new DelayWatch(this.#peers, options, (seen) => this.#endpoints.setSurroundings(seen))
+    this.#resets = new ConnectionResets(options, this.#peers, this.#endpoints.ownPods)
     const connect = async (added: NodeRanges) => {
       await this.#addFamily(added)
       await this.#firewall!.setForward(forwardRules(options))
@@ -169,7 +172,10 @@ class NodeNetwork implements Network {
         this.#endpoints.reportSoon()
       },
       podChanged: (key: string) => this.#sync.podChanged(key),
-      nodesChanged: () => this.#nodesChanged(),
+      nodeChanged: (previous: Node | undefined, node: Node | undefined) => {
+        this.#resets.nodeChanged(previous, node)
+        this.#nodesChanged()
+      },
       namespaceChanged: (namespace: Namespace) => this.#dns.names.setNamespace(namespace),
       namespaceRemoved: (name: string) => this.#dns.names.removeNamespace(name),
       grantsChanged: () => this.#sync.ownership.changed(),
@@ -186,6 +192,7 @@ class NodeNetwork implements Network {
     this.#transportsChanged()
     await this.#sync.flush()
     this.#healthChecks.start()
+    this.#resets.start(this.#view, this.#rules.nftables)
     this.#skipFormerAddresses(this.#view)
     this.#cleaning = new AddressGarbageCollector(podAddressesDirectory(stateDirectory), log)
     // Not before the rules, which keep others from what listens at 127.0.0.1. Only the IPv4 table has them.
@@ -296,6 +303,7 @@ class NodeNetwork implements Network {
     this.#cleaning?.stop()
     clearTimeout(this.#peersTimer)
     this.#delays.stop()
+    this.#resets.stop()
     await this.#peers.stop()
     await this.#firewall?.stop()
     await this.#policies?.stop()
@@ -355,6 +363,7 @@ class NodeNetwork implements Network {
   #transportsChanged(): void {
     if (!this.#isSynced) return
     this.#delays.update()
+    this.#resets.peersChanged()
     const areOthers = this.#ownServices.setOthers(this.#routedNodes, this.#peers.transports())
     if (this.#setSenders() || areOthers) this.#sync.apply()
   }

@@ -25,6 +25,7 @@ import { jobController } from './job/controller.ts'
 import { ttlAfterFinishedController } from './job/ttl.ts'
 import { namespaceController } from './namespace/controller.ts'
 import { nodeLifecycleController } from './node/controller.ts'
+import { givenUpPodsController } from './node/given-up-pods.ts'
 import { type LeaderRenewal, type Liveness, leaseRenewalController } from './node/lease-renewal.ts'
 import { taintEvictionController } from './node/taint-eviction.ts'
 import { podGcController } from './pod-gc.ts'
@@ -73,6 +74,7 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     nodeLifecycleController(context, renewal),
     leaseRenewalController(context, renewal, settings.liveness),
     taintEvictionController(context),
+    givenUpPodsController(context),
     podDeviceClaimsController(context),
     deviceReleaseController(context),
     deviceTaintEvictionController(context, evictedByRules),

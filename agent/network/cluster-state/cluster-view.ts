@@ -12,8 +12,8 @@ export interface ClusterViewHandlers {
   serviceChanged(key: string): void
   /** A pod of this node. */
   podChanged(key: string): void
-  /** Some node, in any way. */
-  nodesChanged(): void
+  /** `previous` is undefined for a new Node, and `node` for a deleted one. */
+  nodeChanged(previous: Node | undefined, node: Node | undefined): void
   namespaceChanged(namespace: Namespace): void
   namespaceRemoved(name: string): void
   /** A namespace, which may grant ports or be bound to a site. */
@@ -47,7 +47,11 @@ export class ClusterView {
     this.#services.addHandler(onEvery((service) => handlers.serviceChanged(keyOf(service))))
     this.#slices.addHandler(onEvery((slice) => serviceKeys(slice).forEach(handlers.serviceChanged)))
     this.#pods.addHandler(onEvery((pod) => handlers.podChanged(keyOf(pod))))
-    this.#nodes.addHandler(onEvery(() => handlers.nodesChanged()))
+    this.#nodes.addHandler({
+      added: (node) => handlers.nodeChanged(undefined, node),
+      updated: (previous, node) => handlers.nodeChanged(previous, node),
+      deleted: (node) => handlers.nodeChanged(node, undefined),
+    })
     this.#namespaces.addHandler({
       added: (namespace) => handlers.namespaceChanged(namespace),
       updated: (_, namespace) => handlers.namespaceChanged(namespace),

@@ -88,3 +88,14 @@ test('an endpoint that only the control plane considers not ready gets its topol
   expect(hintsFor({ spec: { trafficDistribution: 'PreferClose' } })).toEqual({ forZones: [{ name: 'shop' }] })
   expect(hintsFor(service)).toBeUndefined()
 })
+
+test('an address is vacant from the end of its last pod until another pod gets it', () => {
+  const pods = new LocalPods()
+  for (const uid of ['web', 'sidecar']) pods.tell(pod(uid), status('10.42.0.2'))
+  pods.tell(pod('sidecar'), undefined)
+  expect(pods.vacantAddresses()).toEqual([])
+  pods.tell(pod('web'), status('10.42.0.2', 'False', 'Failed'))
+  expect(pods.vacantAddresses()).toEqual(['10.42.0.2'])
+  pods.tell(pod('db'), status('10.42.0.2'))
+  expect(pods.vacantAddresses()).toEqual([])
+})

@@ -7,6 +7,9 @@ import type { ReportedPod } from './pod-reports.ts'
 /** Receives a pod's status from this node's worker, and undefined once the worker has forgotten the pod. */
 export type PodStatusListener = (pod: Pod, status: PodStatus | undefined) => void
 
+/** More than the pods of a node. Beyond this, the oldest are forgotten. */
+const maxFormerAddresses = 512
+
 /**
  * The status of this node's pods as the local worker reports it. Without a quorum the status cannot be written to the
  * API, but Services must still follow the pods.
@@ -16,6 +19,8 @@ export class LocalPods {
   readonly #statuses = new Map<string, PodStatus>()
   /** Pod uids by current address. After a reboot these addresses differ from those in the API. */
   readonly #holders = new Map<string, string>()
+  /** Addresses that pods have had since the agent started, up to `maxFormerAddresses`. */
+  readonly #former = new Set<string>()
 
   /** Another node's pods, as that node has reported them. */
   static fromReport(report: readonly ReportedPod[]): LocalPods {
@@ -46,9 +51,22 @@ export class LocalPods {
     for (const address of left!) if (this.#holders.get(address) === uid) this.#holders.delete(address)
     // A hostNetwork pod has the host's address.
     if (!pod.spec?.hostNetwork) for (const address of held!) this.#holders.set(address, uid)
+    if (!pod.spec?.hostNetwork) for (const address of left!) this.#remember(address)
     if (status === undefined) this.#statuses.delete(uid)
     else this.#statuses.set(uid, status)
     return [uid, ...left!, ...held!]
+  }
+
+  /** The addresses of pods that have ended, unless another pod has them now. */
+  vacantAddresses(): string[] {
+    const held = new Set(this.#statuses.values().flatMap((status) => (isOver(status) ? [] : addressesOf(status))))
+    return [...this.#former.difference(held)]
+  }
+
+  #remember(address: string): void {
+    this.#former.delete(address)
+    this.#former.add(address)
+    if (this.#former.size > maxFormerAddresses) this.#former.delete(this.#former.values().next().value!)
   }
 
   /** The pod with the addresses that it has now. */

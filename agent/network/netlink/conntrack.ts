@@ -73,16 +73,16 @@ export class ConntrackNetlink {
       .filter(({ isAnswered }) => !isAnswered)
   }
 
-  /**
-   * The established and half-closed TCP flows of both families. They are read as they are consumed, so the caller can
-   * pause in a long list. Consume all of them before another call.
-   */
+  /** The established and half-closed TCP flows of both families. Consume all of them before another call. */
   *establishedFlows(): Generator<Flow> {
+    for (const flow of this.scan()) if (flow) yield flow
+  }
+
+  /** Like `establishedFlows`, but yields undefined for each other entry, so that the caller can pause anywhere in the table. */
+  *scan(): Generator<Flow | undefined> {
     const type = (conntrackSubsystem << 8) | messageKinds.get
-    for (const { body } of this.#socket.stream('list flows', type, flags.dump, new Uint8Array(4))) {
-      const flow = openTcpStates.includes(tcpStateOf(body)) && decodeFlow(body, [ipProtocols.tcp])
-      if (flow) yield flow
-    }
+    for (const { body } of this.#socket.stream('list flows', type, flags.dump, new Uint8Array(4)))
+      yield openTcpStates.includes(tcpStateOf(body)) ? decodeFlow(body, [ipProtocols.tcp]) : undefined
   }
 
   /** Replaces the flow's mark, and ends the entry after a time that packets do not extend. False if that is refused. */

@@ -58,8 +58,8 @@ async function sweep(
   let count = 0
   let sliceEndMs = performance.now() + sliceMs
   try {
-    for (const flow of reader.establishedFlows()) {
-      const direction = select(flow, writer)
+    for (const flow of reader.scan()) {
+      const direction = flow && select(flow, writer)
       if (direction) {
         batch.push(direction)
         count++

@@ -7,6 +7,7 @@ import { fenceMarkOf } from '../../object/fencing.ts'
 import { nameOf } from '../../object/meta.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
 import { FencedEndpoints } from './fenced-endpoints.ts'
+import { givenUpPodsController } from './given-up-pods.ts'
 import { judgeOnBranch } from './judge.ts'
 import { conditionTaints } from './lifecycle.ts'
 import { markPodsNotReady, markUnknown, recordVerdict, writeVerdict } from './node-writes.ts'
@@ -29,6 +30,7 @@ export function branchNodeControllers(context: ControlContext, scope: BranchScop
       const isFenced = isBound === true && verdict !== undefined && fenceMarkOf(node) !== undefined
       return isFailover && isAutonomous && siteOf(node) === scope.site && (verdict === 'dead' || isFenced)
     }),
+    givenUpPodsController(context, (node) => siteOf(node) === scope.site),
   ]
 }
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'bun:test'
 import { edgeLabel } from '../../../../api/object/edge-node.ts'
-import { deployments, nodes } from '../../../../api/schema/generated/resources.ts'
+import { deployments, nodes, pods } from '../../../../api/schema/generated/resources.ts'
 import { FailoverScene } from './test/failover-scene.ts'
 
 let scene: FailoverScene
@@ -23,6 +23,7 @@ test("a dead node's pod is replaced in its site, despite Recreate and anti-affin
   expect(await scene.verdicts()).toEqual({ 'shop-1': 'dead' })
   expect(await scene.places()).toEqual({ web: 'shop-2', busy: 'shop-2', patient: 'shop-1', pinned: 'shop-1' })
   expect(scene.evicted()).toEqual(['web'])
+  expect(await scene.givenUp()).toEqual({ 'shop-1': 1 })
   await scene.cluster.changeLeader()
   await scene.pass(305)
   expect(await scene.verdicts()).toEqual({ 'shop-1': 'dead' })
@@ -30,7 +31,17 @@ test("a dead node's pod is replaced in its site, despite Recreate and anti-affin
   // The report is still there.
   scene.cluster.workers.revive('shop-1')
   await scene.pass(15)
-  expect(await scene.verdicts()).toEqual({})
+  expect([await scene.verdicts(), await scene.givenUp()]).toEqual([{}, {}])
+})
+
+test('a pod that was deleted by force before the verdict is listed as given up', async () => {
+  scene = await FailoverScene.start()
+  await scene.deploy('default', 'web', 'shop-1')
+  scene.silence('shop-1')
+  const podsOfDefault = scene.cluster.client.resource(pods, 'default')
+  await podsOfDefault.delete((await podsOfDefault.list()).items[0]!.metadata!.name!, { gracePeriodSeconds: 0 })
+  await scene.kill('shop-1', 'shop-2')
+  expect(await scene.givenUp()).toEqual({ 'shop-1': 1 })
 })
 
 test('a Recreate does not wait for a pod that was terminating when its node died', async () => {
@@ -130,4 +141,5 @@ test("a branch evicts only the autonomous pods of its own site's dead nodes", as
   await scene.pass(400)
   expect(await scene.verdicts()).toEqual({ 'shop-1': 'dead', 'kiosk-1': 'cut-off', 'office-1': 'cut-off' })
   expect(scene.evicted()).toEqual(['till'])
+  expect(await scene.givenUp()).toEqual({ 'shop-1': 1 })
 })

@@ -26,6 +26,7 @@ import { isActive } from '../../../../control/object/pod.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
 import { addNodes, fakeNode } from '../../../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../../../control/test/virtual-time.ts'
+import { givenUpPodsOf } from '../../../../network/address/given-up-pods.ts'
 
 const names = ['office-1', 'shop-1', 'shop-2', 'kiosk-1']
 const appOf = (pod: Pod): string => pod.metadata!.labels!.app!
@@ -148,6 +149,14 @@ export class FailoverScene {
   async verdicts(): Promise<Record<string, unknown>> {
     const { items } = await this.cluster.client.resource(nodes).list()
     return Object.fromEntries(items.filter(verdictOf).map((node) => [nameOf(node), verdictOf(node)]))
+  }
+
+  /** How many addresses of given-up pods each Node lists. */
+  async givenUp(): Promise<Record<string, unknown>> {
+    const { items } = await this.cluster.client.resource(nodes).list()
+    return Object.fromEntries(
+      items.filter(givenUpPodsOf).map((node) => [nameOf(node), givenUpPodsOf(node)!.addresses.length]),
+    )
   }
 
   /** The node of each Deployment's active pod. */
