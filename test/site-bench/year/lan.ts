@@ -115,7 +115,8 @@ export class Lan implements AsyncDisposable {
       const { state, copies }: VolumeSummary = JSON.parse(
         await first.ask('volumes', 'describe', 'shop/data-db-0', '-o', 'json'),
       )
-      return state === 'ready' && copies.length > 0
+      // A former primary's diverged version makes the volume `degraded`.
+      return ['ready', 'degraded'].includes(state) && copies.some((copy) => copy.state === 'current')
     })
   }
 
