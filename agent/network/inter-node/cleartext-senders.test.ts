@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { addressOf, parseCidr } from '../address/address.ts'
-import { cleartextSenders, senderLocationOf } from './cleartext-senders.ts'
+import { cleartextSenders, ownAddressesFor, senderLocationOf } from './cleartext-senders.ts'
 import type { Peer } from './peer.ts'
 
 const peer = (number: number): Peer => ({
@@ -23,6 +23,7 @@ test('a member on a network of ours sends by routes and VXLAN, one behind a rout
     overlays: ['172.16.0.3', '192.168.1.2'],
     distant: {},
   })
+  expect(ownAddressesFor(places.values(), networks)).toEqual({ '192.168.1.2': '192.168.1.1' })
 })
 
 test('private addresses at which no member answers directly lead to the mesh', () => {

@@ -18,6 +18,17 @@ export function senderLocationOf(addresses: Address[], networks: LocalNetwork[])
   return { addresses, links: shared.map(({ link }) => link) }
 }
 
+/** For each IPv4 address of a member on a network of this node, the address that this node has in that network. */
+export function ownAddressesFor(places: Iterable<SenderLocation>, networks: LocalNetwork[]): Record<string, string> {
+  const pairs = [...places].flatMap(({ addresses, links }) =>
+    addresses.flatMap((address) => {
+      const own = networks.find(({ cidr, link }) => links.includes(link) && contains(cidr, address))
+      return own && address.length === 4 ? [[formatAddress(address), formatAddress(own.address)]] : []
+    }),
+  )
+  return Object.fromEntries(pairs)
+}
+
 /**
  * The senders whose unencrypted packets the guard rules accept. Lists are sorted, so that equal results serialize
  * equally.

@@ -10,7 +10,7 @@ import type { CleartextSenders } from '../services/guard.ts'
 import { tableName } from '../services/layout.ts'
 import { readUsedRanges } from '../services/used-ranges.ts'
 import type { TunnelTraffic } from '../tunnel/wire-bytes.ts'
-import { cleartextSenders, type SenderLocation, senderLocationOf } from './cleartext-senders.ts'
+import { cleartextSenders, ownAddressesFor, type SenderLocation, senderLocationOf } from './cleartext-senders.ts'
 import { MemberPaths } from './member-paths.ts'
 import type { NetworkLinks } from './network-links.ts'
 import { chooseUnprobedTransport, isByKernel, type Peer, peerOf, type TransportKind } from './peer.ts'
@@ -186,7 +186,9 @@ export class PeerNetwork {
     const nowMs = performance.now()
     const elapsedMs = nowMs - this.#tickedMs
     this.#tickedMs = nowMs
-    if (++this.#ticks % refreshTicks === 0 && this.#readNetworks()) this.#apply(true)
+    // A device that was down has lost its routes, and its neighbours are silent until they are restored.
+    const isDue = ++this.#ticks % refreshTicks === 0 || this.#paths?.watched.values().some(({ isSilent }) => isSilent)
+    if (isDue && this.#readNetworks()) this.#apply(true)
     const paths = this.#paths
     if (paths === undefined) return
     if (this.#ticks % linkTicks === 0) paths.refreshLinks()
@@ -216,7 +218,9 @@ export class PeerNetwork {
   /** Brings the routes and the guard's senders up to date. */
   #apply(isRefresh: boolean): void {
     const { links, forcedTransport } = this.#options
-    const senders = cleartextSenders(new Map(this.#peers.map((peer) => [peer, this.#placeOf(peer)])))
+    const places = new Map(this.#peers.map((peer) => [peer, this.#placeOf(peer)]))
+    const ownAddresses = ownAddressesFor(places.values(), this.#underlay.networks)
+    const senders = { ...cleartextSenders(places), ownAddresses }
     if (!Bun.deepEquals(senders, this.#senders)) this.#senders = senders
     const transports = this.#peers.flatMap((peer) => {
       const transport = links

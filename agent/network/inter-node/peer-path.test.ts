@@ -69,7 +69,7 @@ test('a neighbour keeps its route while its agent restarts, and loses it if only
   run(60_000)
   expect([...kinds]).toEqual(['route'])
   restart(3, ['link'])
-  run(3000)
+  run(3500)
   expect(path.transport?.kind).toBe('link')
   // Once the link has carried probes, the route is known to be the part that failed.
   isInnerAlive = true
@@ -77,4 +77,35 @@ test('a neighbour keeps its route while its agent restarts, and loses it if only
   link = { ...link, isLinked: false }
   run(1000)
   expect(path.transport?.kind).toBe('link')
+})
+
+test.each([
+  ['the link responds first', 0, 500, ['route']],
+  ['the pings respond first', 500, 0, ['route']],
+  ['only the link responds', 0, Number.POSITIVE_INFINITY, ['route', 'link']],
+])('after a silence on all paths, %s', (_, linkAfterMs, pingsAfterMs, expected) => {
+  let link = { status: {}, isLinked: true, sessionId: 1, heard: { keys: {}, message, sessionId: 1 } }
+  let isAlive = true
+  const paths = () => [{ isAlive, address: '10.0.0.2', observed: { address: '10.0.0.1' } }]
+  const path = pathOf(
+    () => link,
+    () => ({ paths: paths(), inner: { isAlive, roundTripMs: 1 } }),
+  )
+  path.setNode(node, 0)
+  const kinds = new Set<string | undefined>()
+  const offer = (...offered: string[]) => {
+    link = { ...link, isLinked: true, heard: { ...link.heard, message: { ...message, offered } } }
+  }
+  // A switch that restarts five times must not lengthen the time for which the route has to work again.
+  for (let nowMs = 0; nowMs < 100_000; nowMs += 250) {
+    const sinceReturnMs = (nowMs % 20_000) - 10_000
+    if (sinceReturnMs === -6000) isAlive = false
+    if (sinceReturnMs === -3000) link = { ...link, isLinked: false }
+    if (sinceReturnMs === linkAfterMs) offer('link')
+    if (sinceReturnMs === pingsAfterMs) isAlive = true
+    if (sinceReturnMs === pingsAfterMs + 750) offer('route', 'link')
+    path.update(nowMs)
+    kinds.add(path.transport?.kind)
+  }
+  expect([...kinds]).toEqual(expected)
 })

@@ -63,9 +63,12 @@ export class PeerPath {
   #hasKeys = false
   #isLinkSeen = false
   #wasNeighbour = false
+  #hadPath = false
   #keepsLeftover: boolean
   /** A neighbour's route, and when it last worked. Forgotten once another transport has replaced it successfully. */
   #lastRoute: { transport: PodTransport & { kind: 'route' }; atMs: number } | undefined
+  /** `resumed`: the neighbour has responded after a silence, and keeps its route while the selector is beginning. */
+  #contact: { state: 'steady' | 'resumed' } | { state: 'lost'; heard: PeerLink['heard'] } = { state: 'steady' }
   #kernelTraffic = 0
   /** The last transport through the TUN device. It is kept while the path is idle, with its MTU. */
   #parked: PodTransport
@@ -166,8 +169,8 @@ export class PeerPath {
     if (wake !== undefined) this.wake(wake, nowMs)
     else if (isChanged) this.prober.schedule.sweep()
     this.#isLinkSeen = true
-    // The peer's agent has probably restarted, while its kernel kept forwarding. A detour over the link would end the
-    // connections that are masqueraded to the peer, because Linux forgets those when their output device changes.
+    // The peer's agent has probably restarted, while its kernel kept forwarding. A detour over the link would stall the
+    // connections that are forwarded to the peer from this node's LAN address.
     if (this.#hasKeys && isByKernel(this.transport) && this.link.heard?.keys !== before?.heard?.keys) {
       this.#hasKeys = false
       this.#keepsLeftover = true
@@ -224,12 +227,13 @@ export class PeerPath {
     if (this.#context.alwaysEncrypts || this.node === undefined)
       for (const [kind, transport] of working) if (isByKernel(transport)) working.delete(kind)
     if (!this.#context.hasVxlan) working.delete('vxlan')
+    const hasPath = paths.some(({ isAlive }) => isAlive)
+    this.#noteContact(hasPath, nowMs)
     selector.update(working, offered, inner?.isAlive ?? false, nowMs)
     // A new transport has to be tested, also to a neighbour that is not active.
     if (selector.transport?.kind !== before.kind) this.prober.schedule.sweep()
     const isChanged = selector.transport?.kind !== before.kind || selector.offered.join() !== before.offered
     if (isChanged && !this.isActive) this.wake('local', nowMs)
-    const hasPath = paths.some(({ isAlive }) => isAlive)
     if (hasPath) {
       this.place = senderLocationOf(directAddresses(view, networks), networks)
       this.#wasNeighbour = paths.some(({ isAlive, address }) => isAlive && this.#isOnLocalNetwork(address))
@@ -239,13 +243,25 @@ export class PeerPath {
     this.isSilent = this.prober.isSilent || (this.isSilent && !hasPath && !inner?.isAlive)
   }
 
+  /** After a lost link, the peer's messages may arrive before its pings, and before its routes are restored. */
+  #noteContact(hasPath: boolean, nowMs: number): void {
+    const [contact, { heard }] = [this.#contact, this.link]
+    if (contact.state === 'lost' && (hasPath || heard !== contact.heard)) {
+      this.selector.resume(nowMs)
+      this.#contact = { state: 'resumed' }
+    } else if (this.#hadPath && !hasPath && this.#lastRoute) this.#contact = { state: 'lost', heard }
+    else if (contact.state === 'resumed' && !this.selector.isBeginning(nowMs)) this.#contact = { state: 'steady' }
+    this.#hadPath = hasPath
+  }
+
   #chooseRoute(nowMs: number): void {
     const selected = this.selector.transport
     this.lastSelected = selected ?? this.lastSelected
-    if (this.selector.isWorking) this.#noteRoute(selected!, nowMs)
+    const isResuming = this.#contact.state === 'resumed' && selected?.kind !== 'route'
+    if (this.selector.isWorking && !isResuming) this.#noteRoute(selected!, nowMs)
     // The link to a killed agent looks connected until it times out. A running agent withdraws a route that has failed.
     const isUnconfirmed = selected?.kind === 'link' && this.link.heard?.message.offered.includes('route')
-    const isDown = !this.selector.isWorking || isUnconfirmed
+    const isDown = !this.selector.isWorking || isUnconfirmed || isResuming
     if (isDown && this.#lastRoute && this.#isOnLocalNetwork(formatAddress(this.#lastRoute.transport.gateway))) {
       // Nothing responds, so the neighbour's agent is down. Its kernel may still forward to its pods.
       this.transport = this.#lastRoute.transport

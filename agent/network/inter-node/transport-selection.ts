@@ -130,6 +130,15 @@ export class TransportSelector {
     this.#ignoresProbes = false
   }
 
+  /**
+   * The peer responds again after a silence on all paths, which was no fault of any transport. Each is offered as soon
+   * as it works, and none is blocked before the first seconds are over.
+   */
+  resume(nowMs: number): void {
+    this.#beginMs = nowMs
+    this.#carriedMs = nowMs + beginningMs
+  }
+
   /** True during the first seconds, in which every working transport is offered at once. */
   isBeginning(nowMs: number): boolean {
     return nowMs - this.#beginMs < beginningMs

@@ -20,13 +20,15 @@ export interface CleartextSenders extends Partial<RoutedTraffic> {
   overlays: readonly string[]
   /** Members in other sites: each private address that is not reached from here, with its node's address in the mesh. */
   distant?: Readonly<Record<string, string>>
+  /** For each neighbour's IPv4 address, this node's address in that network. Forwarded connections get it as their source. */
+  ownAddresses?: Readonly<Record<string, string>>
 }
 
 /** IANA's VXLAN port is other overlays' too: one of our own. */
 export const vxlanPort = 8483
 
 export function sendersOfFamily(
-  { links, sources, overlays, distant = {}, podClients = [], servicePrefixes = [] }: CleartextSenders,
+  { links, sources, overlays, distant = {}, ownAddresses, podClients = [], servicePrefixes = [] }: CleartextSenders,
   family: Family,
 ): CleartextSenders {
   const pairs = Object.entries(distant).filter((pair) => pair.every((address) => familyOfText(address) === family))
@@ -37,6 +39,7 @@ export function sendersOfFamily(
     podClients: ofFamily(podClients, family),
     servicePrefixes: ofFamily(servicePrefixes, family),
     distant: Object.fromEntries(pairs),
+    ownAddresses: family === 'IPv4' ? ownAddresses : undefined,
   }
 }
 
@@ -103,7 +106,15 @@ export function guardDeclarations(
 
 /** nft commands that let in these senders and no others. */
 export function sendersCommands(
-  { links, sources, overlays, distant = {}, podClients = [], servicePrefixes = [] }: CleartextSenders,
+  {
+    links,
+    sources,
+    overlays,
+    distant = {},
+    ownAddresses = {},
+    podClients = [],
+    servicePrefixes = [],
+  }: CleartextSenders,
   table: string,
 ): string[] {
   const sets = {
@@ -113,7 +124,8 @@ export function sendersCommands(
     'pod-clients': podClients,
     'routed-services': servicePrefixes,
   }
-  const maps = { 'distant-nodes': Object.entries(distant).map((pair) => pair.join(' : ')) }
+  const pairsOf = (map: object): string[] => Object.entries(map).map((pair) => pair.join(' : '))
+  const maps = { 'distant-nodes': pairsOf(distant), 'own-addresses': pairsOf(ownAddresses) }
   return Object.entries({ ...sets, ...maps }).flatMap(([set, elements]) => [
     `flush ${set in maps ? 'map' : 'set'} ${table} ${set}`,
     ...(elements.length === 0 ? [] : [`add element ${table} ${set} { ${elements.join(', ')} }`]),

@@ -40,6 +40,7 @@ export function mapDeclarations(): string[] {
     'set hairpin { typeof ip saddr . ip daddr; }',
     'set further-services { typeof ip daddr; }',
     'map distant-nodes { typeof ip daddr : ip daddr; }',
+    'map own-addresses { typeof ip daddr : ip daddr; }',
     `map address-guarded { typeof ${kinds.address.packetKey} : verdict; }`,
     ...Object.values(kinds).flatMap(({ name, packetKey: key }) => [
       `map ${name}-services { typeof ${key} : verdict; }`,
@@ -60,13 +61,17 @@ export function baseChains(facts: NodeFacts): string[] {
   const loopback = isIpv4 ? '127.0.0.0/8' : '::1'
   const hidesAsNode = facts.nodeAddress !== undefined
   const hide = hidesAsNode ? 'goto hide-source' : 'masquerade fully-random'
-  // Masquerading would choose the same address on Skein's devices, but Linux forgets a masqueraded connection when its
-  // output device changes or disappears. Other nodes accept IPv6 only from the cluster's ranges, also over a plain route.
+  // Masquerading would choose the same addresses, but Linux forgets a masqueraded connection when its output device changes,
+  // goes down or loses its address. Other nodes accept IPv6 only from the cluster's ranges, also over a plain route.
   const toOtherNodes = isIpv4
     ? [tunnelName(''), vxlanName('')].map((prefix) => `oifname "${prefix}*"`)
     : [`ip daddr @cluster-networks ip daddr != ${podCidr}`]
+  // Only TCP: a UDP flow would keep an address that the node has lost for as long as its client sends.
+  const toNeighbours =
+    'meta l4proto tcp ip daddr @cluster-networks snat ip to rt ip nexthop map @own-addresses fully-random'
   const hideSource = `chain hide-source {
       ${toOtherNodes.map((match) => `${match} snat ip to ${facts.nodeAddress} fully-random`).join('\n')}
+      ${isIpv4 ? toNeighbours : ''}
       masquerade fully-random
     }`
   return [
