@@ -5,7 +5,7 @@ import * as timing from './failover-timing.ts'
 
 const onSlowClock = (ms: number): number => ms / (1 - timing.clockError)
 const onFastClock = (ms: number): number => ms / (1 + timing.clockError)
-const reportMs = timing.silentRounds.peer * timing.roundMs
+const reportMs = (timing.silentRounds.peer + timing.reportRounds) * timing.roundMs
 
 test('a working guard has frozen its pods within the silence that a fence proves', () => {
   expect(onSlowClock(timing.freezeAfterMs + timing.guardTickMs)).toBeLessThan(onFastClock(timing.provenSilenceMs))

@@ -10,8 +10,13 @@ export const clockError = 0.1
 export const roundMs = 1000
 /** The same, once every probed neighbour is reported. */
 export const slowRoundMs = 5000
-/** A link takes 2 to 6 s to fail, so a full peer is reported after about 10 s. An edge node then still gets a probe of 5 s. */
+/** A link takes 2 to 6 s to fail, so a full peer is silent after about 10 s. An edge node then still gets a probe of 5 s. */
 export const silentRounds = { peer: 7, edge: 3 } as const
+/**
+ * A silent neighbour is reported, which evicts its pods, after this many more rounds. The last request is then sent at
+ * least 11 s after its link was lost, so a loss of 10 s evicts nothing. Fences and votes do not wait for the report.
+ */
+export const reportRounds = 3
 /** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
 export const maxGapMs = 3 * roundMs - 200
 /** Without a witness for longer than this, the neighbour had the time to take this node for dead. */
@@ -35,7 +40,7 @@ export const agentHangsAfterMs = 30_000
 /** The lease: a server freezes its guarded pods when it has been isolated for this long. */
 export const freezeAfterMs = 15_000
 
-/** From the moment that a server is found silent, which is when it gets the verdict `dead`, until it is fenced. */
+/** From the moment that a server is found silent, shortly before it gets the verdict `dead`, until it is fenced. */
 export const fencedAfterMs = 30_000
 /** The part of that wait for which probes must show the silence. It is known only up to the last round. */
 export const provenSilenceMs = fencedAfterMs - slowRoundMs - roundMs

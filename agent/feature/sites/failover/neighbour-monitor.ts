@@ -69,7 +69,7 @@ export class NeighbourMonitor {
     this.#neighbours = neighbours
     this.#suspects = suspects
     for (const { name, isLinked } of neighbours) if (isLinked && !suspects.includes(name)) this.#watch.linked(name)
-    this.#options.report(this.#watch.silent)
+    this.#options.report(this.#watch.reported)
     // A round that is under way gets its whole time.
     if ([...this.#unlinked.keys()].some((name) => !before.has(name))) this.#rounds.wakeAfter(this.#prober ? roundMs : 0)
   }
@@ -143,7 +143,7 @@ export class NeighbourMonitor {
     const { silent } = this.#watch
     for (const node of silent)
       if (!before.includes(node)) log.info('a neighbour does not respond on the local network', { node })
-    report(silent)
+    report(this.#watch.reported)
     this.#error = undefined
     if (unlinked.size === 0) {
       this.#prober?.close()

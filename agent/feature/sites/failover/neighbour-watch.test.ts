@@ -25,6 +25,11 @@ test.each([
   expect(watched(script).silent).toEqual(isSilent ? ['b'] : [])
 })
 
+test('a link that is lost for 10 s is not reported, even if the probes begin after 2 s', () => {
+  expect(watched('w'.repeat(9)).reported).toEqual([])
+  expect(watched('w'.repeat(10)).reported).toEqual(['b'])
+})
+
 test("nobody is reported in the first two minutes after the host's boot", () => {
   expect(watched('w'.repeat(120), 0).silent).toEqual([])
   expect(watched('w'.repeat(127), 0).silent).toEqual(['b'])

@@ -3,6 +3,7 @@ import {
   bootMs,
   maxGapMs,
   maxUnwitnessedMs,
+  reportRounds,
   roundMs,
   silentRounds,
   slowRoundMs,
@@ -71,7 +72,10 @@ export class NeighbourWatch {
       const suspicion = before.get(name) ?? { rounds: 0, countedMs: nowMs, roundsWithoutWitness: 0 }
       this.#suspicions.set(name, suspicion)
       // Only a response withdraws a report.
-      if (suspicion.rounds >= silentRounds[this.role]) continue
+      if (suspicion.rounds >= silentRounds[this.role]) {
+        suspicion.rounds++
+        continue
+      }
       // The witness was gone, or this process stood still.
       if (nowMs - suspicion.countedMs > maxGapMs) suspicion.rounds = 0
       if (hasWitness)
@@ -79,7 +83,7 @@ export class NeighbourWatch {
       else suspicion.roundsWithoutWitness++
     }
     if (results.length === 0) return undefined
-    return this.silent.length === results.length ? slowRoundMs : roundMs
+    return this.reported.length === results.length ? slowRoundMs : roundMs
   }
 
   /** The neighbour's link is up again. */
@@ -116,6 +120,11 @@ export class NeighbourWatch {
   /** Sorted. */
   get silent(): string[] {
     return this.#names(({ rounds }) => rounds >= silentRounds[this.role])
+  }
+
+  /** The silent neighbours whose silence is too long for a link that was lost for a moment. Sorted. */
+  get reported(): string[] {
+    return this.#names(({ rounds }) => rounds >= silentRounds[this.role] + reportRounds)
   }
 
   /** The neighbours that have long been unresponsive, but cannot be reported for lack of a witness. */

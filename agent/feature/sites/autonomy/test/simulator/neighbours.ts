@@ -22,7 +22,7 @@ export class SimulatedNeighbours {
 
   noticeLinks(): void {
     for (const other of this.host.site.hosts) if (this.host.isLinkedWith(other)) this.#watch.linked(other.name)
-    this.#writer.set(this.#watch.silent)
+    this.#writer.set(this.#watch.reported)
     this.#rounds.wakeAfter(this.host.world.random.integer(2000, 6000))
   }
 
@@ -38,7 +38,7 @@ export class SimulatedNeighbours {
       .map((other) => ({ name: other.name, hasResponded: host.sharesNetworkWith(other), hasWitness: host.hasCable }))
     const before = this.#watch.silent.length
     const nextMs = this.#watch.round(results, performance.now(), performance.now() - host.bootedMs)
-    this.#writer.set(this.#watch.silent)
+    this.#writer.set(this.#watch.reported)
     if (this.#watch.silent.length > before) this.onSilent()
     return nextMs
   }
