@@ -66,7 +66,7 @@ test('the guard kills a hung agent, the pod keeps running, and the next agent re
 test('the only voter is not reset, but a server that shares the vote is', async () => {
   await partner.end('SIGTERM')
   await untilWatchdog('inactive')
-  await sh(`${hangBoth}; sleep 35; ${hangBoth.replaceAll('STOP', 'CONT')}`)
+  await sh(`${hangBoth}; sleep 32; ${hangBoth.replaceAll('STOP', 'CONT')}`)
   await partner.start()
   await shop.untilPaired('cluster')
   // The guard did not take the time in which both stood still for a hang of the agent.

@@ -12,6 +12,7 @@ import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
 import { permanentFailure } from '../../host/systemd/unit.ts'
+import { startWatchdog } from '../../host/systemd/watchdog.ts'
 import { type Node, startNode } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { withClusterSettings } from '../flags/cluster-settings.ts'
@@ -78,6 +79,7 @@ export const command: CommandModule<NodeFlags> = {
         },
       })
       notifySystemd('READY=1')
+      using _watchdog = startWatchdog(context.log)
       if (node.firstSecrets !== undefined) context.print(firstSecretsText(node.firstSecrets))
       await ended
       await node.stop()

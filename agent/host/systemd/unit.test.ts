@@ -46,6 +46,7 @@ test('pods survive the end of the agent', () => {
   expect(text).toContain('\nType=notify\n')
   // Neither an upgrade's candidate nor an earlier release would send the keep-alive.
   expect(text).not.toContain('WatchdogSec')
+  expect(text).toContain('\nWatchdogSignal=SIGKILL\n')
 })
 
 testIf(Bun.which('systemd-analyze') !== null, 'needs systemd')('systemd itself finds no fault with it', () => {

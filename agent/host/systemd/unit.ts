@@ -57,6 +57,7 @@ RestartSec=1
 RestartPreventExitStatus=${permanentFailure}
 TimeoutStartSec=infinity
 TimeoutStopSec=30
+WatchdogSignal=SIGKILL
 CPUWeight=1000
 OOMScoreAdjust=-999
 LimitNOFILE=1048576

@@ -1,7 +1,6 @@
 /** The agent's part in ending a hang: of the agent by the guard, and of the guard by the watchdog. */
-import { readFileSync } from 'node:fs'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { runProgram } from '../../../../mesh/program/program.ts'
+import { restartingService } from '../../../../mesh/program/own-service.ts'
 import { agentHangsAfterMs } from '../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { isOnTrial } from '../../../framework/release.ts'
@@ -86,10 +85,5 @@ export class Supervision {
 /** A hung agent may recover, so it is better than one that nothing starts again. */
 async function isRestartedAfterKill(): Promise<boolean> {
   // The supervisor continues as the installed release.
-  if (isOnTrial) return true
-  const cgroups = readFileSync('/proc/self/cgroup', 'utf8').replaceAll('\n', '/').split('/')
-  const unit = cgroups.find((name) => name.endsWith('.service'))
-  if (unit === undefined || process.ppid !== 1) return false
-  const shown = await runProgram(['systemctl', 'show', '--property=MainPID,Restart', unit])
-  return shown.includes(`MainPID=${process.pid}\n`) && /^Restart=(always|on-failure|on-abnormal|on-abort)$/m.test(shown)
+  return isOnTrial || (await restartingService()) !== undefined
 }
