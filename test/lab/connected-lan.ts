@@ -117,7 +117,10 @@ export type LinkLoss = 'carrier' | 'device' | 'silent'
 
 export class ConnectedLan {
   readonly servers: Server[] = []
-  readonly #clients: { process: Subprocess<'pipe', 'pipe'>; lines: ReadableStreamDefaultReader<Uint8Array> }[] = []
+  readonly #clients: {
+    process: Subprocess<'pipe', 'pipe'>
+    lines: Pick<ReadableStreamDefaultReader<Uint8Array>, 'read'>
+  }[] = []
 
   private constructor(
     readonly lab: Lab,
