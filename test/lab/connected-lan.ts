@@ -1,6 +1,8 @@
 /** Three dual-stack servers on one switch, with open connections from outside, from pods and from the hosts. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
 import type { Subprocess } from 'bun'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import type { Target } from './held-connections.ts'
@@ -119,7 +121,7 @@ export class ConnectedLan {
   readonly servers: Server[] = []
   readonly #clients: {
     process: Subprocess<'pipe', 'pipe'>
-    lines: Pick<ReadableStreamDefaultReader<Uint8Array>, 'read'>
+    lines: AsyncIterator<string>
   }[] = []
 
   private constructor(
@@ -217,18 +219,17 @@ export class ConnectedLan {
     const named = targets.map((to) => ({ ...to, name: `${from} by ${to.host} ${to.port} to ${to.node}` }))
     const program = [process.execPath, join(import.meta.dir, 'held-connections.ts'), JSON.stringify(named)]
     const client = Bun.spawn([...enter, ...program], { stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' })
-    this.#clients.push({ process: client, lines: client.stdout.getReader() })
+    this.#clients.push({
+      process: client,
+      lines: createInterface({ input: Readable.fromWeb(client.stdout) })[Symbol.asyncIterator](),
+    })
   }
 
   async #reports(): Promise<string[]> {
     const reports = this.#clients.map(async ({ lines }): Promise<string[]> => {
-      let text = ''
-      while (!text.endsWith('\n')) {
-        const { value, done } = await lines.read()
-        if (done) throw new Error('a client has exited')
-        text += Buffer.from(value)
-      }
-      return JSON.parse(text)
+      const { value, done } = await lines.next()
+      if (done) throw new Error('a client has exited')
+      return JSON.parse(value)
     })
     return (await Promise.all(reports)).flat()
   }
