@@ -19,10 +19,10 @@ const namespaces = '/run/netns'
 export async function cutPower(server: Server, cgroupRoot: string): Promise<void> {
   const worker = join(server.dataDirectory, 'worker')
   const state = stateDirectoryOf(worker)
-  const guard = `${state}-guard`
+  const runDirectories = [state, `${state}-guard`, `${state}-responder`]
   const processes = () => [
     ...processesIn(cgroupRoot),
-    ...processesNaming([`${server.dataDirectory}/`, `${state}/`, `${guard}/`]),
+    ...processesNaming([server.dataDirectory, ...runDirectories].map((directory) => `${directory}/`)),
   ]
   // Read before the processes are gone: it is they who tell which namespaces are this server's.
   const podNamespaces = namespacesOf(processes())
@@ -49,7 +49,7 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   server.disk?.shutDown()
   await unmountBelow([server.dataDirectory, state])
   // Other mount namespaces may have inherited the containers' mounts, which hold the disk until their directories are gone.
-  for (const directory of [state, guard]) rmSync(directory, { recursive: true, force: true })
+  for (const directory of runDirectories) rmSync(directory, { recursive: true, force: true })
   await detachLoopsBelow(server.dataDirectory)
   if (isUnlocked) await output(['umount', '-l', server.dataDirectory])
   await server.disk?.remount()
