@@ -1,5 +1,5 @@
 /** The events of a year, and how each is played. */
-import { isDown, nodeOfPeer } from '../../lab/connections/records.ts'
+import { type ClientHistory, isDown, nodeOfPeer } from '../../lab/connections/records.ts'
 import type { Repair } from '../../lab/faults/lan.ts'
 import type { Server } from '../../lab/server.ts'
 import { isServing } from '../../lab/sites/shop.ts'
@@ -10,7 +10,7 @@ import { Evictions } from './evictions.ts'
 import type { Lan, Placement } from './lan.ts'
 
 /** The least observation after an event's last action, and the longest wait for clients that are still down. */
-const [quietMs, graceMs] = [5000, 15_000]
+const [quietMs, graceMs] = [5000, 20_000]
 /** A returning server's second outage, or a retransmission after a loss of 10 s, comes within this time. */
 const afterReturnMs = 15_000
 
@@ -20,6 +20,16 @@ export interface YearEvent extends Omit<PlayedEvent, 'plays'> {
 
 type Facts = Partial<Omit<Play, 'toMs' | 'clients'>>
 
+/** Waits for each client that is down until `graceMs` after `sinceMs`, or after it went down, if that is later. */
+async function untilRecovered(lan: Lan, sinceMs: number, absentNode?: string): Promise<void> {
+  const mayRecover = (client: ClientHistory): boolean =>
+    client.place !== absentNode &&
+    isDown(client) &&
+    Date.now() < Math.max(client.outages.at(-1)!.fromMs, sinceMs) + graceMs
+  const lastMs = Date.now() + graceMs
+  while (Date.now() < lastMs && lan.clients.histories().some(mayRecover)) await lan.sleep(500)
+}
+
 /** Gives all clients new connections, and observes them from `act` until the cluster is whole again. */
 async function observe(lan: Lan, act: () => Promise<Facts>, leastMs = quietMs, serversOn = 3): Promise<Play> {
   await lan.clients.restart(clientCount(serversOn))
@@ -28,13 +38,7 @@ async function observe(lan: Lan, act: () => Promise<Facts>, leastMs = quietMs, s
   const actedMs = Date.now()
   await lan.untilWhole()
   await lan.sleep(Math.max(actedMs + leastMs - Date.now(), quietMs))
-  // A client that has only just gone down gets the same time to recover as the others.
-  const mayRecover = (): boolean =>
-    lan.clients.histories().some((client) => {
-      const sinceMs = Math.max(client.outages.at(-1)!.fromMs, actedMs)
-      return isDown(client) && Date.now() < sinceMs + graceMs
-    })
-  for (const lastMs = Date.now() + graceMs; mayRecover() && Date.now() < lastMs; ) await lan.sleep(500)
+  await untilRecovered(lan, actedMs, facts.absentNode)
   return { fromMs, roles: [], ...facts, toMs: Date.now(), clients: lan.clients.histories() }
 }
 
@@ -62,7 +66,7 @@ async function* onEachRole(
   }
 }
 
-/** Keeps the fault until Skein has given up the server's pods and the database runs, and then for `quietMs`. */
+/** Keeps the fault until Skein has given up the server's pods and the database runs, and then until the clients have recovered. */
 async function holdFault(lan: Lan, server: Server, peers: string[]): Promise<Record<string, number>> {
   using evictions = new Evictions(lan.other(server))
   await lan.until("the server's pods are evicted", async () => peers.every((peer) => peer in evictions.atMs))
@@ -71,7 +75,9 @@ async function holdFault(lan: Lan, server: Server, peers: string[]): Promise<Rec
       (pod) => pod.metadata!.name === 'db-0' && pod.spec!.nodeName !== server.name && isServing(pod),
     ),
   )
+  const replacedMs = Date.now()
   await lan.sleep(quietMs)
+  await untilRecovered(lan, replacedMs, server.name)
   return evictions.atMs
 }
 
@@ -115,7 +121,9 @@ async function* reboots(lan: Lan): AsyncGenerator<Play> {
       await lan.other(server).kubectl(['drain', server.name, '--ignore-daemonsets', '--timeout=170s'])
       const loss = lossOf(placement, server)
       const plugIn = await lan.shutDown(server)
+      const offMs = Date.now()
       await lan.sleep(2 * quietMs)
+      await untilRecovered(lan, offMs, server.name)
       const repairedMs = Date.now()
       await plugIn()
       await lan.boot(server)
