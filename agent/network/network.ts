@@ -184,7 +184,10 @@ class NodeNetwork implements Network {
     await Promise.all([this.#view.synced(), this.#dns.followZones(client, nodeName), this.#sync.ownership.synced()])
     this.#isSynced = true
     this.#endpoints.start(this.#view)
-    this.#unfollowMembers = this.#options.members?.onChange(() => this.#nodesChanged())
+    this.#unfollowMembers = this.#options.members?.onChange(() => {
+      this.#resets.membersChanged()
+      this.#nodesChanged()
+    })
     this.#setPeers()
     this.#sync.setZone(this.#zone)
     this.#sync.start(this.#view, this.#rules)

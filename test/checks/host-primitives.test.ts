@@ -24,7 +24,10 @@ const primitives: Record<string, Primitive> = {
   'child processes': {
     file: 'mesh/program/program.ts',
     pattern: /\bBun\.(spawn|\$)|child_process'|import \{[^}]*(\bspawn|\$)[^}]*\} from 'bun'/,
-    exceptions: { 'agent/network/benchmark/dns.ts': 'a benchmark, which is not in the executable' },
+    exceptions: {
+      'agent/network/benchmark/dns.ts': 'a benchmark, which is not in the executable',
+      'agent/network/benchmark/resets.ts': 'a benchmark, which is not in the executable',
+    },
     refused: ["Bun.spawnSync(['ip'])", 'Bun.$`ip`', "import { $ } from 'bun'", "await import('node:child_process')"],
     allowed: ["import type { Subprocess } from 'bun'"],
   },

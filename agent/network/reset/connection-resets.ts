@@ -1,8 +1,8 @@
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { addressOf, type Cidr, formatCidr, hostCidr } from '../address/address.ts'
-import type { MemberRange } from '../inter-node/member-ranges.ts'
+import { addressOf, hostCidr } from '../address/address.ts'
+import { type MemberRange, withMemberRanges } from '../inter-node/member-ranges.ts'
 import { peerOf } from '../inter-node/peer.ts'
 import type { PeerPath } from '../inter-node/peer-path.ts'
 import type { Target } from '../nftables/flow-selection.ts'
@@ -41,7 +41,7 @@ export class ConnectionResets {
   readonly #ownPods: OwnPods
   /** The listed targets that have been reset. A later connection to such an address is a new pod's. */
   #done = new Set<string>()
-  readonly #deleted = new Map<string, Cidr>()
+  #members: Map<string, MemberRange>
   readonly #returned = new Set<string>()
   #hasTargets = false
   #view: { nodes(): Node[] } | undefined
@@ -52,6 +52,7 @@ export class ConnectionResets {
     this.#ownPods = ownPods
     this.#peers = peers
     this.#options = options
+    this.#members = options.members?.ranges() ?? new Map()
   }
 
   /** Call this once the Service tables are in force. */
@@ -67,21 +68,27 @@ export class ConnectionResets {
   }
 
   nodeChanged(previous: Node | undefined, node: Node | undefined): void {
-    if (previous && !node) for (const range of rangesOf(previous)) this.#deleted.set(formatCidr(range), range)
     if (node && previous && hasReturned(previous, node)) this.#returned.add(node.metadata!.name!)
-    if (mayHaveTargets(previous) || mayHaveTargets(node) || !node || this.#returned.size > 0) this.#schedule(delayMs)
+    if (mayHaveTargets(previous) || mayHaveTargets(node) || this.#returned.size > 0) this.#schedule(delayMs)
   }
 
-  /** Call this when a node may have stopped answering, or the membership has changed. */
+  membersChanged(): void {
+    this.#schedule(delayMs)
+  }
+
+  /** Call this when a node may have stopped answering. */
   peersChanged(): void {
-    if (this.#hasTargets || this.#deleted.size > 0) this.#schedule(delayMs)
+    if (this.#hasTargets) this.#schedule(delayMs)
   }
 
   #schedule(afterMs: number): void {
     if (this.#flows === undefined) return
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined
-      const nodes = this.#view!.nodes()
+      const members = this.#options.members?.ranges()
+      // A former member's Node may remain, and name addresses that a new member has.
+      const known = this.#view!.nodes().filter(({ metadata }) => members?.has(metadata!.name!) ?? true)
+      const nodes = withMemberRanges(known, members ?? new Map())
       this.#hasTargets = nodes.some(mayHaveTargets)
       void this.#reset(this.#flows!, nodes)
       void this.#probe(this.#flows!, nodes)
@@ -97,7 +104,7 @@ export class ConnectionResets {
     const due = concerned.flatMap((node) =>
       givenUpTargets(node, { own, nowMs, isAnswering: isAnswering(pathTo(node)) }),
     )
-    const targets = [...due.filter((target) => !this.#done.has(targetKey(target))), ...this.#takeVacated(nodes)]
+    const targets = [...due.filter((target) => !this.#done.has(targetKey(target))), ...this.#takeVacated()]
     this.#done = this.#done.intersection(new Set(listed.map(targetKey))).union(new Set(due.map(targetKey)))
     if (targets.length === 0) return
     try {
@@ -111,16 +118,10 @@ export class ConnectionResets {
     }
   }
 
-  /** A deleted Node's ranges wait here until its membership has ended too, or a Node has them again. */
-  #takeVacated(nodes: Node[]): Target[] {
-    if (this.#deleted.size === 0) return []
-    const withoutNode = vacatedRanges([...this.#deleted.values()], nodes, [])
-    const isMember = nodes.some(({ metadata }) => metadata?.name === this.#options.nodeName)
-    // A node that was removed itself leaves its pods' connections alone.
-    const vacated = isMember ? vacatedRanges(withoutNode, [], this.#options.members?.ranges().values() ?? []) : []
-    this.#deleted.clear()
-    for (const range of withoutNode) if (!vacated.includes(range)) this.#deleted.set(formatCidr(range), range)
-    return vacated
+  #takeVacated(): Target[] {
+    const before = this.#members
+    this.#members = this.#options.members?.ranges() ?? before
+    return vacatedRanges(before, this.#members, this.#options.nodeName)
   }
 
   async #probe(flows: Flows, nodes: Node[]): Promise<void> {

@@ -3,7 +3,10 @@ import { siteLabel, verdictAnnotation } from '../../../api/object/site.ts'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import { formatCidr } from '../address/address.ts'
 import { givenUpPodsAnnotation } from '../address/given-up-pods.ts'
-import { givenUpTargets, hasReturned, rangesOf, targetKey, vacatedRanges } from './reset-plan.ts'
+import { givenUpTargets, hasReturned, targetKey, vacatedRanges } from './reset-plan.ts'
+
+const nowMs = 1_000_000
+const noon = new Date(nowMs - 10_000).toISOString()
 
 interface State {
   number?: number
@@ -15,7 +18,7 @@ interface State {
   list?: object
 }
 
-function nodeOf({ number = 2, site = 'shop', ready = 'Unknown', since = 'noon', bootID, isDead, list }: State): Node {
+function nodeOf({ number = 2, site = 'shop', ready = 'Unknown', since = noon, bootID, isDead, list }: State): Node {
   const annotations = {
     ...(isDead && { [verdictAnnotation]: 'dead' }),
     ...(list && { [givenUpPodsAnnotation]: JSON.stringify({ addresses: ['10.42.2.5'], hostPorts: [], ...list }) }),
@@ -32,8 +35,7 @@ function nodeOf({ number = 2, site = 'shop', ready = 'Unknown', since = 'noon', 
   }
 }
 
-const nowMs = 1_000_000
-const list = { unreachableSince: 'noon' }
+const list = { unreachableSince: noon }
 const host = ['10.42.2.1/32', '10.44.0.2/32']
 const pod = ['10.42.2.5/32']
 
@@ -50,17 +52,21 @@ test.each<[string, State, boolean, string[]]>([
   ['a host port', { list: { ...list, addresses: [], hostPorts: [80] } }, false, ['10.44.0.2/32 80']],
   ['an unreachable node', {}, false, []],
   ['a dead host in this site', { isDead: true }, false, [...host, '192.168.1.2/32']],
+  ['a host that died long ago', { isDead: true, since: new Date(0).toISOString() }, false, host],
   ['a dead host in another site', { isDead: true, site: 'depot' }, false, host],
 ])('the targets for %s', (_, state, isAnswering, expected) => {
   const targets = givenUpTargets(nodeOf(state), { own: nodeOf({ number: 1 }), isAnswering, nowMs })
   expect(targets.map((target) => targetKey(target).trim())).toEqual(expected)
 })
 
-test("a deleted Node's ranges are vacated only if no member and no Node has them", () => {
-  const ranges = rangesOf(nodeOf({}))
-  expect(vacatedRanges(ranges, [nodeOf({ number: 1 })], []).map(formatCidr)).toEqual(['10.44.0.2/32', '10.42.2.0/24'])
-  expect(vacatedRanges(ranges, [nodeOf({})], [])).toEqual([])
-  expect(vacatedRanges(ranges, [], [{ node: '10.44.0.2', podCidr: '10.42.2.0/24' }])).toEqual([])
+test("a removed member's ranges are vacated, unless another member has them or this node is removed too", () => {
+  const members = (numbers: Record<string, number>) =>
+    new Map(Object.entries(numbers).map(([name, n]) => [name, { node: `10.44.0.${n}`, podCidr: `10.42.${n}.0/24` }]))
+  const vacated = (now: Record<string, number>) => vacatedRanges(members({ a: 1, b: 2 }), members(now), 'a')
+  expect(vacated({ a: 1 }).map(formatCidr)).toEqual(['10.44.0.2/32', '10.42.2.0/24'])
+  expect(vacated({ a: 1, b: 3 })).toEqual(vacated({ a: 1 }))
+  expect(vacated({ a: 1, c: 2 })).toEqual([])
+  expect(vacated({})).toEqual([])
 })
 
 const ready = { ready: 'True' }

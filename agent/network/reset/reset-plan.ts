@@ -3,12 +3,12 @@
 import { siteOf, verdictOf } from '../../../api/object/site.ts'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import {
+  addressOf,
   type Cidr,
   contains,
   formatCidr,
   gatewayOf,
   hostCidr,
-  overlaps,
   parseAddress,
   parseCidr,
 } from '../address/address.ts'
@@ -20,6 +20,8 @@ import type { Target } from '../nftables/flow-selection.ts'
 
 /** A fenced server may be alive and start other pods, so an older fence says nothing about an address. */
 const freshFenceMs = 60_000
+/** Later, another machine may have a dead host's LAN address. */
+const freshDeathMs = 120_000
 
 export interface Viewpoint {
   /** This node. */
@@ -43,12 +45,13 @@ export function givenUpTargets(node: Node, viewpoint: Viewpoint): Target[] {
 }
 
 /** This node's pods lose the clients on a dead host: its ingress proxy, and those that it hid behind its own address. */
-function hostTargets(node: Node, { own, isAnswering }: Viewpoint): Target[] {
+function hostTargets(node: Node, { own, isAnswering, nowMs }: Viewpoint): Target[] {
   const [peer, clientsOf] = [peerOf(node), own && peerOf(own)?.podCidrs]
   if (!peer || !clientsOf || isAnswering || verdictOf(node) !== 'dead' || !unreachableSince(node)) return []
   const isInSite = siteOf(node) !== undefined && siteOf(node) === siteOf(own)
+  const isFresh = nowMs - Date.parse(unreachableSince(node)!) < freshDeathMs
   // A public address may be that of a NAT router, which other clients share.
-  const outer = isInSite ? peer.outerAddresses.filter(isPrivate) : []
+  const outer = isInSite && isFresh ? peer.outerAddresses.filter(isPrivate) : []
   const gateways = peer.podCidrs.map((range) => gatewayOf(formatCidr(range)))
   const addresses = [...gateways, ...overlayAddressesOf(peer), ...outer]
   return addresses.map((address) => ({ ...hostCidr(address), clientsOf }))
@@ -77,14 +80,16 @@ export function rangesOf(node: Node): Cidr[] {
   return peer ? destinationsOf(peer) : []
 }
 
-/** Those of a deleted Node's ranges that nobody has. A member whose Node was deleted creates it again, and keeps its pods. */
-export function vacatedRanges(ranges: readonly Cidr[], nodes: readonly Node[], members: Iterable<MemberRange>): Cidr[] {
-  const ofMember = ({ node, podCidr, secondary }: MemberRange): Cidr[] => [
-    ...[node, secondary?.nodeAddress].flatMap((text) => parseAddress(text ?? '') ?? []).map(hostCidr),
-    ...[podCidr, ...(secondary ? [secondary.podCidr] : [])].map(parseCidr),
-  ]
-  const held = [...nodes.flatMap(rangesOf), ...[...members].flatMap(ofMember)]
-  return ranges.filter((range) => !held.some((other) => overlaps(range, other)))
+type Members = ReadonlyMap<string, MemberRange>
+
+/** The ranges of former members that no member has now. A node that was removed itself leaves its connections alone. */
+export function vacatedRanges(before: Members, members: Members, nodeName: string): Cidr[] {
+  if (!members.has(nodeName)) return []
+  const held = new Set(members.values().map(({ podCidr }) => podCidr))
+  return [...before.values()]
+    .filter(({ podCidr }) => !held.has(podCidr))
+    .flatMap(({ node, podCidr, secondary }) => [{ nodeAddress: node, podCidr }, ...(secondary ? [secondary] : [])])
+    .flatMap(({ nodeAddress, podCidr }) => [hostCidr(addressOf(nodeAddress)), parseCidr(podCidr)])
 }
 
 /** Whether the node is back from an outage, a fence or a reboot, in which either side may have lost connections. */
