@@ -30,11 +30,31 @@ beforeAll(async () => {
 
 afterAll(() => lab.close())
 
+test('a new agent keeps the process, and corrects the endpoints that have changed meanwhile', async () => {
+  const [one, other, third] = ['one', 'other', 'third'].map((name) => lab.pod(name)) as [string, string, string]
+  const answering = async () => new Set([await lab.who('http://shop.test/'), await lab.who('http://shop.test/')])
+  lab.setEndpoints('default/one', [one, other])
+  await lab.answers('other', 'http://shop.test/')
+  lab.setEndpoints('default/one', [other])
+  await untilEqual('the pods', answering, new Set(['other']))
+  await lab.watch.stop()
+  lab.setEndpoints('default/one', [one, third])
+  lab.serving.length = 0
+  lab.startAgent()
+  await untilReported(true)
+  expect([await answering(), lab.watch.proxy!.reloads]).toEqual([new Set(['one', 'third']), 0])
+  lab.setEndpoints('default/one', [one])
+  await untilEqual('the pods', answering, new Set(['one']))
+  expect([await socket.echoes(), lab.complaints]).toEqual([true, []])
+})
+
 test('a new agent with a new HAProxy, and later reloads, withdraw nothing and keep a WebSocket', async () => {
   await lab.watch.stop()
   rmSync(join(program, readdirSync(program).find((name) => name.startsWith('complete-'))!))
   lab.serving.length = 0
   lab.startAgent()
+  await untilReported(true)
+  expect(lab.watch.proxy!.reloads).toBe(1)
   await lab.ingress('second')
   await lab.ingress('third')
   await untilReported(true)

@@ -18,13 +18,14 @@ import type { Warning } from '../../../framework/warning.ts'
 import type { ClusterRanges } from '../../../network/address/cluster-ranges.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { type ProxyState, proxyStateOf, runsProxy, stateAnnotation } from '../../../network/ownership/ingress-state.ts'
+import { AgentSockets } from './agent-sockets.ts'
 import { EndpointUpdates } from './endpoint-updates.ts'
-import { AgentSockets } from './haproxy/agent-sockets.ts'
 import { machineResources } from './haproxy/capacity.ts'
 import { type Configuration, configure, type Machine, withClosed } from './haproxy/configuration.ts'
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
 import { programDirectory, proxyDirectory } from './haproxy/paths.ts'
 import type { Observation } from './haproxy/responsiveness.ts'
+import { storedStandIn } from './haproxy/resume.ts'
 import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
 import { digestOf } from './model/model.ts'
@@ -203,7 +204,7 @@ export class NodeProxy {
         if (error instanceof NotLoaded && (await this.#learn(error, plan))) continue
         // The plan is still reported, because the other nodes may be able to serve it.
         this.#plans = plans
-        if (this.reloads === 0) await this.#adoptEarlierProxy(plan)
+        if (this.#endpoints.configuration === undefined && this.reloads === 0) await this.#adoptEarlierProxy(plan)
         throw error
       }
       this.#plans = plans
@@ -301,7 +302,7 @@ export class NodeProxy {
   }
 
   async #describeMachine(): Promise<Machine> {
-    const pem = await this.#options.makeStandIn()
+    const pem = (await storedStandIn(this.#haproxy.directory)) ?? (await this.#options.makeStandIn())
     return {
       ...machineResources(),
       threads: Math.min(maxThreads, availableParallelism()),

@@ -7,7 +7,7 @@ import { type Backend, Backends, clientTimeoutMs, endpointsOf } from './backends
 import { bufferBytes, maxConnections, type Resources, reservedBytes } from './capacity.ts'
 import { type FrontendContext, Frontends } from './frontends.ts'
 import { headerSpellings } from './header-spellings.ts'
-import { jailName } from './paths.ts'
+import { jailName, standInName } from './paths.ts'
 import requests from './requests.lua' with { type: 'text' }
 import subrequests from './subrequests.lua' with { type: 'text' }
 import { duration, section } from './syntax.ts'
@@ -43,6 +43,7 @@ export function configure(
     files.set(name, text)
     return name
   }
+  keep(standInName(machine.standIn.id), machine.standIn.pem)
   const workshop: FrontendContext = {
     backends,
     file(ending, lines) {

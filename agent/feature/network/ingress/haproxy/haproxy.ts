@@ -1,5 +1,5 @@
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { tryProgram } from '../../../../../mesh/program/program.ts'
 import { processesOf, signal } from '../../../../payload/processes.ts'
@@ -8,6 +8,7 @@ import { type Configuration, configurationText } from './configuration.ts'
 import { configurationName, jailName, logSocket, passwordSocket } from './paths.ts'
 import { killHung, leastBusy, newestProcess } from './processes.ts'
 import { type Observation, Responsiveness } from './responsiveness.ts'
+import { identityOf, resume } from './resume.ts'
 import { command, Servers } from './servers.ts'
 
 export interface HaproxyOptions {
@@ -68,6 +69,7 @@ export class Haproxy {
   #pids: number[] | undefined
   #written = new Set<string>()
   #isReloading = false
+  #isFirstLoad = true
 
   constructor(options: HaproxyOptions) {
     this.#options = options
@@ -148,13 +150,14 @@ export class Haproxy {
       this.#written.add(name)
     }
     await writeFile(join(directory, configurationName), text, { mode: 0o600 })
+    if (this.#isFirstLoad && (await this.#resume(configuration))) return
     // Each process has its own admin socket, so that no command reaches the previous one.
     const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
     // A slow process still holds the ports, and only it can pass them on.
     const before = (await this.#answeringSocket()) ?? this.#current?.silentSocket
     await this.#settled
     const command = [...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])]
-    const env = { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' }
+    const env = { ADMIN_SOCKET: adminSocket, CONFIGURATION: identityOf(configuration), OPENSSL_CONF: '/dev/null' }
     const { exitCode, stderr } = await tryProgram(command, { cwd: directory, env })
     if (exitCode !== 0) throw new NotLoaded(stderr, text)
     const pid = Number(await readFile(join(directory, pidName), 'utf8'))
@@ -166,6 +169,24 @@ export class Haproxy {
     this.#loaded = { head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
     this.reloads++
     await this.#keepOnly(new Set([...configuration.files.keys(), configurationName, adminSocket]), configuration.head)
+  }
+
+  /** Returns false if the previous agent's process has to be replaced. */
+  async #resume(configuration: Configuration): Promise<boolean> {
+    this.#isFirstLoad = false
+    await this.#settled
+    const current = this.#current
+    // A reload repairs whatever made this fail.
+    const servers = current && (await resume(current, configuration).catch(() => undefined))
+    if (!servers || current !== this.#current) return false
+    // The previous agent may have been killed in the middle of a reload.
+    this.#pids = this.#pids!.filter((pid) => pid !== current.pid)
+    await this.#retire()
+    this.#pids.push(current.pid)
+    this.#loaded = { head: configuration.head, servers }
+    const names = [...configuration.files.keys(), configurationName, basename(current.socketPath)]
+    await this.#keepOnly(new Set(names), configuration.head)
+    return true
   }
 
   /** Creates the directories and unpacks HAProxy, once. Returns the command that runs it. */

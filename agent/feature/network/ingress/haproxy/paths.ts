@@ -18,6 +18,9 @@ export const accessLogPath = (network: string): string => join(network, 'ingress
 /** This file exists while any route is served. */
 export const configurationName = 'haproxy.cfg'
 
+/** A copy of the fallback certificate for the next agent. The id is the digest of its content. */
+export const standInName = (id: string): string => `stand-in-${id}`
+
 export const entryName = (port: number): string => `entry-${port}.sock`
 
 /**

@@ -19,6 +19,12 @@ export async function threadStates(pid: number): Promise<string[]> {
   return lines.flatMap((line) => /\) ([^ZX]) [^)]*$/.exec(line)?.[1] ?? [])
 }
 
+/** From the environment with which the process was started. Undefined if it has exited. */
+export async function variableOf(pid: number, name: string): Promise<string | undefined> {
+  const variables = (await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '')).split('\0')
+  return variables.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1)
+}
+
 /** The process with the newest admin socket. It is found by its environment, because a hung one answers nothing. */
 export async function newestProcess(
   program: string,
@@ -26,9 +32,8 @@ export async function newestProcess(
 ): Promise<{ pid: number; socketPath: string } | undefined> {
   let newest: { pid: number; socketPath: string; mtimeMs: number } | undefined
   for (const pid of await processesOf(program)) {
-    // The process may have exited, and the socket of a retired one is deleted.
-    const environment = await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '')
-    const socketPath = join(directory, /(?:^|\0)ADMIN_SOCKET=([^\0]+)/.exec(environment)?.[1] ?? 'none')
+    const socketPath = join(directory, (await variableOf(pid, 'ADMIN_SOCKET')) ?? 'none')
+    // The socket of a retired process is deleted.
     const { mtimeMs } = await stat(socketPath).catch(() => ({ mtimeMs: 0 }))
     if (mtimeMs > (newest?.mtimeMs ?? 0)) newest = { pid, socketPath, mtimeMs }
   }

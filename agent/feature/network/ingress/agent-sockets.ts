@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import type { Plan } from '../plan/plan.ts'
-import { serveAccessLog } from './access-log.ts'
-import { servePasswords } from './password-server.ts'
-import { accessLogPath, logSocket, passwordSocket, proxyDirectory } from './paths.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { serveAccessLog } from './haproxy/access-log.ts'
+import { servePasswords } from './haproxy/password-server.ts'
+import { accessLogPath, logSocket, passwordSocket, proxyDirectory } from './haproxy/paths.ts'
+import type { Plan } from './plan/plan.ts'
 
 /** The sockets at which the agent serves HAProxy. Each is opened when a configuration first needs it. */
 export class AgentSockets {
