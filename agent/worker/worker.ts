@@ -22,6 +22,7 @@ import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
 import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { HostPorts } from './pod/admission/host-ports.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
+import type { PodWorker } from './pod/pod-worker.ts'
 import { isFrozen } from './pod-freeze.ts'
 import { Prober } from './probe/prober.ts'
 import { readinessCheck } from './readiness.ts'
@@ -175,6 +176,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
       log,
       tokens: new ServiceAccountTokens(client, clock),
       images: runtime.snapshotter ? new ImageMounts(connection, runtime.snapshotter) : undefined,
+      runningPods: () => worker.pods.filter(isInService).map(({ pod }) => pod),
     }),
     events,
     prober: new Prober(connection, (pod) => isFrozen(parts.cgroups.freezerOf(pod))),
@@ -230,6 +232,10 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     stateDirectory,
   })
   return worker
+}
+
+function isInService({ pod, runtime, isGone }: PodWorker): boolean {
+  return !isGone && !pod.metadata!.deletionTimestamp && runtime.containers.some(({ state }) => state === 'running')
 }
 
 function nodeCredentials(options: WorkerOptions, kubelet: KubeletDirectory, runtime: OpenRuntime): NodeCredentials {

@@ -1,6 +1,7 @@
 import '../../../test/lab/needs-root.ts'
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -55,12 +56,14 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
     let api: LocalApi
     let client: Client
     let volumes: PodVolumes
+    const running: Pod[] = []
+    const runningPods = () => running
 
     const open = () => {
       const tokens = new ServiceAccountTokens(client, systemClock)
       const kubelet = new KubeletDirectory(link, undefined)
       const node = { nodeName: 'one', events: { record() {} }, clock: systemClock, log: silentLogger }
-      volumes = new PodVolumes({ directory: join(link, 'pods'), client, tokens, kubelet, ...node })
+      volumes = new PodVolumes({ directory: join(link, 'pods'), client, tokens, kubelet, runningPods, ...node })
     }
 
     beforeAll(async () => {
@@ -264,7 +267,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       await volumes.release(made.metadata!.uid!)
     })
 
-    test('a local volume is given to the group of its first pod, once', async () => {
+    test('a local volume gets the fsGroup of each new pod, unless a running pod has the same group', async () => {
       const path = join(disk, 'local')
       mkdirSync(path, { mode: 0o755 })
       writeFileSync(join(path, 'file'), '', { mode: 0o600 })
@@ -283,20 +286,24 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
           claimRef: { namespace: 'default', name: 'local', uid: claim.metadata!.uid },
         },
       })
-      const groupOf = () => statSync(join(path, 'file')).gid
-      const using = (uid: string, fsGroup: number) => {
+      /** The group and mode of a private file after the pod's volumes are prepared. */
+      const start = async (uid: string, fsGroup: number, { isRunning = true } = {}) => {
+        chmodSync(join(path, 'file'), 0o600)
         const pod = podWith(uid, { name: 'v', persistentVolumeClaim: { claimName: 'local' } })
-        return prepare({ ...pod, spec: { ...pod.spec!, securityContext: { fsGroup } } })
+        pod.spec!.securityContext = { fsGroup }
+        await prepare(pod)
+        if (isRunning) running.push(pod)
+        const { gid, mode } = statSync(join(path, 'file'))
+        return [gid, mode & 0o777]
       }
-      await using('first', 3000)
-      expect(groupOf()).toBe(3000)
-      await using('second', 4000)
-      expect(groupOf()).toBe(3000)
-      await volumes.release('first')
-      await volumes.release('second')
-      await using('third', 4000)
-      expect(groupOf()).toBe(4000)
-      await volumes.release('third')
+      expect(await start('stopped', 3000, { isRunning: false })).toEqual([3000, 0o660])
+      expect(await start('stopped', 3000, { isRunning: false })).toEqual([3000, 0o600])
+      expect(await start('replacement', 3000)).toEqual([3000, 0o660])
+      expect(await start('neighbour', 3000)).toEqual([3000, 0o600])
+      expect(await start('upgraded', 4000)).toEqual([4000, 0o660])
+      expect(await start('rolled-back', 3000)).toEqual([3000, 0o660])
+      for (const uid of ['stopped', ...running.splice(0).map(({ metadata }) => metadata!.uid!)])
+        await volumes.release(uid)
     })
 
     test('a bound local-path volume does not mount while its folder is missing', async () => {

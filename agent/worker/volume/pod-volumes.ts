@@ -21,7 +21,6 @@ import type { VolumePath } from './driver/volume-path.ts'
 import { VolumeDrivers } from './drivers.ts'
 import { createEmptyDir } from './empty-dir.ts'
 import { type VolumeFile, writeAtomically } from './filesystem/atomic-writer.ts'
-import { applyFsGroup } from './filesystem/fs-group.ts'
 import { openTmpfsDirectory } from './filesystem/tmpfs.ts'
 import { hostPathVolume, prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
@@ -31,11 +30,14 @@ import { dataFiles, downwardFiles, VolumeContentError } from './projected/conten
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
 import { onlyUser } from './projected/file-owner.ts'
 import { WrittenContent } from './projected/written-content.ts'
+import { applyFsGroupOnce } from './volume-group.ts'
 import { forgetMounts, timedMount } from './volume-metrics.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */
   images?: ImageMounts
+  /** The pods that have a running container and are not terminating. */
+  runningPods?(): Pod[]
 }
 
 /** Below a pod's folder: holds a mount for each volume that is an image. */
@@ -292,15 +294,8 @@ export class PodVolumes {
     return { path, readOnly, isRemote: true }
   }
 
-  /** Once for a pod, and not while other pods of this node use the volume: what they have written is as they want it. */
-  async #giveToGroup(pod: Pod, volume: string, path: string): Promise<void> {
-    const { fsGroup, fsGroupChangePolicy } = pod.spec!.securityContext ?? {}
-    const markerOf = (uid: string) => join(this.directoryOf(uid), 'volumes-grouped', volume)
-    const own = markerOf(pod.metadata!.uid!)
-    if (fsGroup === undefined || existsSync(own)) return
-    const isUsed = (await this.podUids()).some((uid) => existsSync(markerOf(uid)))
-    if (!isUsed) await applyFsGroup(path, fsGroup, fsGroupChangePolicy)
-    await mkdir(own, { recursive: true, mode: 0o750 })
+  #giveToGroup(pod: Pod, name: string, path: string): Promise<void> {
+    return applyFsGroupOnce(pod, { name, path }, this.directory, this.#options.runningPods)
   }
 
   /** Unmounts and removes everything of a pod. Nothing is removed while a mount below remains. */
