@@ -321,6 +321,25 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     for (const reason of ['Pulled', 'Created', 'Started', 'Killing']) await node.told('probed', reason)
   })
 
+  test('a probe that cannot run restarts nothing, and is reported until it can', async () => {
+    const strict = { periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 }
+    const pod = await node.createPod('unprobed', {
+      containers: [
+        shell(forever, { livenessProbe: { exec: { command: ['/tmp/true'] }, ...strict } }),
+        shell(forever, { name: 'port', livenessProbe: { httpGet: { port: 'http' }, ...strict } }),
+      ],
+    })
+    const reported = () =>
+      node.worker.warnings.flatMap(({ code, subject }) => (code === 'probe-cannot-run' ? subject : []))
+    await until('both probes are reported', () => reported().length === 2)
+    await node.told('unprobed', /^Liveness probe errored and resulted in unknown state: .*no such file/)
+    await node.inside(pod, 'ln -s $(which busybox) /tmp/true')
+    await until('the command runs', () => reported().join() === 'default/unprobed port liveness')
+    const { status } = await node.podWhen('unprobed', isReady)
+    expect(status!.containerStatuses!.map(({ restartCount }) => restartCount)).toEqual([0, 0])
+    await node.remove('unprobed')
+  })
+
   test('TCP and HTTP probes; a probe that hangs fails by its timeout', async () => {
     const page = '{ echo "HTTP/1.0 200 OK"; echo; }'
     await node.createPod('sockets', {

@@ -197,6 +197,7 @@ export class NodeWorker implements Worker {
       runtime,
       { warnings: startWarnings(this.#given.parts, this.pods) },
       pressure,
+      this.#given.parts.prober,
       this.#staticPods,
       this.#shutdown,
       this.#images.integrity,

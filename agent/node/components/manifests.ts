@@ -184,6 +184,7 @@ export const runtime = defineFeature({
     import('../../worker/image/prefetch/warnings.ts'),
     import('../../worker/manifest/warnings.ts'),
     import('../../worker/log/warnings.ts'),
+    import('../../worker/probe/warnings.ts'),
     import('../../worker/repair/warnings.ts'),
     import('../../worker/runtime/warnings.ts'),
     import('../../worker/shutdown/warnings.ts'),

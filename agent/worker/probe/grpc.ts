@@ -26,7 +26,7 @@ export function checkGrpcHealth(host: string, port: number, service: string, tim
       session.destroy()
       resolve(outcome)
     }
-    const fail = (reason: string) => finish({ succeeded: false, message: `service unhealthy: ${reason}` })
+    const fail = (reason: string) => finish({ result: 'failure', message: `service unhealthy: ${reason}` })
     const cancel = startLongTimer(timeoutMs, () => fail(`timeout: failed to connect service "${host}:${port}"`))
     session.on('error', (error) => fail(error.message))
     const stream = session.request({
@@ -54,7 +54,7 @@ export function checkGrpcHealth(host: string, port: number, service: string, tim
       }
       const body = Buffer.concat(chunks)
       const status = body[5] === 0x08 ? (body[6] ?? 0) : 0
-      if (status === 1) finish({ succeeded: true, message: 'service healthy' })
+      if (status === 1) finish({ result: 'success', message: 'service healthy' })
       else fail(`responded with "${statusNames[status] ?? status}"`)
     })
     stream.end(Buffer.concat([frame, message]))

@@ -1,10 +1,11 @@
-import { Code } from '@connectrpc/connect'
+import { closeSync, openSync } from 'node:fs'
 import type { Container, Pod, Probe } from '../../../api/schema/generated/types/core-v1.ts'
 import { startLongTimer } from '../../../mesh/clock/long-timer.ts'
-import { callTimeoutMs, isCode, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
+import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
+import { execProbe } from './exec-probe.ts'
 import { checkGrpcHealth } from './grpc.ts'
 import { checkedAction, checkedHost } from './host-check.ts'
-import { type HttpGetResponse, httpGet, portNumber } from './http-get.ts'
+import { HttpGetError, type HttpGetResponse, httpGet, portNumber } from './http-get.ts'
 import type { ProbeOutcome } from './result.ts'
 
 export interface ProbeTarget {
@@ -14,69 +15,60 @@ export interface ProbeTarget {
   podIP: string
 }
 
-const maxBodyBytes = 10 << 10
-
-/** Runs a probe once, for at most `timeoutMs`. Never rejects: whatever goes wrong is a failure. */
+/** Runs a probe once. Never rejects: an error that is not the container's response gives the result `unknown`. */
 export async function runProbe(
   connection: RuntimeConnection,
   probe: Probe,
   target: ProbeTarget,
   timeoutMs: number,
 ): Promise<ProbeOutcome> {
-  const { pod, container, containerId, podIP } = target
+  if (probe.exec) return execProbe(connection, target.containerId, probe.exec.command ?? [], timeoutMs)
   try {
-    if (probe.exec) return await execProbe(connection, containerId, probe.exec.command ?? [], timeoutMs)
-    if (probe.httpGet) {
-      const asking = { podIP, purpose: 'probe', timeoutMs } as const
-      const action = await checkedAction(pod, probe.httpGet, container)
-      return httpOutcome(await httpGet(action, container, asking))
-    }
-    if (probe.tcpSocket) {
-      const { host, port } = probe.tcpSocket
-      const number = portNumber(container, port)
-      return await tcpProbe(host ? await checkedHost(pod, host, number) : podIP, number, timeoutMs)
-    }
-    if (probe.grpc) return await checkGrpcHealth(podIP, probe.grpc.port, probe.grpc.service ?? '', timeoutMs)
-    return { succeeded: false, message: 'missing probe handler' }
+    const outcome = await networkProbe(probe, target, timeoutMs)
+    // Bun 1.4.5 reports ECONNREFUSED when the agent has no descriptor left for the socket. This throws the real error.
+    if (outcome.result === 'failure') closeSync(openSync('/dev/null', 'r'))
+    return outcome
   } catch (error) {
-    return { succeeded: false, message: runtimeMessage(error) }
+    return { result: 'unknown', message: runtimeMessage(error) }
   }
 }
 
-async function execProbe(
-  { runtime }: RuntimeConnection,
-  containerId: string,
-  cmd: string[],
-  timeoutMs: number,
-): Promise<ProbeOutcome> {
-  try {
-    const timeout = BigInt(Math.ceil(timeoutMs / 1000))
-    // The runtime ends the command by its own timeout; the call's is for a runtime that does not answer.
-    const answer = await runtime.execSync(
-      { containerId, cmd, timeout },
-      { timeoutMs: callTimeoutMs(timeoutMs + 15_000) },
-    )
-    const output = Buffer.concat([answer.stdout, answer.stderr]).subarray(0, maxBodyBytes).toString('utf8')
-    return { succeeded: answer.exitCode === 0, message: output }
-  } catch (error) {
-    if (isCode(error, Code.DeadlineExceeded)) {
-      return { succeeded: false, message: `command timed out: "${cmd.join(' ')}" timed out after ${timeoutMs / 1000}s` }
+/** Rejects if no request can be made, for example because the container declares no port of that name. */
+async function networkProbe(probe: Probe, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+  const { pod, container, podIP } = target
+  if (!podIP && !(probe.httpGet ?? probe.tcpSocket)?.host) throw new Error('the pod has no address')
+  if (probe.httpGet) {
+    const action = await checkedAction(pod, probe.httpGet, container)
+    try {
+      return httpOutcome(await httpGet(action, container, { podIP, purpose: 'probe', timeoutMs }))
+    } catch (error) {
+      if (!(error instanceof HttpGetError)) throw error
+      return { result: 'failure', message: error.message }
     }
-    throw error
   }
+  if (probe.tcpSocket) {
+    const { host, port } = probe.tcpSocket
+    const number = portNumber(container, port)
+    return tcpProbe(host ? await checkedHost(pod, host, number) : podIP, number, timeoutMs)
+  }
+  if (probe.grpc) return checkGrpcHealth(podIP, probe.grpc.port, probe.grpc.service ?? '', timeoutMs)
+  throw new Error('missing probe handler')
 }
 
-function httpOutcome({ status, isRedirect, body = '' }: HttpGetResponse): ProbeOutcome {
+function httpOutcome({ status, isRedirect, body = '', bodyError }: HttpGetResponse): ProbeOutcome {
+  if (status < 200 || status >= 400)
+    return { result: 'failure', message: `HTTP probe failed with statuscode: ${status}` }
+  // The kubelet discards this result too, so a liveness probe of a page that never ends restarts nothing.
+  if (bodyError) return { result: 'unknown', message: `the response's body is incomplete: ${bodyError}` }
   if (isRedirect)
-    return { succeeded: true, isWarning: true, message: `Probe terminated redirects, Response body: ${body}` }
-  const succeeded = status >= 200 && status < 400
-  return { succeeded, message: succeeded ? '' : `HTTP probe failed with statuscode: ${status}` }
+    return { result: 'success', isWarning: true, message: `Probe terminated redirects, Response body: ${body}` }
+  return { result: 'success', message: '' }
 }
 
 async function tcpProbe(hostname: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
   return new Promise((resolve) => {
     const cancel = startLongTimer(timeoutMs, () => {
-      resolve({ succeeded: false, message: `dial tcp ${hostname}:${port}: i/o timeout` })
+      resolve({ result: 'failure', message: `dial tcp ${hostname}:${port}: i/o timeout` })
     })
     const done = (outcome: ProbeOutcome) => {
       cancel()
@@ -88,16 +80,16 @@ async function tcpProbe(hostname: string, port: number, timeoutMs: number): Prom
       socket: {
         open(socket) {
           socket.end()
-          done({ succeeded: true, message: '' })
+          done({ result: 'success', message: '' })
         },
         data() {},
         error(_, error) {
-          done({ succeeded: false, message: `dial tcp ${hostname}:${port}: ${error.message}` })
+          done({ result: 'failure', message: `dial tcp ${hostname}:${port}: ${error.message}` })
         },
       },
     }).catch((error: unknown) => {
       const reason = error instanceof Error ? error.message : String(error)
-      done({ succeeded: false, message: `dial tcp ${hostname}:${port}: connect: ${reason}` })
+      done({ result: 'failure', message: `dial tcp ${hostname}:${port}: connect: ${reason}` })
     })
   })
 }

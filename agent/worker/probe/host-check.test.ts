@@ -28,7 +28,7 @@ test("probes and hooks reach the node's own sockets only for a pod in the host's
   const results = async (spec: Partial<PodSpec>, host: string) => {
     const [pod, action] = [podOf(spec), { host, port: server.port! }]
     const probe = async (handler: object) =>
-      (await runProbe({} as never, handler, { pod, container, ...place }, 60_000)).succeeded
+      (await runProbe({} as never, handler, { pod, container, ...place }, 60_000)).result === 'success'
     const hook = await runHook({} as never, pod, container, { httpGet: action }, place).then(
       () => true,
       () => false,

@@ -1,5 +1,9 @@
 import { afterAll, describe, expect, test } from 'bun:test'
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { createServer as createTlsServer } from 'node:tls'
 import type { Container, HTTPGetAction, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { selfSigned } from '../../../test/fixtures/self-signed.ts'
 import { runHook } from '../pod/lifecycle-hook.ts'
 import { httpGet } from './http-get.ts'
 
@@ -98,7 +102,10 @@ describe('an httpGet', () => {
   async function getParts(parts: string[]): Promise<unknown> {
     const closed = Promise.withResolvers<void>()
     const open = async (socket: Bun.Socket) => {
-      for (const part of parts) await Bun.sleep(1).then(() => socket.write(part))
+      for (const part of parts) {
+        for (let rest = Buffer.from(part); rest.length > 0 && socket.readyState > 0; await Bun.sleep(1))
+          rest = rest.subarray(Math.max(0, socket.write(rest)))
+      }
     }
     const socket = { open, data() {}, close: () => closed.resolve() }
     const listener = Bun.listen({ hostname: '127.0.0.1', port: 0, socket })
@@ -110,19 +117,19 @@ describe('an httpGet', () => {
 
   const away = 'HTTP/1.1 302 Found\r\nlocation: http://localhost/\r\n'
   test.each([
-    ['a head in single bytes', [...'HTTP/1.1 503 No\r\nA: b\r\n\r\n'], { status: 503 }],
-    ['no reason phrase', ['HTTP/1.1 200\r\n\r\n'], { status: 200 }],
+    ['a head in single bytes', [...'HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n'], { status: 503 }],
+    ['no reason phrase', ['HTTP/1.1 204\r\n\r\n'], { status: 204 }],
     ['early hints', ['HTTP/1.1 103 Hints\r\nLink: a\r\n\r\n', 'HTTP/1.1 204 OK\r\n\r\n'], { status: 204 }],
     ['a large body', [`HTTP/1.1 200 OK\r\n\r\n${'a'.repeat(100_000)}`], { status: 200 }],
     ['a body of a given length', [`${away}Content-Length: 3\r\n\r\n`, 'é', 'a'], { body: 'éa' }],
-    ['chunks', [`${away}Transfer-Encoding: chunked\r\n\r\n2\r\na`, 'b\r\n1;x\r\nc\r\n0\r\n'], { body: 'abc' }],
+    ['chunks', [`${away}Transfer-Encoding: chunked\r\n\r\n2\r\na`, 'b\r\n1;x\r\nc\r\n0\r\n', '\r\n'], { body: 'abc' }],
   ])('reads a response with %s, and closes the connection', async (_, parts, expected) => {
     expect(await getParts(parts)).toMatchObject(expected)
   })
 
   test('refuses another protocol, an endless head, a head that is cut off, and line breaks in a header', async () => {
     expect(await getParts(['SSH-2.0-OpenSSH\r\n'])).toEndWith('malformed HTTP response')
-    expect(await getParts([`HTTP/1.1 200 OK\r\n${'A: b\r\n'.repeat(5000)}`])).toEndWith('exceed 16384 bytes')
+    expect(await getParts([`HTTP/1.1 200 OK\r\n${'A: b\r\n'.repeat(50_000)}`])).toEndWith('exceed 262144 bytes')
     const { port } = answering('HTTP/1.1 200 OK\r\nA: b')
     const failureOf = (action: HTTPGetAction) => httpGet(action, container, asking).catch(({ message }) => message)
     expect(await failureOf({ port })).toEndWith('EOF')
@@ -144,6 +151,45 @@ describe('an httpGet', () => {
     expect(await failure.catch((error: Error) => error.message)).toBe(
       `Get "http://127.0.0.1:${silent.port}/": context deadline exceeded`,
     )
+  })
+})
+
+describe.each(['HTTP', 'HTTPS'] as const)('the body of a response over %s', (scheme) => {
+  /** Responds with a head, and leaves the rest of the response to `finish`. */
+  async function get(head: string, finish: (socket: Socket) => void, timeoutMs = 60_000) {
+    const respond = (socket: Socket) => {
+      socket.on('error', () => {})
+      socket.once('data', () => socket.write(`HTTP/1.1 200 OK\r\n${head}\r\n\r\n`, () => finish(socket)))
+    }
+    const server = scheme === 'HTTP' ? createServer(respond) : createTlsServer(await selfSigned(), respond)
+    ends.push(() => server.close())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return httpGet({ port: (server.address() as AddressInfo).port, scheme }, container, { ...asking, timeoutMs })
+  }
+  const complete = { status: 200, isRedirect: false }
+
+  test('is read to its end, after large headers', async () => {
+    let isSent = false
+    const response = await get(`Set-Cookie: ${'a'.repeat(20_000)}\r\nTransfer-Encoding: chunked`, (socket) => {
+      socket.write('2\r\nok\r\n')
+      setTimeout(() => {
+        isSent = true
+        socket.write('0\r\n\r\n')
+      }, 50)
+    })
+    expect([response, isSent]).toEqual([complete, true])
+  })
+
+  test('is complete after 10 KiB, or when the server closes a response without a length', async () => {
+    expect(await get('Content-Length: 99999', (socket) => socket.write('a'.repeat(10_240)))).toEqual(complete)
+    expect(await get('Connection: close', (socket) => socket.end('ok'))).toEqual(complete)
+  })
+
+  test('is incomplete if it is cut off or never comes', async () => {
+    expect((await get('Content-Length: 3', (socket) => socket.end('ok'))).bodyError).toBe('unexpected EOF')
+    // On a busy machine, the head may miss the timeout too.
+    const late = await get('Connection: close', () => {}, 300).then(({ bodyError }) => bodyError, String)
+    expect(late).toEndWith('context deadline exceeded')
   })
 })
 

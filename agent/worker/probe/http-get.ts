@@ -1,10 +1,12 @@
 import type { IncomingMessage } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import type { Container, HTTPGetAction } from '../../../api/schema/generated/types/core-v1.ts'
-import { type OpenResponse, plainRequest } from './plain-request.ts'
+import { maxResponseBytes, type OpenResponse, plainRequest } from './plain-request.ts'
 
 const maxRedirects = 10
-const maxBodyLength = 1024
+/** As much as the kubelet reads before it closes the connection. */
+const maxBodyBytes = 10 << 10
+const maxReportedLength = 1024
 
 /** Port of a container by number or by its name. */
 export function portNumber(container: Container, port: number | string | undefined): number {
@@ -30,6 +32,8 @@ export interface HttpGetResponse {
   isRedirect: boolean
   /** The beginning of what such an answer says, when it is the pod's own: another host's words are not for its events. */
   body?: string
+  /** Why the body could not be read to its end or to the limit. */
+  bodyError?: string
 }
 
 /** A failed request, with the message of Go's HTTP client. */
@@ -63,11 +67,12 @@ export async function httpGet(
     const location = [301, 302, 303, 307, 308].includes(status) ? answer.location : undefined
     const next = location ? URL.parse(location, url.href) : undefined
     const isAway = next && (next.hostname !== first.hostname || !/^https?:$/.test(next.protocol))
-    const body = isAway && !action.host ? await answer.beginning(maxBodyLength) : undefined
-    answer.close()
-    if (!location) return { status, isRedirect: false }
+    // Closing earlier would interrupt the server's handler, which may be a hook that is still at work.
+    const { text, bodyError } = await readBody(answer, signal)
+    if (!location) return { status, isRedirect: false, bodyError }
     if (!next) throw failure(url, 'failed to parse Location header')
-    if (isAway) return { status, isRedirect: true, body }
+    const body = action.host ? undefined : text?.slice(0, maxReportedLength)
+    if (isAway) return { status, isRedirect: true, body, bodyError }
     if (count >= maxRedirects - 1) throw failure(first, `stopped after ${maxRedirects} redirects`)
     // The name that a pod was asked for stays with it where the way does not name a host.
     if (/^(?:[a-z][-+.\w]*:)?\/\//i.test(location)) headers = headers.filter(([name]) => name.toLowerCase() !== 'host')
@@ -96,17 +101,27 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: HttpGetOptions[
   ]
 }
 
-async function beginningOf(answer: IncomingMessage, length: number): Promise<string> {
-  let text = ''
+async function readBody(answer: OpenResponse, signal: AbortSignal): Promise<{ text?: string; bodyError?: string }> {
   try {
-    for await (const chunk of answer.setEncoding('utf8')) {
-      text += chunk
-      if (text.length >= length) break
-    }
+    return { text: await answer.beginning(maxBodyBytes) }
   } catch {
-    // Its head has decided the probe.
+    return { bodyError: signal.aborted ? 'context deadline exceeded' : 'unexpected EOF' }
+  } finally {
+    answer.close()
   }
-  return text.slice(0, length)
+}
+
+async function beginningOf(answer: IncomingMessage, length: number, signal: AbortSignal): Promise<string> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of answer) {
+    chunks.push(chunk)
+    size += chunk.length
+    if (size >= length) break
+  }
+  // The timeout closes the connection, which looks like the end of a body that has no declared length.
+  signal.throwIfAborted()
+  return Buffer.concat(chunks).toString('utf8', 0, length)
 }
 
 function answerOf(url: URL, headers: readonly [string, string][], signal: AbortSignal): Promise<OpenResponse> {
@@ -120,6 +135,7 @@ function answerOf(url: URL, headers: readonly [string, string][], signal: AbortS
     signal,
     agent: false as const,
     rejectUnauthorized: false,
+    maxHeaderSize: maxResponseBytes,
     // As Go's, it takes what small servers write: lines that end by \n alone.
     insecureHTTPParser: true,
   }
@@ -129,7 +145,7 @@ function answerOf(url: URL, headers: readonly [string, string][], signal: AbortS
       resolve({
         status: answer.statusCode ?? 0,
         location: answer.headers.location,
-        beginning: (length) => beginningOf(answer, length),
+        beginning: (length) => beginningOf(answer, length, signal),
         close: () => answer.destroy(),
       })
     })

@@ -5,13 +5,13 @@ import type { Socket } from 'bun'
 export interface OpenResponse {
   status: number
   location: string | undefined
-  /** The body's first characters, or as many as arrive before the connection ends. */
+  /** Reads the body up to `length` bytes. Rejects if the body is cut off, or the request times out. */
   beginning(length: number): Promise<string>
   close(): void
 }
 
-/** Of a response. The limit of node:http for a head is the same. */
-const maxBytes = 16_384
+/** For the head and the part of the body that is read. */
+export const maxResponseBytes = 256 << 10
 
 export async function plainRequest(
   url: URL,
@@ -24,7 +24,7 @@ export async function plainRequest(
     return {
       status,
       location: fields.get('location'),
-      beginning: (length) => readBody(exchange, fields, length),
+      beginning: async (length) => ([101, 204, 304].includes(status) ? '' : readBody(exchange, fields, length)),
       close: () => exchange.end(),
     }
   } catch (error) {
@@ -63,17 +63,20 @@ async function readHead(exchange: Exchange): Promise<{ status: number; fields: M
 async function readBody(exchange: Exchange, fields: Map<string, string>, length: number): Promise<string> {
   let body = ''
   if (fields.get('transfer-encoding')?.toLowerCase() === 'chunked') {
-    // The head has decided the probe, so a connection that ends early is no error.
-    const line = () => exchange.line().catch(() => '')
     while (body.length < length) {
-      const size = Number.parseInt(await line(), 16)
-      if (!(size > 0)) break
+      const size = Number.parseInt(await exchange.line(), 16)
+      if (!(size >= 0)) throw new Error('malformed chunked encoding')
+      if (size === 0) {
+        // Trailers end with an empty line.
+        while ((await exchange.line()) !== '');
+        break
+      }
       body += await exchange.take(Math.min(size, length - body.length))
-      if (body.length < length) await line()
+      if (body.length < length) await exchange.line()
     }
   } else {
     const declared = Number.parseInt(fields.get('content-length') ?? '', 10)
-    body = await exchange.take(declared >= 0 ? Math.min(declared, length) : length)
+    body = await (declared >= 0 ? exchange.take(Math.min(declared, length)) : exchange.take(length, { mayEnd: true }))
   }
   return Buffer.from(body, 'latin1').toString()
 }
@@ -127,10 +130,11 @@ class Exchange {
     }
   }
 
-  /** Returns fewer bytes if the connection ends before them. */
-  async take(count: number): Promise<string> {
+  /** Throws if the connection ends before `count` bytes, unless the server closes it and `mayEnd` allows that. */
+  async take(count: number, { mayEnd = false } = {}): Promise<string> {
     while (!this.#ending && this.#received.length < this.#offset + count) await this.#change()
     const taken = this.#received.slice(this.#offset, this.#offset + count)
+    if (taken.length < count && (!mayEnd || this.#signal.aborted)) throw this.#ending
     this.#offset += taken.length
     return taken
   }
@@ -144,8 +148,9 @@ class Exchange {
   }
 
   #receive(bytes: Buffer): void {
-    this.#received += bytes.toString('latin1', 0, maxBytes - this.#received.length)
-    if (this.#received.length >= maxBytes) this.end(new Error(`the response's headers exceed ${maxBytes} bytes`))
+    this.#received += bytes.toString('latin1', 0, maxResponseBytes - this.#received.length)
+    if (this.#received.length >= maxResponseBytes)
+      this.end(new Error(`the response's headers exceed ${maxResponseBytes} bytes`))
     this.#wake()
   }
 

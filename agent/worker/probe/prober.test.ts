@@ -1,8 +1,11 @@
 import { expect, test } from 'bun:test'
+import { Code, ConnectError } from '@connectrpc/connect'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { until } from '../../../test/lab/until.ts'
 import { type ContainerState, newPodWorkerState } from '../model/state.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
+import { Status } from '../runtime/generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
+import { execProbe } from './exec-probe.ts'
 import { type ProbedPod, Prober } from './prober.ts'
 
 test('a probe that runs once in a month runs once', async () => {
@@ -65,4 +68,53 @@ test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', asyn
   await until('the probe has run again or failed', () => requests > 1 || memory.probes.get('c')?.liveness === 'failure')
   prober.stopAll()
   expect(memory.probes.get('c')?.liveness).toBe('success')
+})
+
+/** Probes one container on the loopback address, and collects its events. */
+function probing(probes: Partial<Container>) {
+  const containers = [{ name: 'main', ...probes }]
+  const pod = { metadata: { namespace: 'default', name: 'p' }, spec: { containers } }
+  const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
+  const memory = newPodWorkerState()
+  const events: string[] = []
+  const tell: ProbedPod['tell'] = (_reason, _container, message) => events.push(message)
+  const prober = new Prober({} as RuntimeConnection)
+  prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell }, containers)
+  return { results: memory.probes.get('c')!, events, [Symbol.dispose]: () => prober.stopAll() }
+}
+
+test('startup and readiness probes get extra attempts until they succeed, whose failures do not count', async () => {
+  const requests: Record<string, number> = {}
+  await using server = Bun.serve({
+    port: 0,
+    hostname: '127.0.0.1',
+    fetch({ url }) {
+      const name = new URL(url).pathname.slice(1)
+      requests[name] = (requests[name] ?? 0) + 1
+      return new Response(null, { status: requests[name] > 3 ? 200 : 503 })
+    },
+  })
+  const probe = (path: string) => ({
+    httpGet: { port: server.port!, path },
+    periodSeconds: 3600,
+    timeoutSeconds: 60,
+    failureThreshold: 2,
+  })
+  using _delayed = probing({ readinessProbe: { ...probe('delayed'), initialDelaySeconds: 3600 } })
+  using _twice = probing({ readinessProbe: { ...probe('twice'), successThreshold: 2 } })
+  using pod = probing({ startupProbe: probe('startup'), readinessProbe: probe('ready'), livenessProbe: probe('live') })
+  await until('it is ready', () => pod.results.readiness === 'success' && pod.events.length >= 3)
+  expect(pod.results).toEqual({ startup: 'success', readiness: 'success', liveness: 'success' })
+  expect(requests).toEqual({ startup: 4, ready: 4, live: 1, twice: 1 })
+  expect(pod.events.map((message) => message.split(' ')[0]).sort()).toEqual(['Liveness', 'Readiness', 'Startup'])
+})
+
+test("an exec probe's timeout counts only while the runtime responds", async () => {
+  const fails = (code: Code) => () => Promise.reject(new ConnectError('failed', code))
+  const run = (execSync: unknown, get: unknown) =>
+    execProbe({ runtime: { execSync }, tasks: { get } } as RuntimeConnection, 'c', ['true'], 1000)
+  const [timesOut, responds] = [fails(Code.DeadlineExceeded), async () => ({ process: { status: Status.RUNNING } })]
+  expect(await run(timesOut, responds)).toMatchObject({ result: 'failure' })
+  expect(await run(timesOut, timesOut)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
+  expect(await run(fails(Code.Unavailable), responds)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
 })

@@ -11,6 +11,15 @@ export function probeTimes(probe: Probe) {
   }
 }
 
+/**
+ * The delay until an extra attempt of a probe that has not succeeded yet. It grows with the time waited, so a program
+ * is found ready at most a quarter later than it was, and one that never gets ready costs few attempts.
+ */
+export function earlyDelayMs(probe: Probe, waitedMs: number): number {
+  // An exec starts runc, which costs far more CPU than a connection.
+  return Math.max(probe.exec ? 1000 : 100, waitedMs / 4)
+}
+
 export interface Threshold {
   result: 'unknown' | 'success' | 'failure'
   last: boolean | undefined
