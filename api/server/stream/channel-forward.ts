@@ -52,7 +52,7 @@ export class ChannelForward implements StreamSession {
     const channels = new Channels(socket, this.#protocol, this.#client)
     this.#channels = channels
     const forwarding = this.#ports.map((port, index) => this.#forward(channels, port, 2 * index))
-    void Promise.all(forwarding).then(() => socket.close(1000, ''))
+    void Promise.all(forwarding).then(() => channels.end())
   }
 
   message(_: ServerWebSocket<StreamSocket>, data: Buffer): void {

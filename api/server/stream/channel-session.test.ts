@@ -12,10 +12,13 @@ function client() {
   const free = Promise.withResolvers<void>()
   const sent: (string | Buffer)[] = []
   const state = { holds: 0 }
-  const socket = {
+  const socket: ServerWebSocket<StreamSocket> = {
     sendBinary: (bytes: Uint8Array) => sent.push(Buffer.from(bytes)),
     sendText: (text: string) => sent.push(text),
     getBufferedAmount: () => 0,
+    data: {},
+    pong() {},
+    ping: (payload: string) => socket.data.onHeartbeat?.(Buffer.from(payload)),
     close: closed.resolve,
   } as unknown as ServerWebSocket<StreamSocket>
   const source = {

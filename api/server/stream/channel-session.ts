@@ -45,7 +45,7 @@ export class ChannelSession implements StreamSession {
       const said = this.#protocol.hasStatus ? JSON.stringify(status) : failureOf(status)
       if (said !== undefined) await this.#channels.send(channel.status, Buffer.from(said))
       this.#isOver = true
-      socket.close(1000, '')
+      this.#channels.end()
     })
   }
 

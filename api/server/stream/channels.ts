@@ -63,6 +63,13 @@ export class Channels {
     this.#sender.drain()
   }
 
+  /** Closes the WebSocket after the client has read all output. Further input is dropped, so it cannot delay that. */
+  end(): void {
+    this.#gate.close()
+    for (const input of this.#inputs.values()) input.end()
+    this.#sender.end()
+  }
+
   /** The WebSocket is over; when it was closed in order, what came is still to be taken. */
   close(isOrderly: boolean): void {
     this.#gate.close()

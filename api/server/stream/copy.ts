@@ -1,12 +1,13 @@
 import type { SpdyStream } from './spdy/connection.ts'
 
-/** To the client, whose stream stays open. Without one the source is read to its end all the same. */
+/** To the client, whose stream stays open. Without one the source is discarded. A broken stream cancels the source. */
 export async function copyOut(source: ReadableStream<Uint8Array>, to: SpdyStream | undefined): Promise<void> {
   const reader = source.getReader()
   for (;;) {
     const { done, value } = await reader.read()
     if (done) return
     await to?.write(value)
+    if (to?.broken.aborted) return reader.cancel()
   }
 }
 

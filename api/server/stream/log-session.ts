@@ -20,10 +20,11 @@ export class LogSession implements StreamSession {
   }
 
   open(socket: ServerWebSocket<StreamSocket>): void {
-    this.#sender = new MessageSender(socket)
-    this.#send(this.#sender).then(
-      () => socket.close(1000, ''),
-      () => socket.close(1011, 'reading the log failed'),
+    const sender = new MessageSender(socket)
+    this.#sender = sender
+    this.#send(sender).then(
+      () => sender.end(),
+      () => sender.end(1011, 'reading the log failed'),
     )
   }
 

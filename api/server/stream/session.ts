@@ -14,6 +14,8 @@ export interface StreamSocket {
   leave(): void
   /** Calls `end` when the user is revoked, until `leave`. */
   whenRevoked(end: () => void): void
+  /** Called for each ping of the client, and for each pong with its payload. */
+  onHeartbeat?(pong?: Buffer): void
 }
 
 /** What a WebSocket that was not closed ends with. RFC 6455, section 7.1.5. */
@@ -34,6 +36,8 @@ export const streamSocketHandler: WebSocketHandler<StreamSocket> = {
   message: (socket, message) => {
     socket.data.session.message(socket, typeof message === 'string' ? Buffer.from(message) : message)
   },
+  ping: (socket) => socket.data.onHeartbeat?.(),
+  pong: (socket, payload) => socket.data.onHeartbeat?.(payload),
   drain: (socket) => socket.data.session.drain(socket),
   close(socket, code) {
     socket.data.session.close(code !== brokenOff)

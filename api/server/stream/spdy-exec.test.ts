@@ -29,3 +29,23 @@ test('before v4 only a failure is told, as text; before v3 nobody waits for the 
     expect(await run(name, [], 3)).toEqual(['said', expect.stringMatching(/^[^{]*exit code/)])
   }
 })
+
+test('the output of a command is cancelled when its client has left', async () => {
+  const cancelled = Promise.withResolvers<void>()
+  const stdout = new ReadableStream<Uint8Array>({
+    pull: (controller) => Bun.sleep(1).then(() => controller.enqueue(Buffer.from('y'))),
+    cancel: cancelled.resolve,
+  })
+  const options = { container: 'main', stdin: false, stdout: true, stderr: false, tty: false }
+  const session = { stdout, exit: Promise.resolve({ exitCode: 137 }), resize() {}, close() {} }
+  const toClient = { send: async (bytes: Buffer) => void client.receive(bytes), close() {} }
+  const server: SpdyExec = new SpdyExec(toClient, remoteCommandProtocols[0]!, options, async () => session)
+  const toServer = { send: async (bytes: Buffer) => void server.connection.receive(bytes), close() {} }
+  const client: SpdyConnection = new SpdyConnection(toServer, () => {})
+  await client.open(new Map([['streamtype', 'error']]))
+  const { readable } = await client.open(new Map([['streamtype', 'stdout']]))
+  await readable.getReader().read()
+  server.close()
+  client.close()
+  await cancelled.promise
+})

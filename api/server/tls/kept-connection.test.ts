@@ -54,6 +54,39 @@ test('a WebSocket that is a later request of its connection waits for a process 
   socket.destroy()
 }, 60_000)
 
+test('a WebSocket stays open until its client has read the end of a long output', async () => {
+  const socket = connect({ port: t.server.ports[0]!, host: '127.0.0.1', ca: t.authority.certificatePem, ...t.adminTls })
+  const chunks = socket[Symbol.asyncIterator]()
+  let received = ''
+  const readUntil = async (...texts: string[]) => {
+    while (!texts.some((text) => received.includes(text))) {
+      const { done, value } = await chunks.next()
+      if (done) throw new Error(`closed before ${JSON.stringify(texts)}`)
+      received += value.toString('latin1')
+    }
+  }
+  /** With a mask of zero. */
+  const control = (opcode: number, text: string) =>
+    Buffer.from([opcode, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)])
+  const command = ['head', '-c', '300000', '/dev/zero'].map((word) => `command=${encodeURIComponent(word)}`).join('&')
+  const upgrade = 'Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13'
+  const protocol = 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: v5.channel.k8s.io'
+  const path = `/api/v1/namespaces/default/pods/p/exec?stdout=1&${command}`
+  socket.write(`GET ${path} HTTP/1.1\r\nHost: api\r\n${upgrade}\r\n${protocol}\r\n\r\n`)
+  await readUntil('\x89\x05end 1')
+  expect(received).toContain('"Success"')
+  // The output contains pongs that nobody asked for.
+  expect(received).toContain('\x8a\x00')
+  socket.write(control(0x89, 'still reading'))
+  await readUntil('still reading')
+  // The server repeats its ping until the newest one is answered.
+  for (let count = 1; !received.includes('\x88\x02\x03\xe8'); count++) {
+    socket.write(control(0x8a, `end ${count}`))
+    await readUntil(`end ${count + 1}`, '\x88\x02\x03\xe8')
+  }
+  socket.destroy()
+}, 60_000)
+
 test.each([0, 1])('pipelined POSTs are answered in order, after %i earlier requests', async (earlier) => {
   const { certificatePem: ca } = t.authority
   // Each case is a caller of its own.
