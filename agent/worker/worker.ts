@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../api/client/reflector.ts'
 import { pods, services } from '../../api/schema/generated/resources.ts'
-import { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
 import { parseResolvConf } from './container-config/dns.ts'
 import { hardwareFlags } from './hardware/flags.ts'
@@ -21,6 +20,7 @@ import { openImages } from './open-images.ts'
 import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
 import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { HostPorts } from './pod/admission/host-ports.ts'
+import { CreationQueue } from './pod/context/creation-queue.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { isFrozen } from './pod-freeze.ts'
@@ -194,7 +194,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     podStatus: options.podStatus ?? (() => {}),
     containerCrashed: options.containerCrashed,
     policiesStand: options.policiesStand ?? (async () => {}),
-    creation: new Semaphore(parallelCreations),
+    creation: new CreationQueue(parallelCreations),
   }
   const listImages = cachedImages(parts.connection, async () => nodeImages(await images.list()))
   const readiness = readinessCheck(parts, runtime)

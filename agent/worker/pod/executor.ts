@@ -160,7 +160,9 @@ export class PodExecutor {
       await parts.cgroups.apply(pod)
       const config = generateSandboxConfig(parts, pod, attempt)
       countPodStart(pod)
-      await parts.creation.run(() => runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }))
+      await parts.creation.run(pod, 'sandbox', () =>
+        runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }),
+      )
       parts.cgroups.limitHugePages(pod)
       if (parts.lacksSelinux && requestsSelinux(pod)) {
         const message = "seLinuxOptions are not applied: Skein's container runtime does not support SELinux"
@@ -209,7 +211,7 @@ export class PodExecutor {
       }
       const { containers } = runtime
       const settings = { attempt, sandbox, imageRef: image.imageRef, volumes: this.#volumes, containers, created }
-      const id = await parts.creation.run(() => startContainer(parts, pod, container, settings))
+      const id = await parts.creation.run(pod, 'container', () => startContainer(parts, pod, container, settings))
       memory.failures.delete(container.name)
       this.#context.event('Normal', 'Started', `Container started`, container.name)
       runPostStart(this.#context, container, id, sandbox.ips[0])

@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import type { PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
+import { CreationQueue } from './context/creation-queue.ts'
 import { startWarnings } from './start-failure.ts'
 
 test('only the lasting sandbox failure of an ordinary pod is a fault of the node', () => {
@@ -17,4 +18,25 @@ test('a restart of the runtime is not a fault', () => {
   const countAt = (seenMs: number) =>
     startWarnings({ runtimeFailure: { message: 'down', sinceMs: 0, seenMs } }, []).length
   expect([countAt(10_000), countAt(30_000)]).toEqual([0, 1])
+})
+
+test('containers are created first, then higher priorities, then pods with a PVC, and otherwise the earliest', async () => {
+  const queue = new CreationQueue(1)
+  const order: string[] = []
+  const run = (name: string, step: 'sandbox' | 'container', spec: Partial<PodSpec> = {}) =>
+    queue.run({ spec: { containers: [], ...spec } }, step, async () => {
+      order.push(name)
+      if (name === 'fails') throw new Error('failed')
+    })
+  await Promise.allSettled([
+    run('fails', 'sandbox'),
+    run('low', 'sandbox', { priority: -1 }),
+    run('first', 'sandbox'),
+    run('second', 'sandbox'),
+    run('database', 'sandbox', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+    run('high', 'sandbox', { priority: 1000 }),
+    run('begun', 'container'),
+  ])
+  await run('later', 'sandbox')
+  expect(order).toEqual(['fails', 'begun', 'high', 'database', 'first', 'second', 'low', 'later'])
 })

@@ -3,7 +3,6 @@ import type { EventRecorder } from '../../../../api/client/event/event-recorder.
 import type { BranchState } from '../../../../api/client/site-switch.ts'
 import type { Pod, PodStatus, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
-import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { PodGates } from '../../../framework/state/pod-gates.ts'
 import type { ClusterDns, DnsConfiguration } from '../../container-config/dns.ts'
@@ -19,6 +18,7 @@ import type { PodCgroups } from '../../runtime/cgroup.ts'
 import type { RuntimeConnection } from '../../runtime/connection.ts'
 import type { PodVolumes } from '../../volume/pod-volumes.ts'
 import type { HostPorts } from '../admission/host-ports.ts'
+import type { CreationQueue } from './creation-queue.ts'
 
 /** The services and node settings shared by all pods of a worker. */
 export interface WorkerContext {
@@ -80,5 +80,5 @@ export interface WorkerContext {
   /** See WorkerOptions. */
   policiesStand(pod: Pod): Promise<void>
   /** Limits how many sandboxes and containers are created concurrently. */
-  creation: Semaphore
+  creation: CreationQueue
 }
