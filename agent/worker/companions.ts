@@ -12,11 +12,9 @@ import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorkers } from './pod/pod-workers.ts'
 import type { DatabaseRepair } from './repair/database-repair.ts'
 import { ImageRepair } from './repair/image-repair.ts'
-import { runtimeMessage } from './runtime/connection.ts'
 import { RuntimeEvents } from './runtime/event-stream.ts'
 import type { OpenRuntime } from './runtime/open-runtime.ts'
 import { OrphanedShims } from './runtime/orphaned-shims.ts'
-import { killOrphanedExecs } from './stream/exec.ts'
 import type { LocalVolumes } from './volume/local-path/local-volumes.ts'
 import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
 import type { WorkerOptions } from './worker-options.ts'
@@ -122,7 +120,7 @@ export function evictionManager(
 }
 
 export function companions(
-  { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
+  { options, parts, runtime }: NodeWorkerDependencies,
   podWorkers: PodWorkers,
   repair: ImageRepair | undefined,
 ): Companion[] {
@@ -144,16 +142,7 @@ export function companions(
     events.resubscribe()
     for (const podWorker of podWorkers.all()) podWorker.wake()
   })
-  const leftCommands = {
-    start() {
-      void killOrphanedExecs(connection, stateDirectory).catch((error: unknown) => {
-        log.warn('failed to stop leftover commands', { error: runtimeMessage(error) })
-      })
-    },
-    async stop() {},
-  }
   return [
-    leftCommands,
     events,
     volumeDrivers(parts, podWorkers),
     parts.plugins,

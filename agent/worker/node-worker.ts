@@ -33,6 +33,7 @@ import { withRunningRuntime } from './runtime/wait-for-runtime.ts'
 import { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
 import { StaticPods } from './static/static-pods.ts'
 import { StatsEndpoints } from './stats/endpoints.ts'
+import { ExecRecords } from './stream/exec-records.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import { LocalVolumes } from './volume/local-path/local-volumes.ts'
@@ -91,7 +92,9 @@ export class NodeWorker implements Worker {
     this.trash = this.#localPath.trash
     this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath)
     this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, options.log, options.limits)
+    const execs = new ExecRecords(runtime.connection, stateDirectory, options.log)
     this.#companions = [
+      execs,
       pages,
       this.#shutdown,
       this.#localPath,
@@ -105,7 +108,7 @@ export class NodeWorker implements Worker {
       ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
       : undefined
     this.podStreams = {
-      ...localPodStreams(runtime.connection, this.#podWorkers, { stateDirectory, clock: options.clock }),
+      ...localPodStreams(runtime.connection, this.#podWorkers, { execs, clock: options.clock }),
       nodePage: (_, path) => (path.startsWith(imageFilePath) && this.#images.integrity?.file(path)) || pages.page(path),
     }
   }

@@ -1,10 +1,15 @@
 import { expect, test } from 'bun:test'
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pods } from '../../api/schema/generated/resources.ts'
+import { systemClock } from '../../mesh/clock/clock.ts'
+import { failureOf } from '../../test/lab/failure.ts'
 import { until } from '../../test/lab/until.ts'
+import type { NodeWorker } from './node-worker.ts'
+import { localPodStreams } from './stream/pod-streams.ts'
 import { testOnNode } from './test/namespace.ts'
-import { inPhase, isReady, shell } from './test/pod.ts'
+import { stateDirectoryOf } from './test/node.ts'
+import { forever, inPhase, isReady, shell } from './test/pod.ts'
 
 testOnNode(
   'streams to and from containers, and what they use',
@@ -145,6 +150,23 @@ while True:
         /^\d{4}-\d\d-\d\dT[\d:.]+Z line 5\n$/,
       )
     })
+
+    test('a followed log does not end because the pod worker has not seen the start yet', async () => {
+      const pod = await node.createPod('early', {
+        restartPolicy: 'Never',
+        containers: [shell('echo begin; until [ -e /tmp/go ]; do sleep 0.1; done; echo end')],
+      })
+      await node.podWhen('early', isReady)
+      const lagging = { uid: pod.metadata!.uid, pod, runtime: { containers: [] } }
+      const { connection } = (node.worker as NodeWorker).imageParts
+      const streams = localPodStreams(connection, { get: () => lagging } as never, { clock: systemClock } as never)
+      const options = { container: 'main', follow: true, previous: false, timestamps: false }
+      const [begun, whole] = (await streams.logs(node.ref(pod), options)).tee()
+      expect(await firstLine(begun)).toBe('begin\n')
+      await node.inside(pod, 'touch /tmp/go')
+      expect(await new Response(whole).text()).toBe('begin\nend\n')
+    })
+
     test('statistics of node, pods and containers', async () => {
       await node.createPod('busy', {
         containers: [shell('x=$(head -c 20000000 /dev/zero | tr "\\\\0" x); while true; do :; done')],
@@ -231,6 +253,26 @@ while True:
       await says('with')
       expect((await reader.read()).done).toBe(true)
       expect(await session.exit).toEqual({ exitCode: 4 })
+    })
+
+    test('a command ends when its client leaves while containerd is down, and when the worker stops', async () => {
+      const pod = await node.createPod('abandoned', { containers: [shell(forever)] })
+      await node.podWhen('abandoned', isReady)
+      const streams = { stdin: false, stdout: true, stderr: false, tty: false }
+      const begin = () =>
+        node.worker.podStreams.exec(node.ref(pod), { container: 'main', command: ['sleep', '4321'], ...streams })
+      const isClean = async () =>
+        readdirSync(join(stateDirectoryOf(node.directory), 'exec')).length === 0 &&
+        (await node.inside(pod, 'ps | grep -c "sleep [4]321"').catch(String)) === '0'
+      const left = await begin()
+      process.kill(node.worker.status().runtimePid!, 'SIGKILL')
+      left.close()
+      await until('the command is removed', isClean)
+      const open = await begin()
+      await node.worker.stop()
+      expect(await failureOf(open.exit)).toMatchObject({ message: expect.stringContaining('was interrupted') })
+      await node.startWorker()
+      await until('the command is removed', isClean)
     })
   },
 )

@@ -40,7 +40,7 @@ test.each(['short input', ''])(
     const shim = Bun.spawn(['cat', pipes.paths.stdin], { timeout: 20_000 })
     expect([await shim.stdout.text(), await shim.exited]).toEqual([text, 0])
     await sent
-    pipes.remove()
+    pipes.close()
   },
   30_000,
 )
@@ -49,7 +49,7 @@ test('stdin closes when the command ends without a reader', async () => {
   const sent = send('unread')
   await untilSent()
   expect(await Promise.race([sent, 'waiting'])).toBe('waiting')
-  pipes.remove()
+  pipes.close()
   await sent
 })
 
@@ -61,6 +61,6 @@ test('no descriptor stays open after a command whose stdin never ended', async (
   // ls fails if any descriptor closes meanwhile, but still lists the others.
   const descriptors = async () => (await run(['ls', '-l', `/proc/${process.pid}/fd`])).stdout
   expect(await descriptors()).toContain(pipes.paths.stdin)
-  pipes.remove()
+  pipes.close()
   await until('the FIFO is closed', async () => !(await descriptors()).includes(directory), 10_000)
 }, 30_000)

@@ -1,9 +1,8 @@
 import { closeSync, constants, openSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
 import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
-import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { createFifo } from '../host/mount.ts'
 
 /** Output that background children of the command hold open is not waited for longer than this. */
@@ -32,8 +31,6 @@ export function hasReader(fifo: string): boolean {
  */
 export class ExecPipes {
   readonly paths: { stdin: string; stdout: string; stderr: string }
-  readonly #folder: string
-  readonly #own: OwnDirectory
   #input: number | undefined
   /** Reads nothing. A FIFO without a reader can be neither opened for writing nor written. */
   #ownReader: number | undefined
@@ -45,8 +42,6 @@ export class ExecPipes {
   readonly #ended = new StopSignal()
 
   constructor(folder: string, { stdin, stdout, stderr, tty }: ExecOptions) {
-    this.#folder = folder
-    this.#own = new OwnDirectory(dirname(folder))
     const make = (name: string, wanted: boolean, otherwise: string) => {
       if (!wanted) return otherwise
       createFifo(join(folder, name))
@@ -133,14 +128,13 @@ export class ExecPipes {
     this.#ended.trigger()
   }
 
-  /** Done only once the command has ended or was never begun. */
-  remove(): void {
+  /** Ends the streams and closes the FIFOs. */
+  close(): void {
     this.endInput()
     this.#closeInput()
     // Input that the command has not read fails with EPIPE.
     void Promise.try(() => this.#sink?.end()).catch(() => {})
     for (const output of this.#outputs) void output.end()
-    this.#own.removeSync(this.#folder)
   }
 }
 

@@ -1,36 +1,20 @@
-import {
-  closeSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from 'node:fs'
-import { join } from 'node:path'
 import { ApiError } from '../../../api/object/api-error.ts'
 import type { ExecOptions, ExecSession } from '../../../api/server/pod/pod-streams.ts'
-import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import {
   containerdHeaders,
   isNotFound,
   isUnavailable,
   type RuntimeConnection,
   runtimeMessage,
-  sigkill,
 } from '../runtime/connection.ts'
+import { Status } from '../runtime/generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
 import { ExecPipes } from './exec-pipes.ts'
+import { type ExecRecord, type ExecRecords, execCallOptions } from './exec-records.ts'
 
-const headers = containerdHeaders
 const processType = 'types.containerd.io/opencontainers/runtime-spec/1/Process'
-/** Upstream's runtimeRequestTimeout. */
-const callTimeoutMs = 120_000
 /** Together as long as containerd may take to come back. */
 const [maxWaitFailures, waitRetryMs] = [100, 300]
-const waitMs = 5000
-/** In a command's folder beside its FIFOs: the container's id, for an agent that comes after. */
-const containerFile = 'container'
+const waitCheckMs = 5000
 
 /** The part of an OCI process that is set here; the rest (user, environment, capabilities) is the container's. */
 interface OciProcess {
@@ -46,48 +30,34 @@ interface OciProcess {
  */
 export async function execInContainer(
   connection: RuntimeConnection,
-  stateDirectory: string,
+  records: ExecRecords,
   containerId: string,
   options: ExecOptions,
 ): Promise<ExecSession> {
-  const execId = `exec-${crypto.randomUUID()}`
-  const folder = join(stateDirectory, 'exec', execId)
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  writeFileSync(join(folder, containerFile), containerId)
-  const pipes = new ExecPipes(folder, options)
+  const record = records.add(containerId)
+  let pipes: ExecPipes | undefined
   try {
-    const { container } = await connection.containers.get({ id: containerId }, { headers, timeoutMs: callTimeoutMs })
+    pipes = new ExecPipes(record.folder, options)
+    const { container } = await connection.containers.get({ id: containerId }, execCallOptions)
     const spec = JSON.parse(Buffer.from(container?.spec?.value ?? []).toString('utf8')) as { process: OciProcess }
     const process: OciProcess = { ...spec.process, args: options.command, terminal: options.tty }
     delete process.consoleSize
     if (options.tty) process.env = withTerminal(process.env)
     const value = Buffer.from(JSON.stringify(process))
-    const request = {
-      containerId,
-      execId,
-      terminal: options.tty,
-      spec: { typeUrl: processType, value },
-      ...pipes.paths,
-    }
-    await connection.tasks.exec(request, { headers, timeoutMs: callTimeoutMs })
+    const request = { ...record.ids, terminal: options.tty, spec: { typeUrl: processType, value }, ...pipes.paths }
+    await connection.tasks.exec(request, execCallOptions)
+    // Before the start, because a command that stops its container is soon deleted with it.
+    const exited = waitForExit(connection, record.ids)
+    // It may reject before the session awaits it, and does not matter if the start fails.
+    exited.catch(() => {})
+    await connection.tasks.start(record.ids, execCallOptions)
+    return openSession(connection, record, pipes, exited)
   } catch (error) {
-    pipes.remove()
+    pipes?.close()
+    void record.remove()
     if (isNotFound(error)) throw new ApiError(404, 'NotFound', `container not found: ${runtimeMessage(error)}`)
     throw new ApiError(500, 'InternalError', runtimeMessage(error))
   }
-  const ids = { containerId, execId }
-  const running = waitForEnd(connection, ids)
-  // It may reject before the session awaits it, and does not matter if the start fails.
-  running.catch(() => {})
-  try {
-    await connection.tasks.start(ids, { headers, timeoutMs: callTimeoutMs })
-  } catch (error) {
-    // Best-effort cleanup. The start's error is the one to report.
-    await connection.tasks.deleteProcess(ids, { headers }).catch(() => {})
-    pipes.remove()
-    throw new ApiError(500, 'InternalError', runtimeMessage(error))
-  }
-  return openSession(connection, ids, pipes, running)
 }
 
 /** As containerd's own exec: programs ask TERM what the terminal can do. */
@@ -97,27 +67,17 @@ function withTerminal(env: readonly string[] = []): string[] {
 
 function openSession(
   connection: RuntimeConnection,
-  ids: { containerId: string; execId: string },
+  record: ExecRecord,
   pipes: ExecPipes,
-  running: Promise<{ exitStatus: number }>,
+  exited: Promise<number>,
 ): ExecSession {
+  const { ids, interruption } = record
   const closeInput = async () => {
     // The command may have exited already.
-    await connection.tasks.closeIO({ ...ids, stdin: true }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
+    await connection.tasks.closeIO({ ...ids, stdin: true }, execCallOptions).catch(() => {})
   }
   const { stdin, stdout, stderr } = pipes.open(closeInput)
-  const exit = (async () => {
-    try {
-      const { exitStatus } = await running
-      pipes.endInput()
-      await pipes.drain()
-      return { exitCode: exitStatus }
-    } finally {
-      // The container may be gone already. A failed cleanup must not hide the command's exit code.
-      await connection.tasks.deleteProcess(ids, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
-      pipes.remove()
-    }
-  })()
+  const exit = superviseCommand(record, pipes, exited)
   // Avoids an unhandled rejection. A caller that awaits `exit` still gets the error.
   exit.catch(() => {})
   return {
@@ -127,60 +87,56 @@ function openSession(
     exit,
     resize(width, height) {
       // The command may have exited, and a missed resize does no harm.
-      void connection.tasks.resizePty({ ...ids, width, height }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
+      void connection.tasks.resizePty({ ...ids, width, height }, execCallOptions).catch(() => {})
     },
-    close() {
-      // As containerd's own: who no longer listens has no use for the command.
-      void connection.tasks.kill({ ...ids, signal: sigkill }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
-    },
+    close: () => interruption.trigger(),
+  }
+}
+
+/** Every session ends here. It has an exit code only if the command has exited and all of its output was read. */
+async function superviseCommand(
+  { interruption, remove }: ExecRecord,
+  pipes: ExecPipes,
+  exited: Promise<number>,
+): Promise<{ exitCode: number }> {
+  let exitCode: number | undefined
+  const finished = exited.then((code) => {
+    exitCode = code
+    pipes.endInput()
+    return pipes.drain()
+  })
+  try {
+    if (!(await interruption.race(finished)))
+      throw new Error("the command was interrupted: the node's agent is stopping, or the client has left")
+    return { exitCode: exitCode! }
+  } finally {
+    pipes.close()
+    await remove({ hasExited: exitCode !== undefined })
   }
 }
 
 /**
- * The command lives in the shim: when containerd is started again meanwhile, it is asked again. A call for each few
- * seconds, since one on a connection that died silently would never settle.
+ * The command lives in the shim, so the wait is repeated if containerd restarts. It is not repeated otherwise, because
+ * the shim keeps each abandoned wait in memory until the command exits. A call on a connection that died silently would
+ * never settle, so a separate request checks the command's state.
  */
-async function waitForEnd(connection: RuntimeConnection, ids: { containerId: string; execId: string }) {
+async function waitForExit({ tasks }: RuntimeConnection, ids: ExecRecord['ids']): Promise<number> {
+  const headers = containerdHeaders
   for (let failures = 0; ; ) {
-    // Not gRPC's own deadline: containerd 1.7 may answer it first, with code Unknown.
-    const signal = AbortSignal.timeout(waitMs)
+    const stale = new AbortController()
+    const check = setInterval(async () => {
+      const state = await tasks.get(ids, { headers, timeoutMs: waitCheckMs }).catch(() => undefined)
+      if (state) failures = 0
+      if (!state || state.process?.status === Status.STOPPED) stale.abort()
+    }, waitCheckMs)
     try {
-      return await connection.tasks.wait(ids, { headers, signal })
+      return (await tasks.wait(ids, { headers, signal: stale.signal })).exitStatus
     } catch (error) {
-      if (signal.aborted) continue
+      if (stale.signal.aborted) continue
       if (!isUnavailable(error) || ++failures > maxWaitFailures) throw error
       await Bun.sleep(waitRetryMs)
+    } finally {
+      clearInterval(check)
     }
   }
-}
-
-/**
- * Kills exec sessions left by a killed agent. A shim blocked on a FIFO without a reader cannot even report its
- * container's exit, so the FIFOs are opened until the commands are gone.
- */
-export async function killOrphanedExecs(connection: RuntimeConnection, stateDirectory: string): Promise<void> {
-  const root = join(stateDirectory, 'exec')
-  if (!existsSync(root)) return
-  const own = new OwnDirectory(root)
-  await Promise.all(
-    readdirSync(root).map(async (execId) => {
-      const folder = join(root, execId)
-      const names = readdirSync(folder)
-      const opened = names
-        .filter((name) => name !== containerFile)
-        .map((name) => openSync(join(folder, name), constants.O_RDWR | constants.O_NONBLOCK))
-      try {
-        if (!names.includes(containerFile)) return
-        const ids = { containerId: readFileSync(join(folder, containerFile), 'utf8'), execId }
-        const options = { headers, timeoutMs: callTimeoutMs }
-        // All three calls fail if the command or its container is already gone.
-        await connection.tasks.kill({ ...ids, signal: sigkill }, options).catch(() => {})
-        await connection.tasks.wait(ids, options).catch(() => {})
-        await connection.tasks.deleteProcess(ids, options).catch(() => {})
-      } finally {
-        for (const fd of opened) closeSync(fd)
-        own.removeSync(folder)
-      }
-    }),
-  )
 }

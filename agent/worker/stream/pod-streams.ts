@@ -6,10 +6,12 @@ import { readLog } from '../log/log-reader.ts'
 import { allContainers, type ContainerState } from '../model/state.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
-import type { RuntimeConnection } from '../runtime/connection.ts'
+import { isNotFound, type RuntimeConnection } from '../runtime/connection.ts'
+import { ContainerState as CriContainerState } from '../runtime/generated/cri/api_pb.ts'
 import { readPodState } from '../runtime/pod-state.ts'
 import { attachToContainer } from './attach.ts'
 import { execInContainer } from './exec.ts'
+import type { ExecRecords } from './exec-records.ts'
 import { connectTo, forwardPort } from './port-forward.ts'
 
 const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
@@ -18,7 +20,7 @@ const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
 export function localPodStreams(
   connection: RuntimeConnection,
   podWorkers: PodWorkers,
-  options: { stateDirectory: string; clock: Clock },
+  options: { execs: ExecRecords; clock: Clock },
 ): Omit<PodStreams, 'nodePage'> {
   const actorOf = (pod: PodRef): PodWorker => {
     const podWorker = podWorkers.get(pod.uid)
@@ -62,14 +64,16 @@ export function localPodStreams(
         follow: follow && !previous,
         sinceMs: sinceOf(options.clock.nowMs(), sinceSeconds, sinceTime),
         async isRunning() {
-          const state = podWorkers.get(uid)?.runtime.containers.find(({ id }) => id === chosen.id)
-          return state?.state === 'running'
+          const known = podWorkers.get(uid)?.runtime.containers.find(({ id }) => id === chosen.id)
+          // The pod worker may not have seen the container's start yet.
+          if (!known || known.state === 'created') return !(await hasEnded(connection, chosen.id))
+          return known.state !== 'exited'
         },
       })
     },
     async exec(pod, execOptions) {
       const { id } = await running(pod, execOptions.container)
-      return execInContainer(connection, options.stateDirectory, id, execOptions)
+      return execInContainer(connection, options.execs, id, execOptions)
     },
     async attach(pod, attachOptions) {
       const { id } = await running(pod, attachOptions.container)
@@ -88,6 +92,13 @@ export function localPodStreams(
       return forwardPort(connection, sandbox.id, own, port)
     },
   }
+}
+
+/** True only if the runtime confirms that the container has exited or was removed. */
+function hasEnded({ runtime }: RuntimeConnection, containerId: string): Promise<boolean> {
+  return runtime
+    .containerStatus({ containerId }, { timeoutMs: 15_000 })
+    .then(({ status }) => status?.state === CriContainerState.CONTAINER_EXITED, isNotFound)
 }
 
 function sinceOf(nowMs: number, seconds: number | undefined, time: string | undefined): number | undefined {
