@@ -4,7 +4,7 @@ import 'reflect-metadata'
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { restartWithRuntimeSettings } from '../mesh/thread/runtime-settings.ts'
-import { runCommandLine, type Terminal } from './cli/command-line.ts'
+import type { Terminal } from './cli/command-line.ts'
 import { packedToken } from './payload/packed-token.ts'
 
 /** Whole and in order before the process ends; a reader that has gone (`skein help | head -1`) is no failure. */
@@ -57,4 +57,6 @@ const terminal: Terminal = {
   isErrTerminal: isatty(2),
   env: process.env,
 }
+// Imported only now, so that the guard and the responder do not keep it in memory.
+const { runCommandLine } = await import('./cli/command-line.ts')
 process.exit(await runCommandLine(words, terminal, table))

@@ -8,7 +8,8 @@ import {
   solicitedGroup,
 } from '../../../../network/ethernet/neighbour-frames.ts'
 import { joinGroup, openPacketSocket, whileUp } from '../../../../network/ethernet/packet-socket.ts'
-import { closeDescriptor, receive, send } from '../../../../network/netlink/libc.ts'
+import { closeDescriptor, receive, send, setSocketOption } from '../../../../network/netlink/libc.ts'
+import { uint32 } from '../../../../network/netlink/message.ts'
 import { bidFrames, pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from './bid-frames.ts'
 import type { DeviceCandidacies } from './devices.ts'
 import { type Bid, type Bidder, Election } from './election.ts'
@@ -18,6 +19,8 @@ import { SynWatch } from './handover/syn-watch.ts'
 
 /** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256
+/** Holds the lists of connections that two nodes can send between two steps. */
+const bidBufferBytes = 2 << 20
 /** How long an address conflict with another device is reported. */
 const strangerMs = 300_000
 /** A conflict is reported only after this delay, because another node's bid may arrive after its ARP frame. */
@@ -61,6 +64,7 @@ export class Responder {
   readonly #syns: SynWatch
   /** The addresses whose announcement waits for `mayAnnounce`. */
   readonly #unannounced = new Set<string>()
+  #hasBacklog = false
   #router: string | undefined
   #askRouterAtMs = 0
 
@@ -74,8 +78,9 @@ export class Responder {
     this.#syns = new SynWatch(device)
   }
 
-  get sockets(): number[] {
-    return [...this.#sockets.values()]
+  /** The sockets whose frames need a prompt step. Bids wait for this node's next bid, which halves the wake-ups. */
+  get urgentSockets(): number[] {
+    return [...this.#sockets].flatMap(([type, fd]) => (type === etherTypes.bids && !this.#hasBacklog ? [] : fd))
   }
 
   /** Throws SystemCallError. */
@@ -84,7 +89,7 @@ export class Responder {
     this.#router = router
     const sixes = new Set(wishes.map(({ address }) => address).filter((address) => address.includes(':')))
     for (const type of [etherTypes.bids, etherTypes.arp, ...(sixes.size > 0 ? [etherTypes.ipv6] : [])])
-      if (!this.#sockets.has(type)) this.#sockets.set(type, openPacketSocket(this.#device, type))
+      if (!this.#sockets.has(type)) this.#open(type)
     this.election.wish(wishes, nowMs)
     this.#syns.watch(wishes.map(({ address }) => address))
     for (const [address, fd] of this.#groups) {
@@ -101,10 +106,12 @@ export class Responder {
    */
   step(nowMs: number, mayAnnounce: (address: string) => boolean = () => true): void {
     const requests: NeighbourRequest[] = []
+    this.#hasBacklog = false
     for (const [type, fd] of this.#sockets) {
-      for (let count = 0; count < framesATurn; count++) {
+      for (let count = 1; count <= framesATurn; count++) {
         const size = whileUp(() => receive(fd, this.#buffer, 0))
         if (size === undefined) break
+        this.#hasBacklog ||= count === framesATurn
         if (type === etherTypes.bids) this.#hearNode(this.#buffer.subarray(0, size), nowMs)
         else requests.push(...this.#hearNeighbour(this.#buffer.subarray(0, size), nowMs))
       }
@@ -144,7 +151,16 @@ export class Responder {
 
   close(): void {
     this.#syns.close()
-    for (const fd of [...this.sockets, ...this.#groups.values()]) closeDescriptor(fd)
+    for (const fd of [...this.#sockets.values(), ...this.#groups.values()]) closeDescriptor(fd)
+  }
+
+  #open(type: number): void {
+    const fd = openPacketSocket(this.#device, type)
+    this.#sockets.set(type, fd)
+    const [socketLevel, forcedReceiveBuffer] = [1, 33]
+    // In a user namespace this is refused, and a long list of connections takes longer to arrive.
+    if (type === etherTypes.bids)
+      whileUp(() => setSocketOption(fd, socketLevel, forcedReceiveBuffer, uint32(bidBufferBytes)))
   }
 
   #hearNode(frame: Buffer, nowMs: number): void {

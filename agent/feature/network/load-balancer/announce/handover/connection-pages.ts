@@ -28,7 +28,7 @@ type PageContent = Omit<ConnectionPage, 'hardware' | 'nextHop'>
 const pageBytes = 720
 /** 184,320 IPv4 or 73,728 IPv6 connections at one address. The clients of further ones are not reset. */
 export const maxPages = 2048
-/** Leaves room for bids in the receiver's socket buffer. */
+/** Steps are 5 ms apart while pages wait, so a list takes at most 30 Mbit/s. */
 const pagesPerStep = 16
 /** A node that has handed over an address shows this often that it is alive. A holder's bids do that. */
 const keepAliveMs = 500

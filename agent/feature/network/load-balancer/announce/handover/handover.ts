@@ -56,6 +56,10 @@ export class ConnectionHandover {
     return this.#applying !== undefined
   }
 
+  get isWorking(): boolean {
+    return this.isApplying || this.busyTasks > 0
+  }
+
   /** Clients that are told of a move too early would have their connections reset. */
   mayAnnounce(address: string, nowMs: number): boolean {
     this.#decide(nowMs)

@@ -76,14 +76,14 @@ export class Responders {
     this.handover.step(nowMs)
   }
 
-  /** Blocks on the sockets, which Bun's event loop cannot poll, until a frame arrives or the next bid is due. */
+  /** Blocks on the sockets, which Bun's event loop cannot poll, until a neighbour asks or the next bid is due. */
   wait(): void {
     if (this.handover.busyTasks > 0) return
     const wires = [...this.#wires.values()]
     const limitMs = this.handover.isApplying || this.hasUnsentPages ? shortWaitMs : heartbeatMs
     const waitMs = Math.min(limitMs, ...wires.map(({ election }) => election.nextBeatMs - performance.now()))
     waitForInput(
-      wires.flatMap(({ sockets }) => sockets),
+      wires.flatMap(({ urgentSockets }) => urgentSockets),
       Math.max(0, Math.ceil(waitMs)),
     )
   }

@@ -12,6 +12,8 @@ import { type AgentState, agentStateOf } from './agent-absence.ts'
 import { ResponderFiles, type ResponderOrder, type ResponderReport } from './files.ts'
 import { Responders } from './responders.ts'
 
+/** How often the agent's order and state are read. It falls on every second bid, and so needs no wake-up of its own. */
+const checkMs = 2 * heartbeatMs - 10
 /** How often the report is touched and the relays' addresses are renewed. */
 const renewMs = 3000
 /** A predecessor that does not make way within this time hangs. */
@@ -83,13 +85,15 @@ class ResponderProcess {
   async turn(): Promise<void> {
     const nowMs = performance.now()
     this.#responders.step(nowMs)
-    if (nowMs >= this.#nextCheckMs) {
-      this.#nextCheckMs = nowMs + heartbeatMs / 2
+    const isCheckDue = nowMs >= this.#nextCheckMs
+    if (isCheckDue) {
+      this.#nextCheckMs = nowMs + checkMs
       this.#followAgent(nowMs)
       this.#report(nowMs)
     }
+    // A turn of the event loop costs as much as a step, and only signals and background work need it.
+    if (isCheckDue || this.#responders.handover.isWorking) await nextTurn()
     this.#responders.wait()
-    await nextTurn()
   }
 
   /** Hands the addresses to other nodes, and lets those reset the clients that this node cannot serve any more. */
@@ -168,7 +172,7 @@ class ResponderProcess {
 /** False also for a process that is stopped by a signal, or is a zombie. */
 function isRunning(pid: number | undefined): boolean {
   try {
-    return pid !== undefined && !/\) [TtZX] [^)]*$/.test(readFileSync(`/proc/${pid}/stat`, 'latin1'))
+    return pid !== undefined && !/\) [TtZX] [^)]*$/.test(readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1'))
   } catch {
     // It has exited.
     return false
