@@ -1,16 +1,18 @@
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { addressOf, hostCidr } from '../address/address.ts'
+import { addressOf, familyOfText, formatAddress, hostCidr } from '../address/address.ts'
 import { type MemberRange, withMemberRanges } from '../inter-node/member-ranges.ts'
 import { peerOf } from '../inter-node/peer.ts'
 import type { PeerPath } from '../inter-node/peer-path.ts'
 import type { Target } from '../nftables/flow-selection.ts'
 import type { Nftables } from '../nftables/nftables.ts'
+import { refusalScript } from '../services/reset-rules.ts'
 import { givenUpTargets, hasReturned, mayHaveTargets, rangesOf, targetKey, vacatedRanges } from './reset-plan.ts'
 
 interface Options {
   nodeName: string
+  instance: string
   members?: { ranges(): Map<string, MemberRange> }
   clock: Pick<Clock, 'nowMs'>
   log: Logger
@@ -18,7 +20,7 @@ interface Options {
 
 type Peers = { readonly watched: PeerPath[] }
 type OwnPods = { vacantAddresses(): string[] }
-type Flows = Pick<Nftables, 'resetFlows' | 'probeFlows'>
+type Flows = Pick<Nftables, 'run' | 'resetFlows' | 'probeFlows'>
 
 /** Changes within this time share one pass over the conntrack table. */
 const delayMs = 100
@@ -41,6 +43,7 @@ export class ConnectionResets {
   readonly #ownPods: OwnPods
   /** The listed targets that have been reset. A later connection to such an address is a new pod's. */
   #done = new Set<string>()
+  #refused: string[] = []
   #members: Map<string, MemberRange>
   readonly #returned = new Set<string>()
   #hasTargets = false
@@ -106,6 +109,7 @@ export class ConnectionResets {
     )
     const targets = [...due.filter((target) => !this.#done.has(targetKey(target))), ...this.#takeVacated()]
     this.#done = this.#done.intersection(new Set(listed.map(targetKey))).union(new Set(due.map(targetKey)))
+    this.#refuse(flows, due)
     if (targets.length === 0) return
     try {
       const count = await flows.resetFlows(targets)
@@ -116,6 +120,19 @@ export class ConnectionResets {
       for (const target of targets) this.#done.delete(targetKey(target))
       this.#schedule(retryMs)
     }
+  }
+
+  /** The thread runs this transaction before it starts a later reset. */
+  #refuse(flows: Flows, due: Target[]): void {
+    const pods = due.filter(({ port, clientsOf }) => port === undefined && clientsOf === undefined)
+    const addresses = pods.map(({ address }) => formatAddress(address)).sort()
+    if (Bun.deepEquals(addresses, this.#refused)) return
+    const { instance, log } = this.#options
+    const families = new Set([...addresses, ...this.#refused].map(familyOfText))
+    this.#refused = addresses
+    flows.run(refusalScript(addresses, families, instance)).catch((error: Error) => {
+      if (this.#flows) log.warn('the list of refused pod addresses could not be updated', { error: error.message })
+    })
   }
 
   #takeVacated(): Target[] {

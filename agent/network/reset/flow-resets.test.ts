@@ -3,6 +3,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, setDefaultTimeout, te
 import type { Socket } from 'bun'
 import { addressOf, hostCidr } from '../address/address.ts'
 import { ConntrackNetlink } from '../netlink/conntrack.ts'
+import { refusalScript } from '../services/reset-rules.ts'
+import { source } from '../test/echo.ts'
 import type { Namespace } from '../test/namespace.ts'
 import { ResetLab } from '../test/reset-lab.ts'
 
@@ -95,6 +97,16 @@ describe.each(['IPv4', 'IPv6'] as const)('%s', (family) => {
     await lab.rules.nftables.resetFlows([{ ...targetOf(addresses.far), port: 8081 }])
     await reset.closed
     expect(await kept.echo()).toBe('alive')
+  })
+
+  test("new connections to a given-up pod's own address are refused, until it is taken off the list", async () => {
+    const { node, pod, far, addresses, rules } = lab
+    listen(far, addresses.far, 8080)
+    await rules.nftables.run(refusalScript([addresses.far], [family], 'test'))
+    for (const host of [pod, node]) expect(await source(host, addresses.far, 8080)).toBe('ECONNREFUSED')
+    await connect(pod, addresses.service, 80)
+    await rules.nftables.run(refusalScript([], [family], 'test'))
+    await connect(pod, addresses.far, 8080)
   })
 
   test('a probe ends only the connections that the other end has lost', async () => {
