@@ -151,14 +151,14 @@ test('an impairment moves the address only if it lasts and spares another node',
   expect(holder()).not.toBe(first)
 })
 
-test.each([0, 1])('a node that is about to reboot keeps an address, but is the last successor (%d)', (index) => {
+test.each([0, 1])('a node that is about to reboot yields, but not to another such node (%d)', (index) => {
   const { pass, holder, others, set } = wire(3)
   const [first, draining, last] = [holder(), others()[index]!, others()[1 - index]!]
   for (const node of [first, draining]) set(node, { isReluctant: true })
   pass(1000)
-  expect(holder()).toBe(first)
-  set(first, { canServe: false })
-  pass(500)
+  expect(holder()).toBe(last)
+  set(last, { isReluctant: true })
+  pass(1000)
   expect(holder()).toBe(last)
 })
 

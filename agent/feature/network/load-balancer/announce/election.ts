@@ -18,7 +18,7 @@ export const impairmentMs = 10_000
 const maxWeight = 2 ** 16 - 1
 
 /** Decides between nodes of equal ability and weight, so an address stays with its holder. The hash decides last. */
-const standings = { reluctant: 0, waiting: 1, newHolder: 2, isolatedHolder: 3, holder: 4 }
+const standings = { reluctant: 0, reluctantHolder: 1, waiting: 2, newHolder: 3, isolatedHolder: 4, holder: 5 }
 
 export interface Candidacy {
   address: string
@@ -27,7 +27,7 @@ export interface Candidacy {
   canServe?: boolean
   /** This node reaches no endpoint or has outdated rules. It holds the address only if no other node does better. */
   isImpaired?: boolean
-  /** This node is about to reboot. It keeps the address, but is the last choice as a successor. */
+  /** This node is about to reboot. It yields to any settled node, so that new connections go elsewhere first. */
   isReluctant?: boolean
 }
 
@@ -211,7 +211,8 @@ export class Election {
     if (seat.isHeld) {
       const isIsolated = this.contact.isIsolated(nowMs)
       const established = isIsolated ? standings.isolatedHolder : standings.holder
-      const standing = seat.isEstablished ? established : standings.newHolder
+      const usual = seat.isEstablished ? established : standings.newHolder
+      const standing = isReluctant ? standings.reluctantHolder : usual
       return score(!isImpaired || isRecentChange, isIsolated ? 0 : weight, standing)
     }
     const isOnProbation = nowMs - Math.max(this.#probationFromMs, this.contact.returnedMs) < probationMs

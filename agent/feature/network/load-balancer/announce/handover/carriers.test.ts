@@ -40,7 +40,7 @@ test('the holder forwards to a silent carrier for a while, and then resets its c
   sender.set(address, pagesOf(50_000))
   while (sender.hasUnsent) send(0)
   expect(carriers.decide(waiting, 0, 1000)).toEqual({ forwardings: [], resets: [] })
-  const forwardings = [{ address, nextHop: '192.168.1.1', earlier: [] }]
+  const forwardings = [{ address, nextHop: '192.168.1.1', hardware: ['020000000001'], earlier: [] }]
   expect(carriers.decide(holding, 0, carrierSilenceMs - 1)).toEqual({ forwardings, resets: [] })
   const gone = carriers.decide(holding, 0, carrierSilenceMs)
   expect(gone.forwardings).toEqual([])
@@ -80,14 +80,20 @@ test('after two moves, the first holder gets the connections that it lists', () 
   carriers.heardHolder(address, bidder(2), 100)
   send(200)
   expect(carriers.decide(holding, 0, 300).forwardings).toEqual([
-    { address, nextHop: '192.168.1.2', earlier: [{ nextHop: '192.168.1.1', pages: pagesOf(2) }] },
+    {
+      address,
+      nextHop: '192.168.1.2',
+      hardware: ['020000000001', '020000000002'],
+      earlier: [{ nextHop: '192.168.1.1', pages: pagesOf(2) }],
+    },
   ])
 })
 
-test('a holder of release 0.5.0, or with a malformed next hop, gets nothing forwarded', () => {
+test('a holder of release 0.5.0, or with a malformed address, gets nothing forwarded', () => {
   const carriers = new Carriers()
-  carriers.heardHolder(address, { node: 'old', hardware: '1' }, 0)
-  carriers.heardHolder(address, { node: 'odd', hardware: '2', nextHops: ['1.2.3.4; flush ruleset'] }, 0)
+  carriers.heardHolder(address, { node: 'old', hardware: '020000000001' }, 0)
+  carriers.heardHolder(address, { node: 'odd', hardware: '020000000002', nextHops: ['1.2.3.4; flush ruleset'] }, 0)
+  carriers.heardHolder(address, { ...bidder(3), hardware: 'flush ruleset' }, 0)
   expect(carriers.decide(holding, 0, 1).forwardings).toEqual([])
 })
 

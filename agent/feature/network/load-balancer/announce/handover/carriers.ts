@@ -29,6 +29,8 @@ export interface Forwarding {
   address: string
   /** The last holder. It gets all packets that no other node is known to want, because its list lags behind. */
   nextHop: string
+  /** The hardware addresses of all carriers. */
+  hardware: string[]
   /** Earlier holders, with their connections. */
   earlier: Pick<Carrier, 'nextHop' | 'pages'>[]
 }
@@ -76,7 +78,12 @@ export class Carriers {
       if (alive.length === 0 || !holds(address)) continue
       const [last, ...earlier] = alive.sort((one, other) => other.heldMs - one.heldMs)
       const listed = earlier.map(({ nextHop, pages }) => ({ nextHop, pages: [...pages] }))
-      handover.forwardings.push({ address, nextHop: last!.nextHop, earlier: listed })
+      handover.forwardings.push({
+        address,
+        nextHop: last!.nextHop,
+        hardware: [...carriers.keys()].sort(),
+        earlier: listed,
+      })
     }
     return handover
   }
@@ -86,7 +93,7 @@ export class Carriers {
     const known = carriers.get(hardware)
     const isValid = (hop: string) =>
       hop === known?.nextHop || parseAddress(hop)?.length === parseAddress(address)?.length
-    if (nextHop === undefined || !isValid(nextHop)) return undefined
+    if (nextHop === undefined || !isValid(nextHop) || !/^[0-9a-f]{12}$/.test(hardware)) return undefined
     const carrier = known ?? { nextHop, heardMs: nowMs, heldMs: 0, pages: [], isFinal: false, isReset: false }
     // The map's order is that of the last frames.
     carriers.delete(hardware)

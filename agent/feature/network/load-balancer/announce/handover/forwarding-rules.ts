@@ -23,10 +23,16 @@ export function forwardingScript(table: string, forwardings: readonly DeviceForw
 function contents(ip: string, forwardings: readonly DeviceForwarding[]): string[] {
   const key = `${ip} saddr . tcp sport . tcp dport`
   const sets: string[] = []
-  const rules = forwardings.flatMap(({ address, device, nextHop, earlier }) => {
+  const rules = forwardings.flatMap(({ address, device, nextHop, hardware, earlier }) => {
+    const match = `iif ${device} ${ip} daddr ${address}`
+    // A carrier routes a packet that it does not know back to the holder, and `dup` lets the hop limit wrap around.
+    const loops = [
+      `${ip} ${ip === 'ip' ? 'ttl' : 'hoplimit'} <= 1`,
+      ...hardware.map((one) => `ether saddr ${one.match(/../g)!.join(':')}`),
+    ]
     // Addresses are parsed and printed again, because a next hop comes from the network.
     const forward = (hop: string, condition = '') =>
-      `iif ${device} ${ip} daddr ${address} ${condition} dup to ${formatAddress(addressOf(hop))} device ${device} drop`
+      `${match} ${condition} dup to ${formatAddress(addressOf(hop))} device ${device} drop`
     const listed = earlier.flatMap(({ nextHop, pages }) => {
       const elements = connectionsIn(pages, address)
         .map(({ client, clientPort, port }) => `${formatAddress(client)} . ${clientPort} . ${port}`)
@@ -35,7 +41,7 @@ function contents(ip: string, forwardings: readonly DeviceForwarding[]): string[
       sets.push(`set earlier-${sets.length} { typeof ${key}; elements = { ${elements.join(', ')} }; }`)
       return forward(nextHop, `${key} @earlier-${sets.length - 1}`)
     })
-    return [...listed, forward(nextHop)]
+    return [...loops.map((condition) => `${match} ${condition} drop`), ...listed, forward(nextHop)]
   })
   return [
     ...sets,

@@ -40,6 +40,8 @@ export class ConnectionHandover {
   readonly #startedMs = performance.now()
   #scan: Promise<void> | undefined
   #scannedMs = Number.NEGATIVE_INFINITY
+  /** A handshake may not have finished at the first reading after its SYN. */
+  #needsSecondScan = false
   #scanIntervalMs = minScanIntervalMs
   /** Undefined while the kernel's rules are unknown. */
   #applied: DeviceForwarding[] | undefined
@@ -73,7 +75,9 @@ export class ConnectionHandover {
     const wires = [...this.wires()].map(([, wire]) => wire)
     const hasHandedOver = ({ pages, election }: Responder) => pages.addresses.some((one) => !election.holds(one))
     const ageMs = nowMs - this.#scannedMs
-    const isDue = wires.some((wire) => wire.hasNewConnections || (ageMs >= rescanMs && hasHandedOver(wire)))
+    const isDue =
+      this.#needsSecondScan ||
+      wires.some((wire) => wire.hasNewConnections || (ageMs >= rescanMs && hasHandedOver(wire)))
     if (isDue && ageMs >= this.#scanIntervalMs && this.#scan === undefined) void this.list(false)
   }
 
@@ -145,6 +149,7 @@ export class ConnectionHandover {
 
   async #read(isFinal: boolean): Promise<void> {
     const wires = [...this.wires()].map(([, wire]) => wire)
+    this.#needsSecondScan = wires.some((wire) => wire.hasNewConnections)
     for (const wire of wires) wire.hasNewConnections = false
     const addresses = wires.flatMap(({ election }) => election.states.map(({ address }) => address))
     const writers = new Map(addresses.map((address) => [addressOf(address).toHex(), new PageWriter()]))
