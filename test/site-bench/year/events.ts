@@ -5,7 +5,6 @@ import type { Server } from '../../lab/server.ts'
 import { isServing } from '../../lab/sites/shop.ts'
 import { UpgradeScene } from '../../lab/sites/upgrade-scene.ts'
 import { nextVictim, type Play, type PlayedEvent, type Role } from './accounting.ts'
-import { clientCount } from './application.ts'
 import { Evictions } from './evictions.ts'
 import type { Lan, Placement } from './lan.ts'
 
@@ -32,7 +31,7 @@ async function untilRecovered(lan: Lan, sinceMs: number, absentNode?: string): P
 
 /** Gives all clients new connections, and observes them from `act` until the cluster is whole again. */
 async function observe(lan: Lan, act: () => Promise<Facts>, leastMs = quietMs, serversOn = 3): Promise<Play> {
-  await lan.clients.restart(clientCount(serversOn))
+  await lan.reconnect(serversOn)
   const fromMs = Date.now()
   const facts = await act()
   const actedMs = Date.now()

@@ -5,7 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import type { PoolsInUse } from '../../../agent/feature/network/load-balancer/shared/responses.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { output, run } from '../../lab/command.ts'
 import { Clients } from '../../lab/connections/clients.ts'
+import { nodeOfPeer } from '../../lab/connections/records.ts'
 import { pullCables, type Repair } from '../../lab/faults/lan.ts'
 import { manifest } from '../../lab/script-pod.ts'
 import type { Server } from '../../lab/server.ts'
@@ -120,6 +122,18 @@ export class Lan implements AsyncDisposable {
     })
   }
 
+  /** Gives all clients new connections. Repeats that while a Service still avoids a server that has just returned. */
+  async reconnect(serversOn: number): Promise<void> {
+    await this.until('the WebSockets of each kind reach every server', async () => {
+      await this.clients.restart(clientCount(serversOn))
+      const peers = Map.groupBy(this.clients.histories(), ({ group }) => group)
+        .values()
+        .map((clients) => clients.flatMap(({ connections }) => connections[0]?.peer ?? []))
+        .filter(([peer]) => peer?.startsWith('chat-'))
+      return peers.every((own) => new Set(own.map(nodeOfPeer)).size === serversOn)
+    })
+  }
+
   async placement(): Promise<Placement> {
     const first = this.servers[0]!
     const pods = (await this.pods(first)).filter(({ metadata }) => metadata!.labels!.app !== 'clients')
@@ -147,10 +161,16 @@ export class Lan implements AsyncDisposable {
     return plugIn
   }
 
-  /** As systemd does: the agent stops, and the remaining processes are killed while the network is still up. */
+  /** As systemd does: the agent stops first, and the remaining processes get SIGTERM and then SIGKILL while the network is up. */
   async shutDown(server: Server): Promise<Repair> {
     this.#supervised.delete(server)
     await server.end('SIGTERM')
+    const processes = async (): Promise<string[]> =>
+      (await output(['ip', 'netns', 'pids', server.host.name])).split('\n').filter(Boolean)
+    await run(['kill', '-TERM', ...(await processes())])
+    const commands = async (): Promise<string> =>
+      (await run(['ps', '-o', 'args=', '-p', `${await processes()}`])).stdout
+    await this.until('the address responder has exited', async () => !(await commands()).includes('skein-responder'))
     await server.powerOff()
     return this.pullCable(server)
   }
