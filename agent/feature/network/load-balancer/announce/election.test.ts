@@ -89,6 +89,19 @@ test.each([2, 3, 5])('among %d nodes, a holder that was isolated loses to the no
   }
 })
 
+test('nodes that have just returned do not both take the address of a dead holder', () => {
+  const { pass, holder, others } = wire(3)
+  const [first, returning] = [holder(), others()]
+  for (const node of returning) node.election.restartProbation(Number.POSITIVE_INFINITY)
+  pass(1000)
+  first.isPlugged = false
+  for (let step = 0; step < 20; step++) {
+    pass(1)
+    expect(returning.filter(({ election }) => election.holds(address)).length).toBeLessThan(2)
+  }
+  expect(holder()).not.toBe(first)
+})
+
 test('after a restart of the switch, the former holder has the address', () => {
   const { nodes, pass, holder } = wire(3)
   const first = holder()

@@ -198,8 +198,13 @@ export class Election {
     }
     seat.biddingSinceMs = better.length < speakers ? (seat.biddingSinceMs ?? nowMs) : undefined
     if (better.length > 0 || nowMs - seat.biddingSinceMs! < settleMs) return
+    if (this.#isOnProbation(nowMs) && seat.rivals.values().some(({ state }) => state === 'holds')) return
     Object.assign(seat, { isHeld: true, isEstablished: false, heldSinceMs: nowMs })
     seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
+  }
+
+  #isOnProbation(nowMs: number): boolean {
+    return nowMs - Math.max(this.#probationFromMs, this.contact.returnedMs) < probationMs
   }
 
   /** One number, because nodes of every release compare only that. Any order is safe as long as all nodes see the same. */
@@ -215,10 +220,7 @@ export class Election {
       const standing = isReluctant ? standings.reluctantHolder : usual
       return score(!isImpaired || isRecentChange, isIsolated ? 0 : weight, standing)
     }
-    const isOnProbation = nowMs - Math.max(this.#probationFromMs, this.contact.returnedMs) < probationMs
-    if (isOnProbation && seat.rivals.values().some(({ state }) => state === 'holds'))
-      return score(false, 0, standings.reluctant)
-    const standing = isOnProbation || isReluctant ? standings.reluctant : standings.waiting
+    const standing = this.#isOnProbation(nowMs) || isReluctant ? standings.reluctant : standings.waiting
     return score(!isImpaired && !isRecentChange, weight, standing)
   }
 }

@@ -77,9 +77,11 @@ test('after two moves, the first holder gets the connections that it lists', () 
   const carriers = new Carriers()
   const { sender, send } = carrier(1, carriers)
   sender.set(address, pagesOf(2))
-  carriers.heardHolder(address, bidder(2), 100)
-  send(200)
-  expect(carriers.decide(holding, 0, 300).forwardings).toEqual([
+  for (const nowMs of [100, 600]) carriers.heardHolder(address, bidder(2), nowMs)
+  // It believes for a moment that it holds the address.
+  carriers.heardHolder(address, bidder(1), 700)
+  send(700)
+  expect(carriers.decide(holding, 0, 800).forwardings).toEqual([
     {
       address,
       nextHop: '192.168.1.2',

@@ -5,20 +5,23 @@
  * and resets their clients once the carrier is gone.
  */
 import { familyOfText, ofFamily, parseAddress } from '../../../../../network/address/address.ts'
-import type { Bidder } from '../election.ts'
+import { type Bidder, heartbeatMs, silenceMs } from '../election.ts'
 import { type ConnectionPage, maxPages } from './connection-pages.ts'
 
 /** A carrier that is silent for this long is gone. A link may be lost for ten seconds, and takes a moment to come up. */
 export const carrierSilenceMs = 12_000
 /** If no node can serve an address, its next holder may come much later, and must still reset the clients. */
 const rememberMs = 3_600_000
+const contestMs = 3 * heartbeatMs
 /** For each address. Beyond it, the carrier that was heard least recently is forgotten. */
 const maxCarriers = 8
 
 interface Carrier {
   nextHop: string
   heardMs: number
-  /** When it last bid as the holder. */
+  /** Its last run of bids as the holder. */
+  run: { fromMs: number; toMs: number }
+  /** When it last held the address for longer than a contest between two holders takes. */
   heldMs: number
   pages: (string | undefined)[]
   isFinal: boolean
@@ -47,7 +50,10 @@ export class Carriers {
 
   heardHolder(address: string, { hardware, nextHops = [] }: Bidder, nowMs: number): void {
     const carrier = this.#heard(address, hardware, ofFamily(nextHops, familyOfText(address))[0], nowMs)
-    if (carrier) Object.assign(carrier, { heldMs: nowMs, isFinal: false })
+    if (!carrier) return
+    carrier.run = { fromMs: nowMs - carrier.run.toMs < silenceMs ? carrier.run.fromMs : nowMs, toMs: nowMs }
+    if (nowMs - carrier.run.fromMs >= contestMs) carrier.heldMs = nowMs
+    carrier.isFinal = false
   }
 
   heardPage({ address, hardware, nextHop, index, count, connections, isFinal }: ConnectionPage, nowMs: number): void {
@@ -94,7 +100,15 @@ export class Carriers {
     const isValid = (hop: string) =>
       hop === known?.nextHop || parseAddress(hop)?.length === parseAddress(address)?.length
     if (nextHop === undefined || !isValid(nextHop) || !/^[0-9a-f]{12}$/.test(hardware)) return undefined
-    const carrier = known ?? { nextHop, heardMs: nowMs, heldMs: 0, pages: [], isFinal: false, isReset: false }
+    const carrier = known ?? {
+      nextHop,
+      heardMs: nowMs,
+      run: { fromMs: nowMs, toMs: nowMs },
+      heldMs: 0,
+      pages: [],
+      isFinal: false,
+      isReset: false,
+    }
     // The map's order is that of the last frames.
     carriers.delete(hardware)
     carriers.set(hardware, Object.assign(carrier, { nextHop, heardMs: nowMs }))

@@ -1,8 +1,17 @@
 /** Real responder processes on one LAN. Each node's kernel serves the addresses, as the Service rules would. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
+import { runProgram } from '../../../../../../mesh/program/program.ts'
 import { until, untilEqual } from '../../../../../../test/lab/until.ts'
+import { addressOf } from '../../../../../network/address/address.ts'
+import { etherTypes } from '../../../../../network/ethernet/neighbour-frames.ts'
+import { openPacketSocket } from '../../../../../network/ethernet/packet-socket.ts'
+import { closeDescriptor, receive } from '../../../../../network/netlink/libc.ts'
+import { tickle } from '../../../../../network/nftables/tickle.ts'
 import { join, Namespace } from '../../../../../network/test/namespace.ts'
+import { readPageFrame } from '../bid-frames.ts'
+import { connectionsIn } from '../handover/connection-pages.ts'
+import { forwardingScript } from '../handover/forwarding-rules.ts'
 import { abandonedAfterMs, agentStateOf, impairedAfterMs, wishDuring } from './agent-absence.ts'
 import { ResponderFiles, type ResponderOrder } from './files.ts'
 import { ResponderLauncher } from './launcher.ts'
@@ -97,7 +106,7 @@ async function connect(hostname: string, port = 80) {
     socket.write('?')
     return Promise.race([closed.promise, new Promise<string>((resolve) => (answered = resolve))])
   }
-  return { ask, closed: closed.promise, end: () => void socket.end() }
+  return { ask, closed: closed.promise, localPort: socket.localPort, end: () => void socket.end() }
 }
 
 async function answerAt(address: string, port = 80): Promise<string> {
@@ -133,13 +142,23 @@ const askAll = async (connections: Awaited<ReturnType<typeof connect>>[]) => [
   ...new Set(await Promise.all(connections.map(({ ask }) => ask()))),
 ]
 
-/** Resolves once the node has sent its lists of connections for all three addresses. */
-const listsSent = (node: TestNode) =>
-  node.namespace.run(
-    `for text in ${[...addresses, relayed].join(' ')}; do
-      tcpdump -Q out -lAni eth0 'ether proto 0x88b5 and ether[14] == 2' 2>/dev/null | grep -qm1 "$text.*connections...[^,]\\{8\\}" &
-    done; wait`,
+/** Resolves once another node has been sent these connections. */
+async function listed(connections: Awaited<ReturnType<typeof connect>>[]): Promise<void> {
+  const sockets = nodes.map(({ namespace, order }) =>
+    namespace.enter(() => openPacketSocket(order.wires[0]!.index, etherTypes.bids)),
   )
+  const missing = new Set(connections.map(({ localPort }) => localPort))
+  const frame = Buffer.alloc(2048)
+  await until('the connections are listed', () => {
+    for (const fd of sockets)
+      while (receive(fd, frame, 0) !== undefined) {
+        const page = readPageFrame(frame, Uint8Array.of(0))
+        for (const { clientPort } of page ? connectionsIn([page.connections], page.address) : [])
+          missing.delete(clientPort)
+      }
+    return missing.size === 0
+  }).finally(() => sockets.forEach(closeDescriptor))
+}
 
 beforeAll(async () => {
   lan = new Namespace('lan')
@@ -180,7 +199,7 @@ test('without the agent, only the API address moves; a new responder continues t
 
 test('connections stay with their node when the address moves on, twice', async () => {
   const first = await connectTo(nodes[0]!)
-  await listsSent(nodes[0]!)
+  await listed(first)
   const second = await connectTo(nodes[1]!)
   const third = await connectTo(nodes[2]!)
   expect(await Promise.all([first, second, third].map(askAll))).toEqual([['n1'], ['n2'], ['n3']])
@@ -190,6 +209,7 @@ test('connections stay with their node when the address moves on, twice', async 
 test("a short loss of the holder's link moves the addresses, and resets nothing", async () => {
   const holder = nodes[2]!
   const connections = await connectTo(holder)
+  await listed(connections)
   holder.plug('down')
   const others = nodes.slice(0, 2)
   await until('others have taken over', () => holdersOf([...addresses, relayed], others).every(Boolean))
@@ -200,9 +220,37 @@ test("a short loss of the holder's link moves the addresses, and resets nothing"
   for (const { end } of connections) end()
 })
 
+test('two holders that forward to each other do not pass a packet back and forth', async () => {
+  const address = '192.168.9.250'
+  const [one, other] = nodes.map(({ order }) => order.wires[0]!)
+  const counter = `table ip loop { chain count { type filter hook prerouting priority raw; ip daddr ${address} counter; }; }`
+  for (const [index, [own, peer]] of [
+    [one!, other!],
+    [other!, one!],
+  ].entries()) {
+    const forwarding = {
+      address,
+      device: own!.index,
+      nextHop: peer!.nextHops[0]!,
+      hardware: [peer!.hardware],
+      earlier: [],
+    }
+    const input = `${forwardingScript('loop', [forwarding], false)}\n${counter}`
+    await nodes[index]!.namespace.enter(() => runProgram(['nft', '-f', '-'], { input }))
+  }
+  client.sh(`ip neigh add ${address} lladdr ${one!.hardware.match(/../g)!.join(':')} dev eth0`)
+  const [from, to] = ['192.168.9.99', address].map((host) => ({ address: addressOf(host), port: 80 }))
+  client.enter(() => tickle([{ from: from!, to: to! }]))
+  const received = () =>
+    nodes.slice(0, 2).map(({ namespace }) => /packets (\d+)/.exec(namespace.sh('nft list chain ip loop count'))![1])
+  await until('it is forwarded', () => received()[1] !== '0')
+  for (const { namespace } of nodes.slice(0, 2)) namespace.sh('nft flush chain ip loop unknown')
+  expect(received()).toEqual(['1', '1'])
+})
+
 test('clients that only wait are reset when the holder is gone, or has shut down', async () => {
   const waiting = await connectTo(nodes[0]!)
-  await listsSent(nodes[0]!)
+  await listed(waiting)
   nodes[0]!.plug('down')
   await Promise.all(waiting.map(({ closed }) => closed))
   nodes[0]!.plug('up')
