@@ -156,8 +156,11 @@ export class ConnectionHandover {
     const cpuBefore = process.cpuUsage()
     this.#scannedMs = performance.now()
     let count = 0
-    for (const { source, sourcePort, destination, destinationPort } of this.#conntrack.establishedFlows()) {
-      writers.get(destination.toHex())?.add({ client: source, clientPort: sourcePort, port: destinationPort })
+    for (const flow of this.#conntrack.scan()) {
+      if (flow)
+        writers
+          .get(flow.destination.toHex())
+          ?.add({ client: flow.source, clientPort: flow.sourcePort, port: flow.destinationPort })
       if (++count % batchSize === 0) await nextTurn()
     }
     const { user, system } = process.cpuUsage(cpuBefore)
