@@ -3,12 +3,15 @@ import { ApiError, isReason } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { clusterrolebindings, configmaps, deployments, secrets } from '../../../../api/schema/generated/resources.ts'
+import { hostInterfaces } from '../../../../mesh/udx/host-interfaces.ts'
 import { nameOf, namespaceOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import {
   bgpAdvertisementsRef,
   enablePools,
   installedMetalLb,
+  overlap,
+  parseRange,
   poolNamespaces,
   poolsRef,
 } from '../load-balancer/index.ts'
@@ -78,7 +81,8 @@ export async function addPeer(sources: AdminSources, request: NewPeer): Promise<
     throw new AdminRefusal(
       `the BGP peer ${name} already exists: change it with kubectl -n ${namespaceOf(existing)} edit bgppeer ${name}`,
     )
-  const pools = (await listed(client, poolsRef)).map(nameOf)
+  const poolObjects = await listed(client, poolsRef)
+  const pools = poolObjects.map(nameOf)
   const missing = request.pools?.find((pool) => !pools.includes(pool))
   if (missing !== undefined) throw new AdminRefusal(`no pool is named ${quoted(missing)}: skein pool list shows them`)
   await enableBgp(sources)
@@ -93,7 +97,23 @@ export async function addPeer(sources: AdminSources, request: NewPeer): Promise<
     for (const [ref, object] of created) await client.resource(ref, namespace).delete(nameOf(object))
     throw error instanceof ApiError ? new AdminRefusal(error.message) : error
   }
-  return { name, warning: request.bfd && request.gracefulRestart ? slowFailoverAdvice : undefined }
+  const local = request.pools?.length ? [] : poolObjects.filter(({ spec }) => isOnOwnNetwork(spec?.addresses ?? []))
+  const warnings = [
+    ...(request.bfd && request.gracefulRestart ? [slowFailoverAdvice] : []),
+    ...local.map(
+      (pool) =>
+        `the pool ${nameOf(pool)} is in the nodes' own network, and is now also announced by BGP, which can reset its open connections: to leave it to ARP, remove this peer and add it with --pool`,
+    ),
+  ]
+  return { name, warning: warnings.join('\n! ') || undefined }
+}
+
+function isOnOwnNetwork(addresses: readonly string[]): boolean {
+  const networks = Object.values(hostInterfaces())
+    .flatMap((list = []) => list)
+    .flatMap(({ cidr, internal }) => (cidr && !internal && parseRange(cidr)) || [])
+  const ranges = addresses.flatMap((text) => parseRange(text) ?? [])
+  return ranges.some((range) => networks.some((network) => overlap(range, network)))
 }
 
 /** Checked here, because the API does not validate the node's own writes. Each object follows those that it refers to. */

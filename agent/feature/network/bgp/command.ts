@@ -21,8 +21,8 @@ const add: Subcommand<AddFlags> = {
   summary: 'connect the nodes to a router, and announce the pool addresses to it',
   description: 'This creates a BGPPeer and a BGPAdvertisement of that name in the namespace metallb-system.',
   examples: {
-    'skein bgp add router 192.168.1.1 --asn 64512 --peer-asn 64513 --bfd':
-      'Announce the addresses of all pools from all nodes, with fast failover.',
+    'skein bgp add router 192.168.1.1 --asn 64512 --peer-asn 64513 --bfd --pool routed':
+      'Announce the addresses of the pool routed from all nodes, with fast failover.',
   },
   declare(command) {
     command
@@ -36,7 +36,7 @@ const add: Subcommand<AddFlags> = {
       .option('--multihop', "the router is outside the nodes' own networks")
       .option('--dual-stack', 'announce IPv4 and IPv6 addresses over this session')
       .option('--node-selector <label...>', 'connect only the nodes with these labels, each as KEY=VALUE')
-      .option('--pool <name...>', 'announce only these pools')
+      .option('--pool <name...>', 'announce only these pools; by default all, also those that ARP serves')
       .option('--community <value...>', 'attach communities such as 64512:100 or large:64512:1:2')
       .option('--pod-clients <cidr...>', 'also announce the pod ranges, and let these networks connect to pods')
       .option('--import-routes <cidr...>', "install the router's routes that are within these private networks")

@@ -43,7 +43,7 @@ export const isVague = (cause: string): boolean =>
   ].includes(cause)
 
 /** `cause` is BIRD's last error, or undefined if connection attempts get no response. */
-export function explain(peer: PeerSettings, cause: string | undefined, actualAsn?: string): string {
+export function explain(peer: PeerSettings, cause: string | undefined, actualAsn?: string, wasUp = false): string {
   const { address, port, localAsn, remoteAsn } = peer
   switch (cause) {
     case undefined:
@@ -64,8 +64,9 @@ export function explain(peer: PeerSettings, cause: string | undefined, actualAsn
     case 'BGP Error: Hold timer expired':
       return `${address} has stopped responding: check the router and the link to it`
     default:
-      return isVague(cause)
-        ? `${address} closes the connection: configure the node as a neighbour on the router`
-        : `the session with ${address} failed (${cause}): see the router's log`
+      if (!isVague(cause)) return `the session with ${address} failed (${cause}): see the router's log`
+      return wasUp
+        ? `${address} closes the connection, as a router does for up to 5 minutes after an error: wait, or restart the session on the router`
+        : `${address} closes the connection: configure the node as a neighbour on the router, or wait if the session has just failed`
   }
 }

@@ -32,3 +32,13 @@ test('the explanation stays the same while the router alternates between errors'
       '192.168.1.1 has the AS number 7, not 2: correct peerASN',
     )
 })
+
+test('a router that closes connections after a lost session is not said to lack the neighbour', () => {
+  const history = new SessionHistory(0)
+  const problemAt = (minute: number) =>
+    history.describe(peer, { ...counts, cause: 'Socket: Connection closed' }, minute * minuteMs).problem
+  history.adopt(0)
+  history.lost(minuteMs)
+  expect(problemAt(2)).toContain('after an error: wait')
+  expect(problemAt(7)).toContain('configure the node as a neighbour')
+})

@@ -3,6 +3,8 @@ import type { Session } from '../shared/sessions.ts'
 import { explain, isVague, type ProtocolState } from './bird-output.ts'
 
 const flapWindowMs = 3_600_000
+/** The longest default `error wait time` of a BIRD router. */
+const errorWaitMs = 300_000
 /** A session without an error counts as connecting for this long. BFD gets the same time. */
 const patienceMs = 10_000
 
@@ -53,7 +55,8 @@ export class SessionHistory {
     if (observed?.cause && !(isVague(observed.cause) && this.#cause?.endsWith('Bad peer AS')))
       this.#cause = observed.cause
     if (!this.#cause && !this.isSettled(nowMs - peer.connectSeconds * 1000)) return { ...session, state: 'connecting' }
-    return { ...session, state: 'down', problem: explain(peer, this.#cause, this.#actualAsn) }
+    const wasUp = nowMs - (this.#flapsMs.at(-1) ?? Number.NEGATIVE_INFINITY) < errorWaitMs
+    return { ...session, state: 'down', problem: explain(peer, this.#cause, this.#actualAsn, wasUp) }
   }
 
   #enter(isUp: boolean, nowMs: number): void {
