@@ -242,7 +242,9 @@ async function remove(
     await assertWritable(sources)
     if (!isForced) await assertHasNoData(sources.running, name)
   }
-  const member = await membership.change(`node ${name} is removed`, () => removeMember(membership, name))
+  const member = await membership.change(`node ${name} is removed`, () =>
+    removeMember(membership, name, { keyring: sources.liveKeyring.current, nowMs: mesh.clock.nowMs() }),
+  )
   if (member === undefined) throw new AdminRefusal(`no node is named ${name}: skein node list shows them`)
   return { name }
 }

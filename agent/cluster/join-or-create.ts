@@ -66,7 +66,7 @@ export async function joinOrCreateCluster(enter: JoinOrCreateOptions): Promise<C
   const keyring = await readPrivateFile(directory.keyring)
   const named = { flag: options.join.token, env: process.env }
   if (assignment !== undefined && keyring !== undefined) {
-    if (assignment.removed === 'gone') throw new NodeRemovedError()
+    if (assignment.removed === 'gone' && assignment.notice === undefined) throw new NodeRemovedError()
     assertAgrees(options, assignment)
     const present = parseKeyring(directory.keyring, keyring)
     // A token file left over from the join is ignored. Only a token given explicitly for this start is checked.

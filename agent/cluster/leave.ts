@@ -1,8 +1,6 @@
 import type { ConsensusStatus } from '../../mesh/consensus/consensus.ts'
+import { removedReason } from '../framework/command/no-node.ts'
 import { type NodeAssignment, writeAssignment } from './assignment/node-assignment.ts'
-
-export const removedReason =
-  'this node was removed from its cluster: run skein uninstall --state, which keeps its volumes and images, then join again'
 
 /** This node is no longer a member, so restarting it cannot help. */
 export class NodeRemovedError extends Error {

@@ -3,6 +3,7 @@ import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import type { MemberDiscovery } from '../../mesh/identity/member.ts'
 import type { NodeDirectory } from '../../mesh/identity/membership.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
+import { RemovedNodes } from '../../mesh/identity/removal/removed-nodes.ts'
 import type { JoinService } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { openLinks } from '../../mesh/link/open-links.ts'
@@ -61,6 +62,7 @@ export abstract class NodeMesh {
   readonly leadership = new LeadershipFeed()
   readonly swarm: SwarmTransport
   readonly direct: DirectTransport
+  readonly removedNodes: RemovedNodes
   /** Recognizes overlay addresses, which are never dialled or announced. */
   readonly isInside: IsOverlayAddress
   /** The peers that were stored on disk when the node started. */
@@ -90,6 +92,7 @@ export abstract class NodeMesh {
     this.links = links
     this.swarm = swarm
     this.direct = opened.direct
+    this.removedNodes = opened.removedNodes
     this.remembered = remembered
     this.#dht = opened.dht
     this.#cache = opened.cache
@@ -101,6 +104,7 @@ export abstract class NodeMesh {
       usesIpv6: hasIpv6(sources.assignment) && this.meshOptions.listen.host === '::',
       self: () => ({ peer: links.self, udpPort: swarm.port, webSocketPort: webSocket.port ?? 0 }),
       isInside,
+      notices: this.removedNodes,
       clock: systemClock,
       log: log.child('mesh'),
       changed: () => this.#met(),
@@ -249,6 +253,7 @@ export interface Transports {
   isInside: IsOverlayAddress
   dht: DhtSelector
   cache: DiscoveryCache
+  removedNodes: RemovedNodes
 }
 
 /** Admits nodes that join. */
@@ -316,8 +321,11 @@ export async function openTransports(sources: TransportSources, guests?: Guests)
     log,
   })
   const relay = new PeerRelayTransport({ keyPair: keys, log })
+  const self = keys.publicKey.toString('hex')
+  const removedNodes = new RemovedNodes(self, systemClock)
   const links = await openLinks({
-    self: keys.publicKey.toString('hex'),
+    self,
+    notices: removedNodes,
     transports: [webSocket, direct, swarm, relay],
     isInside,
     log,
@@ -326,7 +334,7 @@ export async function openTransports(sources: TransportSources, guests?: Guests)
   })
   sources.diskGuard?.serve({ links, remembered })
   relay.serveOn(links)
-  return { links, swarm, direct, webSocket, isInside, dht, cache, remembered, meshOptions }
+  return { links, swarm, direct, webSocket, isInside, dht, cache, remembered, meshOptions, removedNodes }
 }
 
 /** The advertised public host with the listening port. Peers learn a DHT node's port from its packets. */

@@ -34,6 +34,8 @@ export interface NodeStatus {
   clusterTime?: string
   ready: boolean
   parts: ComponentStatus[]
+  /** The node was removed or replaced while it was away. It runs nothing, and `parts` is empty. */
+  isRemoved?: boolean
   /** Only with `--disable-worker`. `parts` then lacks the network and the runtime. */
   isWorkerDisabled?: boolean
   /** Absent in older releases. */

@@ -95,6 +95,8 @@ export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope'
   aboutNodes?: readonly string[]
   /** The site that it is about. Release 0.4.0 does not send this field. */
   aboutSite?: string
+  /** If several nodes report it, this node's text is shown. */
+  isFirstHand?: boolean
 }
 
 /** Every warning of the part `loss` has these. */
@@ -108,7 +110,7 @@ export interface LossDetails {
   isFirstHand?: boolean
 }
 
-interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite'> {
+interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite' | 'isFirstHand'> {
   /** Must stay the same while the problem lasts. */
   subject?: string
   /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
@@ -147,6 +149,7 @@ export function defineWarning<Args extends unknown[]>(
       peer,
       aboutNodes,
       aboutSite,
+      isFirstHand,
     } = describe(...args)
     const namespace = /^(?:\w+ )?([a-z0-9-]+)\//.exec(object)?.[1]
     return {
@@ -164,6 +167,7 @@ export function defineWarning<Args extends unknown[]>(
       ...(peer !== undefined && { peer }),
       ...(aboutNodes && { aboutNodes }),
       ...(aboutSite && { aboutSite }),
+      ...(isFirstHand && { isFirstHand }),
     }
   }
   return Object.assign(raise, { kind })

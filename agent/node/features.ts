@@ -43,6 +43,7 @@ import { monitoring } from '../feature/operations/monitoring/feature.ts'
 import { nodeControl } from '../feature/operations/node-control/feature.ts'
 import { nodeRemoval } from '../feature/operations/node-removal/feature.ts'
 import { rejoin } from '../feature/operations/rejoin/feature.ts'
+import { removedNodes, standstill } from '../feature/operations/removed-nodes/feature.ts'
 import { sharedFlags } from '../feature/operations/shared-flags/feature.ts'
 import { supportBundle } from '../feature/operations/support-bundle/feature.ts'
 import { upgrade, upgradeCatchUp, upgradeSkew } from '../feature/operations/upgrade/feature.ts'
@@ -70,6 +71,8 @@ export interface NodeCalls {
   signal: AbortSignal
   /** Called when the node cannot continue and should stop. The error says why, and what to do. */
   ended(error: Error): void
+  /** Stops the pods, and all else that outlives the agent. It keeps all data. No feature that runs pods may be running. */
+  stopPods(): Promise<void>
   /** Throws if a restart would apply settings with which the node has never started. */
   assertRestartable?(): void
   /** Where the options come from. Absent if the node cannot take settings from the cluster. */
@@ -107,6 +110,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .essential(edgeLinks)
   .essential(upgradeCatchUp)
   .essential(core.store)
+  .essential(removedNodes)
   .essential(core.health)
   .essential(core.recovery)
   .optional(snapshotSave)
@@ -191,3 +195,17 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
 
 /** What runs with `--disable-worker`. The pod network and the worker need the payload, so they are left out with it. */
 export const controlPlaneFeatures = nodeFeatures.without(core.payloadSpace, core.unpacking, core.payload, autonomy)
+
+/**
+ * What runs on a node that was removed or replaced while it was away: its status, and the commands that save or recover its state.
+ * Nothing here may act outside the node or change a volume.
+ */
+export const removedNodeFeatures = FeatureList.of<NodeContext>()
+  .essential(core.identity)
+  .essential(standstill)
+  .essential(core.mesh)
+  .essential(core.store)
+  .essential(core.recovery)
+  .optional(snapshotSave)
+  .essential(rejoin)
+  .essential(core.adminSocket)

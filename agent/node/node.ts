@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Role } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import { readAssignment } from '../cluster/assignment/node-assignment.ts'
 import { startsAsEdge } from '../cluster/first-start.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
 import { noteFullDisk } from '../framework/disk-space.ts'
@@ -10,7 +11,13 @@ import { quarantine } from '../framework/object-work/quarantine.ts'
 import { assertNoneRuns } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
 import { followLoad, holdCompilers } from './engine-policy.ts'
-import { controlPlaneFeatures, type NodeCalls, type NodeContext, nodeFeatures } from './features.ts'
+import {
+  controlPlaneFeatures,
+  type NodeCalls,
+  type NodeContext,
+  nodeFeatures,
+  removedNodeFeatures,
+} from './features.ts'
 import type { NodeOptions } from './node-options.ts'
 import { holdsAfter, trackCrashes } from './repair/crash-loop.ts'
 import { nameInUse, rememberName } from './storage/data-directory-path.ts'
@@ -29,7 +36,10 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   holdCompilers()
   const directory = await openDirectory(options.dataDirectory, log)
   const role: Role = (await startsAsEdge(options, directory)) ? 'edge' : 'peer'
-  const list = options.disablesWorker ? controlPlaneFeatures : nodeFeatures
+  // The component `identity` repairs or reports a damaged file.
+  const assignment = await readAssignment(directory.assignment).catch(() => undefined)
+  const ofMember = options.disablesWorker ? controlPlaneFeatures : nodeFeatures
+  const list = assignment?.notice === undefined ? ofMember : (removedNodeFeatures as typeof ofMember)
   const holds = holdsAfter(trackCrashes(join(directory.run, 'crashes.json')), list.entries)
   const running = new RunningFeatures({ role, signal, log })
   const aborted = new Promise<never>((_, reject) => {

@@ -1,5 +1,6 @@
 import type { PeerKey, Role } from '../link/links.ts'
 import type { Change, Precondition } from '../store/store.ts'
+import type { Keyring } from './keyring.ts'
 import {
   encodeRecord,
   expiredTokenRetentionMs,
@@ -13,6 +14,7 @@ import {
 } from './member.ts'
 import type { Attempt, Membership } from './membership.ts'
 import type { FormerMember } from './rejoin/former-member.ts'
+import { type RemovalNotice, signNotice } from './removal/notice.ts'
 
 /** A node that wants to be a member, its key proved. */
 export interface Applicant {
@@ -47,9 +49,17 @@ interface AdmissionDelay {
 
 export type Admission = { member: Member } | AdmissionRefusal | AdmissionDelay
 
-/** What is known of members' lives where the applicant asked. */
-interface Liveness {
+/** Signs the notice for a node that is removed or replaced. Without a keyring there is no notice. */
+interface Signer {
   nowMs: number
+  keyring?: Keyring
+}
+
+/** Beyond this number, the oldest notice is deleted. */
+const maxNotices = 256
+
+/** What is known of members' lives where the applicant asked. */
+interface Liveness extends Signer {
   /** Undefined while that is being checked. */
   isAlive(key: PeerKey): boolean | undefined
   /** Why the cluster has no room for a node with this number, if it has none. */
@@ -110,7 +120,11 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
   // With the mark as it was seen: one that is back meanwhile keeps its place.
   if (holder !== undefined) {
     for (const key of [recordKeyOf(holder), stateKeys.goneOf(holder.key)]) changes.push({ key, value: null })
+    changes.push(...noticeChanges(membership, holder, 'replaced', liveness))
   }
+  const ownNotice = stateKeys.removalOf(key)
+  if (membership.revisionOf(ownNotice) > 0 && !changes.some((change) => change.key === ownNotice))
+    changes.push({ key: ownNotice, value: null })
   return { changes, preconditions: seen(membership, changes), value: { member } }
 }
 
@@ -136,11 +150,12 @@ export function admitFounder(
 }
 
 /** Removes a member, or gives up an awaited node. Its key is no longer accepted, and its name and number become free. */
-export function removeMember(membership: Membership, name: string): Attempt<Member | undefined> {
+export function removeMember(membership: Membership, name: string, signer?: Signer): Attempt<Member | undefined> {
   const member = membership.nodeNamed(name)
   if (member === undefined) {
     const awaited = membership.awaitedNamed(name)
     if (awaited === undefined) return { value: undefined }
+    // It gets no notice, because it may be a member of the cluster from which this one was restored.
     const changes = formerRemovals(membership, awaited)
     return { changes, preconditions: seen(membership, changes), value: awaited }
   }
@@ -153,7 +168,7 @@ export function removeMember(membership: Membership, name: string): Attempt<Memb
   for (const key of [addressesOf, goneOf, keyProgressOf, quarantineOf].map((keyOf) => keyOf(member.key))) {
     if (membership.revisionOf(key) > 0) changes.push({ key, value: null })
   }
-  changes.push(...formerRemovals(membership, member))
+  changes.push(...formerRemovals(membership, member), ...noticeChanges(membership, member, 'removed', signer))
   return { changes, preconditions: seen(membership, changes.slice(0, 3)), value: member }
 }
 
@@ -180,6 +195,21 @@ function recordsOf(member: Member): Change[] {
     { key: recordKeyOf(member), value: encodeRecord(member) },
     { key: stateKeys.name(member.name), value: Buffer.from(member.key) },
     { key: stateKeys.number(member.number), value: Buffer.from(member.key) },
+  ]
+}
+
+function noticeChanges(
+  membership: Membership,
+  { key, name, joinedMs, site = membership.siteOf(key).site }: Member,
+  reason: RemovalNotice['reason'],
+  signer: Signer | undefined,
+): Change[] {
+  if (signer?.keyring === undefined) return []
+  const notice = signNotice(signer.keyring, { format: 1, key, name, joinedMs, reason, removedMs: signer.nowMs, site })
+  const oldest = membership.removals.filter((other) => other.key !== key).slice(0, 1 - maxNotices)
+  return [
+    ...oldest.map((other) => ({ key: stateKeys.removalOf(other.key), value: null })),
+    { key: stateKeys.removalOf(key), value: encodeRecord(notice) },
   ]
 }
 

@@ -76,6 +76,8 @@ export const stateKeys = {
   quarantineOf: (key: PeerKey) => `mesh/quarantine/${key}`,
   former: 'mesh/former/',
   formerOf: (key: PeerKey) => `mesh/former/${key}`,
+  removals: 'mesh/removals/',
+  removalOf: (key: PeerKey) => `mesh/removals/${key}`,
   gone: 'mesh/gone/',
   goneOf: (key: PeerKey) => `mesh/gone/${key}`,
 }

@@ -19,6 +19,7 @@ import {
   type TokenRecord,
 } from './member.ts'
 import type { FormerMember } from './rejoin/former-member.ts'
+import type { RemovalNotice } from './removal/notice.ts'
 
 interface MembershipOptions {
   store: Store
@@ -119,6 +120,11 @@ export class Membership {
 
   awaitedNamed(name: string): Member | undefined {
     return this.awaited.find((node) => node.name === name)
+  }
+
+  /** The notices of removed and replaced nodes, the oldest first. */
+  get removals(): RemovalNotice[] {
+    return this.#records<RemovalNotice>(stateKeys.removals).sort((a, b) => a.removedMs - b.removedMs)
   }
 
   get tokens(): TokenRecord[] {

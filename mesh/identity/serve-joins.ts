@@ -99,7 +99,7 @@ export class JoinService {
   }
 
   async #answer(applicant: Applicant): Promise<JoinResponse> {
-    const { membership, clock, isAlive, checkName, refusalOfNumber } = this.#options
+    const { membership, liveKeyring, clock, isAlive, checkName, refusalOfNumber } = this.#options
     try {
       checkName(applicant.name)
     } catch (error) {
@@ -107,7 +107,7 @@ export class JoinService {
     }
     try {
       const nameUse = applicant.role === 'edge' ? await this.#options.nameUse?.(applicant.name) : undefined
-      const liveness = () => ({ nowMs: clock.nowMs(), isAlive, refusalOfNumber })
+      const liveness = () => ({ nowMs: clock.nowMs(), keyring: liveKeyring.current, isAlive, refusalOfNumber })
       const admission = await membership.change(`node ${applicant.name} joins`, () =>
         admit(membership, { ...applicant, nameUse }, liveness()),
       )

@@ -56,7 +56,7 @@ export type Frame =
   | { kind: 'demand'; state: DemandState }
   /** First on every way: JSON (`hello.ts`). */
   | { kind: 'hello'; text: string }
-  /** The session is over. */
+  /** The session is over. A removal notice may follow the reason, as a second line. */
   | { kind: 'bye'; reason: string }
 
 const kinds = ['hello', 'data', 'acknowledgement', 'ping', 'pong', 'use', 'bye'] as const

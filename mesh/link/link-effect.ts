@@ -10,5 +10,7 @@ export type LinkEffect =
   | { kind: 'closed'; reason: string; isIdle: boolean }
   /** Whole; `protocol` is the peer's name for it, which may not be known here. */
   | { kind: 'message'; protocol: string; message: Uint8Array }
+  /** The peer says that this node was removed; see `RemovalNotices`. */
+  | { kind: 'notice'; text: string }
   /** State or way are different. */
   | { kind: 'changed' }

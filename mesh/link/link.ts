@@ -138,7 +138,9 @@ export class Link {
       this.#paths.heard(path, nowMs)
       if (decoded?.frame.kind === 'hello') this.#hello(path, decoded.frame.text, nowMs)
       else if (decoded?.frame.kind === 'bye') {
-        this.#fail(path, `the peer ended the session: ${decoded.frame.reason.slice(0, 200)}`)
+        const [reason, notice] = decoded.frame.reason.split('\n')
+        this.#fail(path, `the peer ended the session: ${reason!.slice(0, 200)}`)
+        if (notice) this.#effects.push({ kind: 'notice', text: notice })
       } else if (!path.isAttached) throw new LinkViolation(`${decoded?.frame.kind ?? 'something'} before hello`)
       else if (decoded !== undefined) this.#receive(path, decoded, nowMs)
     } catch (error) {

@@ -143,3 +143,12 @@ export interface Links {
   onChange(changed: () => void): () => void
   close(): Promise<void>
 }
+
+/** Carries the notices by which removed nodes learn of their removal. A notice is one line of text, which only its addressee verifies. */
+export interface RemovalNotices {
+  /** Whether there is a notice for this key. Cheap. */
+  has(peer: PeerKey): boolean
+  /** Returns the notice to send to a node that has appeared, if there is one. `isLocal`: it was heard on the local network. */
+  met(peer: PeerKey, address: string | undefined, isLocal: boolean): string | undefined
+  received(notice: string): void
+}

@@ -4,9 +4,10 @@ import { Throttle } from '../concurrency/throttle.ts'
 import type { Logger } from '../logger/logger.ts'
 import type { DatagramPath } from './datagram-path.ts'
 import { closeQuietly } from './first-to-open.ts'
-import type { LinkPlan, LinkStatus, Links, PeerAddresses, PeerKey, Protocol } from './links.ts'
+import type { LinkPlan, LinkStatus, Links, PeerAddresses, PeerKey, Protocol, RemovalNotices } from './links.ts'
 import { peersOnly, type Role } from './links.ts'
 import { type IsLocalAddress, isOnLocalNetwork } from './local-address.ts'
+import { OpenConnection } from './open-connection.ts'
 import { Peer } from './peer.ts'
 import type { Connection, LinkTransport } from './transport.ts'
 import { type IsOverlayAddress, underlayOnly } from './underlay-addresses.ts'
@@ -15,6 +16,7 @@ import { type IsOverlayAddress, underlayOnly } from './underlay-addresses.ts'
 const defaultGiveUpMs = 60_000
 /** Unknown keys that are named, once each; those that come later are not. */
 const maxNamedStrangers = 1000
+const noticeTimeoutMs = 5000
 
 interface LinksOptions {
   /** The public key of the transports' key pair, in hex. */
@@ -30,6 +32,7 @@ interface LinksOptions {
   isInside?: IsOverlayAddress
   /** Decides `LinkStatus.isLocal`. By default the host's interfaces do. */
   isLocalAddress?: IsLocalAddress
+  notices?: RemovalNotices
 }
 
 /** Starts the transports; rejects when one cannot listen. Nobody is let in before `setPeers`. */
@@ -42,6 +45,13 @@ export async function openLinks(options: LinksOptions): Promise<Links> {
     throw error
   }
   return links
+}
+
+/** A removed node gets no session, and nothing that it sends is read. */
+function sendNotice(connection: Connection, notice: string): void {
+  const open = new OpenConnection(connection, { received() {}, drained() {}, doubted() {}, lost() {} })
+  open.write({ kind: 'bye', reason: `this node is no longer a member\n${notice}` }, [0, 0], true)
+  open.end(noticeTimeoutMs)
 }
 
 interface Hold {
@@ -77,7 +87,7 @@ class TransportLinks implements Links {
   async start(): Promise<void> {
     for (const transport of this.#options.transports) {
       await transport.start({
-        isAllowed: (peer) => this.#isAllowed(peer),
+        isAllowed: (peer) => this.#options.notices?.has(peer) || this.#isAllowed(peer),
         accept: (connection) => this.#accept(connection, transport),
         pathChanged: (connection) => this.#peers.get(connection.peer)?.pathChanged(connection),
         mayFindPeers: () => {
@@ -203,6 +213,7 @@ class TransportLinks implements Links {
       random,
       log,
       changed: () => this.#changed(),
+      receivedNotice: (text) => this.#options.notices?.received(text),
     })
     this.#peers.set(peer, opened)
     for (const { kind } of this.#holds.get(peer) ?? []) opened.hold(kind)
@@ -219,11 +230,11 @@ class TransportLinks implements Links {
   }
 
   #accept(connection: Connection, transport: LinkTransport): void {
-    if (this.#isAllowed(connection.peer)) {
-      this.#peers.get(connection.peer)!.take(connection, transport)
-      return
-    }
-    closeQuietly(connection.stream)
+    const { peer, host, from } = connection
+    const notice = this.#peers.has(peer) ? undefined : this.#options.notices?.met(peer, host ?? from, false)
+    if (notice !== undefined) sendNotice(connection, notice)
+    else if (this.#isAllowed(peer)) this.#peers.get(peer)!.take(connection, transport)
+    else closeQuietly(connection.stream)
   }
 
   #batched(update: () => void): void {

@@ -22,6 +22,7 @@ interface PeerOptions extends DemandOptions {
   protocols: readonly Protocol[]
   giveUpMs: number
   log: Logger
+  receivedNotice?(text: string): void
 }
 
 /** The shell of one link: connections, the timer and channels around the pure state machine. */
@@ -236,6 +237,9 @@ export class Peer {
         channels?.close(effect.isIdle)
         return
       }
+      case 'notice':
+        this.#options.receivedNotice?.(effect.text)
+        return
       case 'changed':
         this.#demand.update()
     }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { removedReason } from '../../agent/cluster/leave.ts'
+import { removedReason } from '../../agent/framework/command/no-node.ts'
 import { permanentFailure } from '../../agent/host/systemd/unit.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'

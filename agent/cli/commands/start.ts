@@ -71,6 +71,7 @@ export const command: CommandModule<NodeFlags> = {
       const node = await startNode(combined.options, context.log, {
         startSettings: combined.startSettings,
         signal: stopping.signal,
+        stopPods: () => stopRemovedPods(options, context.log),
         ended: (error) => stopping.abort(error),
         assertRestartable() {
           const now = readConfiguration(context.configFile, undefined)
@@ -88,9 +89,18 @@ export const command: CommandModule<NodeFlags> = {
       reason = error
     }
     if (reason === stop) return 0
+    if (reason instanceof NodeRemovedError) {
+      await stopRemovedPods(options, context.log).catch(({ message }: Error) =>
+        context.log.error('the pods were not stopped: run skein uninstall', { error: message }),
+      )
+    }
     if (!isSignalled) await restartForUpgrade(directory, reason)
     throw failure(reason)
   },
+}
+
+async function stopRemovedPods(options: NodeOptions, log: Logger): Promise<void> {
+  if (!options.disablesWorker) await (await import('../../host/uninstall/uninstall.ts')).stopPods(options, log)
 }
 
 async function unlock(options: NodeOptions, log: Logger, signal: AbortSignal): Promise<void> {

@@ -12,7 +12,8 @@ import type { PullStatus } from '../../worker/image/images.ts'
 export function statusText(status: NodeStatus, featureRows: Hooks['statusRows'][] = []): string {
   const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [] } = status
   const who = node === '' ? 'this node is not in a cluster yet, and' : `node ${node} of cluster ${cluster}`
-  const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
+  const state = status.isRemoved ? 'no longer a member' : ready ? healthText(status) : 'not ready'
+  const head = `${who} is ${state} (skein ${version}, pid ${pid})`
   const rows = parts.map((part) => partRow(part, status))
   if (status.isWorkerDisabled) rows.push(['worker', 'disabled', 'this node runs no pods and has no pod network'])
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])

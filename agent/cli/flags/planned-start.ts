@@ -2,7 +2,7 @@ import { type NodeAssignment, readAssignment } from '../../cluster/assignment/no
 import { assertAgrees } from '../../cluster/assignment/requested-assignment.ts'
 import { plannedStartMode, type StartMode } from '../../cluster/first-start.ts'
 import { checkedFirstAssignment } from '../../cluster/join-or-create.ts'
-import { removedReason } from '../../cluster/leave.ts'
+import { removedReason } from '../../framework/command/no-node.ts'
 import { CommandError } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import type { NodeOptions } from '../../node/node-options.ts'

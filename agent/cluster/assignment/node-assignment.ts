@@ -1,4 +1,5 @@
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import type { RemovalNotice } from '../../../mesh/identity/removal/notice.ts'
 import type { RangeSettings } from '../../network/address/cluster-ranges.ts'
 
 /** Settings that are the same on every node. A joining node receives them from a member. */
@@ -24,6 +25,8 @@ export interface NodeAssignment extends ClusterSettings {
    * again.
    */
   removed?: 'leaving' | 'gone'
+  /** With `gone`, if it was removed while it was away. It then starts without its features and pods. */
+  notice?: RemovalNotice
 }
 
 /** Returns undefined if the node is not in a cluster yet. Throws if the file is damaged or has a newer format. */

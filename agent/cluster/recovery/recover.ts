@@ -141,7 +141,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
     get keyring() {
       return liveKeyring.current
     },
-    assignment: { ...assignment, isFounder: true, removed: undefined },
+    assignment: { ...assignment, isFounder: true, removed: undefined, notice: undefined },
   }
   const rewrite = withoutFenceMarks(new FormerMembers().rewrite(assignment.nodeName, ownKeys(options)))
   await prepareNextState(directory, life, (viewFile) => {

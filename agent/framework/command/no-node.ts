@@ -12,9 +12,21 @@ export function lastJoinRefusal(root: string): string | undefined {
   }
 }
 
+export const removedReason =
+  'this node was removed from its cluster: run skein uninstall --state, which keeps its volumes and images, then join again'
+
+function wasRemoved(root: string): boolean {
+  try {
+    return JSON.parse(readFileSync(dataDirectoryAt(root).assignment, 'utf8')).removed === 'gone'
+  } catch {
+    // There is no node, or this user may not read the file.
+    return false
+  }
+}
+
 export function noNodeText(root: string): string {
   if (isLocked(root)) return lockedReason(root)
   if (!existsSync(root))
     return `no node is running on ${root}: to manage a cluster from this machine, give --kubeconfig FILE or set KUBECONFIG; to make this machine a node, run skein install`
-  return `no node is running on ${root}: ${lastJoinRefusal(root) ?? startAdvice}`
+  return `no node is running on ${root}: ${wasRemoved(root) ? removedReason : (lastJoinRefusal(root) ?? startAdvice)}`
 }

@@ -9,6 +9,7 @@ import { forwardCall, serveForwardedCalls } from '../../framework/admin-api/forw
 import { handle, needsFullPeer } from '../../framework/admin-rpc.ts'
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import { runAs } from '../../framework/author/command-author.ts'
+import { removedReason } from '../../framework/command/no-node.ts'
 import { executableCall, nodeNameCall } from '../../framework/command/rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -66,7 +67,8 @@ export async function start(node: Needs): Promise<Started<{ adminNode: AdminNode
   }
 }
 
-function unknownReason({ options, running, role }: Needs): string | undefined {
+function unknownReason({ options, running, role, assignment }: Needs): string | undefined {
+  if (assignment.notice !== undefined) return removedReason
   const failed = running.inactive.filter(({ state }) => state === 'failed').map(({ name }) => name)
   if (failed.length === 0 && options.disablesWorker)
     return 'this command is not available on a node with --disable-worker'

@@ -73,6 +73,7 @@ export class FormerMembers {
       drops: (key: string, value: Uint8Array): boolean => {
         // The number of voters is a setting, and names no member.
         if (!key.startsWith(stateKeys.all) || key === stateKeys.voters || kept.has(key)) return false
+        if (key.startsWith(stateKeys.removals)) return false
         this.#note(key, value)
         return true
       },

@@ -2,11 +2,19 @@ import { randomBytes } from 'node:crypto'
 import { createSocket, type Socket, type SocketType } from 'node:dgram'
 import { isIPv4, isIPv6 } from 'node:net'
 import type { Clock } from '../../clock/clock.ts'
-import type { PeerAddresses, PeerKey } from '../../link/links.ts'
+import type { PeerAddresses, PeerKey, RemovalNotices } from '../../link/links.ts'
 import type { IsOverlayAddress } from '../../link/underlay-addresses.ts'
 import type { Logger } from '../../logger/logger.ts'
 import { hostInterfaces } from '../../udx/host-interfaces.ts'
-import { announcementKey, decryptAnnouncement, encryptAnnouncement, nonceBytes, type Self } from './announcement.ts'
+import {
+  announcementKey,
+  decryptAnnouncement,
+  decryptNotice,
+  encryptAnnouncement,
+  encryptNotice,
+  nonceBytes,
+  type Self,
+} from './announcement.ts'
 import { Neighbours } from './neighbours.ts'
 
 /** Of the organisation-local scope; sent with a TTL of 1, so it stays on the network. */
@@ -18,6 +26,8 @@ export const multicastPort = 49736
 const firstEveryMs = 1000
 const firstCount = 5
 const everyMs = 20_000
+/** A removed node whose announcement gets no notice in response announces itself again. */
+const noticePauseMs = 200
 
 interface MulticastOptions {
   /** What members of the cluster and holders of its tokens know. */
@@ -28,6 +38,7 @@ interface MulticastOptions {
   isInside?: IsOverlayAddress
   /** Also announces and listens over IPv6. */
   usesIpv6?: boolean
+  notices?: RemovalNotices
   clock: Clock
   /** Called when a peer is met, met elsewhere, or forgotten: `peers` has changed. */
   changed(): void
@@ -48,6 +59,7 @@ export class Multicast {
   readonly #sockets = new Map<SocketType, Socket>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #quickOnesLeft = 0
+  #noticeSentMs = Number.NEGATIVE_INFINITY
   #sending = Promise.resolve()
   /** Whom the owner was told of last. */
   #told = ''
@@ -116,19 +128,23 @@ export class Multicast {
   }
 
   /** From each address after the other: a datagram leaves by the interface that is set when it is sent, not when `send` is called. */
-  #announce(): void {
+  #announce(notice?: string): void {
     const { isInside = () => false } = this.#options
     const sources = lanSources(isInside)
     this.#sending = this.#sending.then(async () => {
-      for (const source of sources) await this.#announceFrom(source)
+      for (const source of sources) await this.#announceFrom(source, notice)
     })
   }
 
-  async #announceFrom(source: Source): Promise<void> {
+  async #announceFrom(source: Source, notice: string | undefined): Promise<void> {
     const { type, host, group, device } = source
     const socket = this.#sockets.get(type)
     if (socket === undefined) return
-    const datagram = encryptAnnouncement(this.#key, randomBytes(nonceBytes), { host, self: this.#options.self?.() })
+    const nonce = randomBytes(nonceBytes)
+    const datagram =
+      notice === undefined
+        ? encryptAnnouncement(this.#key, nonce, { host, self: this.#options.self?.() })
+        : encryptNotice(this.#key, nonce, notice)
     try {
       if (!this.#joined.has(host)) this.#join(socket, source)
       socket.setMulticastInterface(device)
@@ -154,14 +170,24 @@ export class Multicast {
   #received(datagram: Buffer, from: string): void {
     const nowMs = this.#options.clock.monotonicMs()
     if (!this.#neighbours.mayHear(nowMs) || this.#options.isInside?.(from)) return
+    const notice = decryptNotice(this.#key, datagram)
+    if (notice !== undefined) this.#options.notices?.received(notice)
     const announcement = decryptAnnouncement(this.#key, datagram, from)
     if (announcement === undefined || this.#options.isInside?.(announcement.host)) return
     const { self } = this.#options
     if (self !== undefined && announcement.self?.peer === self().peer) return
+    if (announcement.self !== undefined) this.#notifyIfRemoved(announcement.self.peer, announcement.host, nowMs)
     const isNew = this.#neighbours.heard(announcement, nowMs)
     const isAnswerDue = isNew || announcement.self === undefined
     if (self !== undefined && isAnswerDue && this.#neighbours.mayAnswer(nowMs)) this.#announce()
     if (isNew) this.#changed()
+  }
+
+  #notifyIfRemoved(peer: PeerKey, host: string, nowMs: number): void {
+    const notice = this.#options.notices?.met(peer, host, true)
+    if (notice === undefined || nowMs - this.#noticeSentMs < noticePauseMs) return
+    this.#noticeSentMs = nowMs
+    this.#announce(notice)
   }
 
   #names(): string {

@@ -4,7 +4,6 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import { anyRole } from '../../../../mesh/link/links.ts'
-import { readAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
@@ -18,7 +17,7 @@ import { type BgpPlan, planKey, planName, readBgpPlan } from './model/plan.ts'
 import { addPeerCall, enableBgpCall, listSessionsCall, removePeerCall, type SessionList } from './rpc.ts'
 import { bgpUse } from './settings.ts'
 import { type Session, sessionsOf, sessionWith } from './shared/sessions.ts'
-import { birdPaths, configurationName, endBird } from './speaker/bird-process.ts'
+import { birdPaths, configurationName } from './speaker/bird-process.ts'
 import type { Speaker } from './speaker/speaker.ts'
 import { daemonFailed, invalidConfiguration } from './speaker/warnings.ts'
 
@@ -88,8 +87,6 @@ export async function start(node: Needs): Promise<Started> {
     async stop() {
       informer.stop()
       speaker?.stop()
-      // No agent follows on a removed node, so its routes must not stay.
-      if (speaker && (await readAssignment(directory.assignment))?.removed) await endBird(paths)
     },
     warnings: () => [
       ...(plan?.problems ?? []).map(({ object, message }) => invalidConfiguration(object, message)),

@@ -6,5 +6,5 @@ export type { ClusterFacts, Group, Observation, Sighting } from './incident/obse
 export type { Outage } from './incident/outages.ts'
 export { type IncidentRecord, IncidentRecorder, isEscalation, isProtracted, pastIncidents } from './incident/record.ts'
 export { healthCall } from './rpc.ts'
-export type { Incident } from './shared/health.ts'
+export type { ClusterHealth, Incident } from './shared/health.ts'
 export type { HealthSource } from './start.ts'

@@ -41,6 +41,7 @@ export function healthText(health: ClusterHealth, isFull = false): string {
   const nodes = sites.flatMap((site) => site.nodes)
   const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
   const broken = brokenOf(health).map((one) => incidentLines(one, health, isFull))
+  if (health.isRemoved) return broken.flat().map(printable).join('\n')
   return [
     [
       namespace

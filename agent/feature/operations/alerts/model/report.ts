@@ -65,7 +65,7 @@ export function clusterWarnings(reports: readonly Report[], members: readonly st
       const id = warningIdOf(warning, node)
       const known = byKey.getOrInsert(warningKey(id), { id, warning, nodes: [] })
       if (!known.nodes.includes(node)) known.nodes.push(node)
-      if (warning.loss?.isFirstHand) known.warning = warning
+      if (warning.isFirstHand || warning.loss?.isFirstHand) known.warning = warning
     }
   }
   return [...silentNodes(reports, members), ...byKey.values()]

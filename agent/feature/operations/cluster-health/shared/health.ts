@@ -83,6 +83,8 @@ export interface ClusterHealth {
   time: string
   state: HealthState
   hasQuorum: boolean
+  /** `node` was removed or replaced, and reports only that. `sites` is then empty. */
+  isRemoved?: boolean
   sites: SiteHealth[]
   /** The most severe first. */
   incidents: Incident[]

@@ -41,7 +41,7 @@ export async function start(
 async function resume({ options, directory }: Needs): Promise<Joined | undefined> {
   const [assignment, roster] = [await readAssignment(directory.assignment), await StoredRoster.read(directory.roster)]
   if (assignment === undefined || roster === undefined) return undefined
-  if (assignment.removed) throw new NodeRemovedError()
+  if (assignment.removed && assignment.notice === undefined) throw new NodeRemovedError()
   assertAgrees(options, assignment)
   const token = await namedToken({ flag: options.join.token, env: process.env })
   if (token !== undefined) assertTokenFits(token, assignment, roster.clusterKey, 'edge')

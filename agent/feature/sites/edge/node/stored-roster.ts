@@ -3,7 +3,7 @@ import type { Member } from '../../../../../mesh/identity/member.ts'
 import type { NodeDirectory } from '../../../../../mesh/identity/membership.ts'
 import { readPrivateFile, writePrivateFile } from '../../../../../mesh/identity/private-file.ts'
 import type { PeerAddresses, PeerKey } from '../../../../../mesh/link/links.ts'
-import { type Roster, type RosterEntry, type RosterUpdate, updatedRoster } from '../protocol/roster.ts'
+import { type Removals, type Roster, type RosterEntry, type RosterUpdate, updatedRoster } from '../protocol/roster.ts'
 
 interface RosterFile extends Roster {
   format: 1
@@ -57,11 +57,19 @@ export class StoredRoster implements NodeDirectory {
     if (recoveryPublicKey !== this.current.recoveryPublicKey) this.#replace({ ...this.current, recoveryPublicKey })
   }
 
+  setRemovals(removals: Removals): void {
+    if (!Bun.deepEquals(removals, this.current.removals)) this.#replace({ ...this.current, removals })
+  }
+
   update(update: RosterUpdate): void {
     const next = updatedRoster(this.current, update)
     if (next === undefined) return
-    const { recoveryPublicKey } = this.current
-    this.#replace({ ...next, ...(recoveryPublicKey !== undefined && { recoveryPublicKey }) })
+    const { recoveryPublicKey, removals } = this.current
+    this.#replace({
+      ...next,
+      ...(recoveryPublicKey !== undefined && { recoveryPublicKey }),
+      ...(removals && { removals }),
+    })
   }
 
   get nodes(): Member[] {

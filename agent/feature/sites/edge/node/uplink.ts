@@ -153,7 +153,7 @@ export class Uplink {
     }
   }
 
-  #received(session: Session, { status, roster, recoveryPublicKey }: PeerMessage): void {
+  #received(session: Session, { status, roster, recoveryPublicKey, removals }: PeerMessage): void {
     const { clock } = this.#options
     const isUplink = session.channel.peer === this.peer
     if (status !== undefined) {
@@ -168,6 +168,7 @@ export class Uplink {
     queueMicrotask(() => {
       if (roster !== undefined && isUplink) this.#options.roster.update(roster)
       if (recoveryPublicKey !== undefined && isUplink) this.#options.roster.setRecoveryPublicKey(recoveryPublicKey)
+      if (removals !== undefined && isUplink) this.#options.roster.setRemovals(removals)
       this.review()
     })
   }

@@ -4,6 +4,7 @@ import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { missedPulseMs } from '../../../../../mesh/clock/mesh-timing.ts'
+import { noticeKeyOf } from '../../../../../mesh/identity/removal/notice.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { edgeSilent, edgeWarnings } from '../protocol/warnings.ts'
 import { ApiTunnels, type PeerSources } from './api-tunnels.ts'
@@ -35,6 +36,7 @@ export class EdgeService {
       log,
       revision: () => store.revision,
       recoveryPublicKey: () => node.liveKeyring.current.recoveryPublicKey,
+      noticeKey: () => noticeKeyOf(node.liveKeyring.current),
       status: () => ({
         timeMs: Math.round(mesh.clock.nowMs()),
         level: mesh.featureLevel,

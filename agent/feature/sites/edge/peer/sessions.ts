@@ -1,16 +1,22 @@
 import type { Membership } from '../../../../../mesh/identity/membership.ts'
+import type { RemovalNotice } from '../../../../../mesh/identity/removal/notice.ts'
 import type { Channel, ChannelHandlers, PeerAddresses, PeerKey } from '../../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { addedRanges } from '../../../../cluster/assignment/added-ranges.ts'
 import { addressesAt } from '../../../../cluster/own-addresses.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { type Announcement, decodeHeartbeat, encodeMessage, type PeerMessage } from '../protocol/messages.ts'
-import { digestOf, type Roster, rosterDelta } from '../protocol/roster.ts'
+import { digestOf, type Removals, type Roster, rosterDelta } from '../protocol/roster.ts'
 
 export interface SessionSources {
-  membership: Pick<Membership, 'read' | 'isQuarantined' | 'nodes' | 'edge' | 'addresses' | 'finding' | 'announce'>
+  membership: Pick<
+    Membership,
+    'read' | 'isQuarantined' | 'nodes' | 'edge' | 'addresses' | 'finding' | 'announce' | 'removals'
+  >
   revision(): number
   recoveryPublicKey(): string | undefined
+  /** See `noticeKeyOf`. */
+  noticeKey(): string
   status(): NonNullable<PeerMessage['status']>
   heard(edge: PeerKey): void
   setEdges(edges: Map<PeerKey, PeerAddresses>): void
@@ -23,11 +29,21 @@ const farewellMs = 2000
 const announcePauseMs = 3000
 /** An edge node that does not read gets no further messages. */
 const maxQueuedBytes = 1024 * 1024
+/** The removal notices that an edge node gets in each session: those of its own site, and then the newest others. */
+const maxNotices = 16
+
+/** The last two fields are what the edge node was sent in this session. */
+interface Follower {
+  channel: Channel
+  warnings: string[]
+  recoveryPublicKey?: string
+  removals?: Removals
+}
 
 /** A full peer's end of the `edge` protocol: it answers heartbeats, sends the roster and stores announced addresses. */
 export class EdgeSessions {
   /** The edge nodes that use this peer as their uplink. */
-  readonly followers = new Map<PeerKey, { channel: Channel; warnings: string[]; recoveryPublicKey?: string }>()
+  readonly followers = new Map<PeerKey, Follower>()
   /** All open sessions. A session ends at once if the agent stops, but only after a minute if the host dies. */
   readonly channels = new Map<PeerKey, Channel>()
   readonly #sources: SessionSources
@@ -36,6 +52,7 @@ export class EdgeSessions {
   readonly #announcer: Reconciler
   #roster: Roster = { revision: 0, entries: [] }
   #digest = ''
+  #notices: RemovalNotice[] = []
 
   constructor(sources: SessionSources) {
     this.#sources = sources
@@ -61,6 +78,7 @@ export class EdgeSessions {
 
   membersChanged(): void {
     const { membership, revision } = this.#sources
+    this.#notices = membership.removals
     const admitted = membership.nodes.filter(({ key }) => !membership.isQuarantined(key))
     const entries = admitted.map(({ token: _, ...member }) => ({
       member,
@@ -109,8 +127,15 @@ export class EdgeSessions {
     if (isAlive) heard(key)
     const known = this.followers.get(key)
     const recoveryPublicKey = digest === undefined ? undefined : this.#sources.recoveryPublicKey()
+    const removals = digest === undefined ? undefined : this.#removalsFor(key)
     if (digest === undefined) this.followers.delete(key)
-    else this.followers.set(key, { channel, warnings: (announcement ?? known)?.warnings ?? [], recoveryPublicKey })
+    else
+      this.followers.set(key, {
+        channel,
+        warnings: (announcement ?? known)?.warnings ?? [],
+        recoveryPublicKey,
+        removals,
+      })
     if (announcement !== undefined) {
       this.#pending.set(key, announcement)
       this.#announcer.wake()
@@ -120,7 +145,14 @@ export class EdgeSessions {
       status: status(),
       roster: isOutdated ? { ...this.#roster, revision: revision() } : undefined,
       recoveryPublicKey: recoveryPublicKey === known?.recoveryPublicKey ? undefined : recoveryPublicKey,
+      removals: Bun.deepEquals(removals, known?.removals) ? undefined : removals,
     })
+  }
+
+  #removalsFor(edge: PeerKey): Removals {
+    const own = this.#sources.membership.edge(edge)?.site
+    const ranked = this.#notices.toSorted((a, b) => Number(a.site === own) - Number(b.site === own))
+    return { key: this.#sources.noticeKey(), notices: ranked.slice(-maxNotices) }
   }
 
   async #announce(): Promise<void> {

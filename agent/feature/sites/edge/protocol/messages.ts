@@ -1,7 +1,7 @@
 import type { PeerKey } from '../../../../../mesh/link/links.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import { type Field, FieldError, field } from '../../../../framework/request-schema.ts'
-import type { RosterUpdate } from './roster.ts'
+import type { Removals, RosterUpdate } from './roster.ts'
 
 export const edgeProtocol = 'edge'
 
@@ -74,6 +74,8 @@ export interface PeerMessage {
   roster?: RosterUpdate
   /** Sent by the uplink once in a session, and after a change. */
   recoveryPublicKey?: string
+  /** Sent like `recoveryPublicKey`. */
+  removals?: Removals
 }
 
 export const encodeMessage = (message: Heartbeat | PeerMessage): Buffer => Buffer.from(JSON.stringify(message))

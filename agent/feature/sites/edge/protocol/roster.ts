@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Member } from '../../../../../mesh/identity/member.ts'
+import type { RemovalNotice } from '../../../../../mesh/identity/removal/notice.ts'
 import type { PeerAddresses, PeerKey } from '../../../../../mesh/link/links.ts'
 import type { FamilyRanges } from '../../../../network/address/cluster-ranges.ts'
 
@@ -20,6 +21,14 @@ export interface Roster {
   addedRanges?: FamilyRanges
   /** Only in an edge node's own copy, which verifies an invitation with it. See `PeerMessage.recoveryPublicKey`. */
   recoveryPublicKey?: string
+  /** Only in an edge node's own copy. */
+  removals?: Removals
+}
+
+/** The key that verifies an edge node's own removal notice, and the notices that it delivers to other nodes. */
+export interface Removals {
+  key: string
+  notices: RemovalNotice[]
 }
 
 /** A whole roster, or the entries that differ from the roster with the digest `base`. */
