@@ -26,7 +26,9 @@ for (const [name, ...setup] of setups.filter(([name]) => name === (process.env.S
     afterAll(() => lan?.close())
 
     async function expectAllOpen(): Promise<void> {
+      const startMs = performance.now()
       await lan.closed()
+      console.log(`all connections have answered after ${Math.round(performance.now() - startMs)} ms`)
       await Promise.all(lan.servers.map((server) => server.ready()))
       // Transports are selected again, and verdicts are acted on, during this time.
       await Bun.sleep(5000)
