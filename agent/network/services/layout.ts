@@ -69,6 +69,8 @@ export function baseChains(facts: NodeFacts): string[] {
   // Only TCP: a UDP flow would keep an address that the node has lost for as long as its client sends.
   const toNeighbours =
     'meta l4proto tcp ip daddr @cluster-networks snat ip to rt ip nexthop map @own-addresses fully-random'
+  // The tunnel does not carry a LAN address, and once all traffic must be encrypted the route never returns.
+  const refuseStranded = `oifname "${tunnelName('')}*" meta l4proto tcp ct status snat ct direction original ct reply ip daddr != @cluster-networks goto rejection`
   const hideSource = `chain hide-source {
       ${toOtherNodes.map((match) => `${match} snat ip to ${facts.nodeAddress} fully-random`).join('\n')}
       ${isIpv4 ? toNeighbours : ''}
@@ -122,6 +124,7 @@ export function baseChains(facts: NodeFacts): string[] {
     `chain refuse-forward { type filter hook forward priority filter;
       jump lose-unplaced
       ct state new jump refuse
+      ${facts.alwaysEncrypts ? refuseStranded : ''}
     }`,
     'chain refuse-output { type filter hook output priority filter; ct state new jump refuse; }',
     `chain postrouting { type nat hook postrouting priority srcnat;
