@@ -68,6 +68,7 @@ export async function measureResets(flows: number): Promise<ResetMeasurements> {
       }
       return longestMs
     }
+    // Without addresses, this call does no work of its own.
     const stalls = Promise.all([longest(() => Bun.sleep(5)), longest(() => nftables.forgetUnansweredFlows([]))])
     const startMs = performance.now()
     const reset = nftables.resetFlows([hostCidr(addressOf(lab.addresses.far))])

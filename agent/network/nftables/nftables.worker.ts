@@ -67,8 +67,10 @@ async function answer(call: NftablesCall, args: unknown[]): Promise<unknown> {
       return forgetStaleFlows(opened, args[0] as Frontend[])
     case 'forgetFlowsTo':
       return forgetFlows(opened, ({ replySource }) => formatAddress(replySource) === args[0])
-    case 'forgetUnansweredFlows':
-      return restartFlows(opened, unansweredFlows(new Set(args[0] as string[])))
+    case 'forgetUnansweredFlows': {
+      const addresses = new Set(args[0] as string[])
+      return addresses.size === 0 ? 0 : restartFlows(opened, unansweredFlows(addresses))
+    }
     case 'resetFlows':
       return resetFlows(args[0] as Target[])
     case 'probeFlows':
