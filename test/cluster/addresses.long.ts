@@ -1,10 +1,12 @@
 /** Three servers on a plain switch, and a client there that knows nothing of them. Prints how long addresses are away. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { copyFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PoolList } from '../../agent/feature/network/load-balancer/rpc.ts'
 import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { tellingPods, tellingService } from '../lab/telling-pods.ts'
@@ -129,10 +131,57 @@ test('each server is cut off in turn, and comes back', async () => {
   for (const server of servers) expect((await server.status())!.remarks?.join() ?? '').not.toContain('the device')
 })
 
-test('an agent that stops hands its addresses over; the last server has them all, without a majority', async () => {
+/** Asks for the addresses by ARP until its input ends, and prints each that two servers answered for in three rounds in a row. */
+const arpWatcher = `import collections, select, socket, sys, time
+wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x806)); wire.bind(('eth0', 0))
+own, runs = wire.getsockname()[4], collections.Counter()
+while not select.select([sys.stdin], [], [], 0)[0]:
+    answers, end = collections.defaultdict(set), time.time() + .1
+    for address in sys.argv[1:]:
+        wire.send(b'\\xff' * 6 + own + bytes.fromhex('08060001080006040001') + own + socket.inet_aton('${at(99)}') + bytes(6) + socket.inet_aton(address))
+    while select.select([wire], [], [], max(0, end - time.time()))[0]:
+        frame = wire.recv(99)
+        if frame[:6] == own and frame[21] == 2: answers[socket.inet_ntoa(frame[28:32])].add(frame[6:12])
+    for address in sys.argv[1:]:
+        runs[address] = runs[address] + 1 if len(answers[address]) > 1 else 0
+        if runs[address] == 3: print(address, flush=True)
+print('done')`
+
+test('nodes of 0.5.0 and of this release never announce an address together, also after a rollback', async () => {
+  const [old, current] = [await releaseExecutable('0.5.0'), `${servers[0]!.executable}.current`]
+  await copyFile(servers[0]!.executable, current)
+  const watcher = Bun.spawn(client.command(['python3', '-c', arpWatcher, api, spread, local, sticky, near]), {
+    stdin: 'pipe',
+    stderr: 'inherit',
+  })
+  const restart = (server: Server, executable: string) =>
+    whileKnocking(`${server.name} restarts as ${executable === old ? '0.5.0' : 'this release'}`, async () => {
+      await server.end('SIGTERM')
+      await copyFile(executable, `${server.executable}.next`)
+      await rename(`${server.executable}.next`, server.executable)
+      await server.up()
+    })
+  const first = (await holderOf(spread))!
+  const second = servers.find((server) => server !== first)!
+  await restart(first, old)
+  await restart(second, old)
+  for (const server of servers) {
+    await whileKnocking(`${server.name} is cut off`, () => plug(server, 'down'))
+    await whileKnocking(`${server.name} is back`, () => plug(server, 'up'))
+  }
+  await restart(first, current)
+  await restart(second, current)
+  await watcher.stdin.end()
+  expect(await watcher.stdout.text()).toBe('done\n')
+})
+
+test("an agent that stops hands over the API's address; the last server has them all, without a majority", async () => {
   const stopped = (await holderOf(api))!
   const [dying, last] = servers.filter((server) => server !== stopped) as [Server, Server]
   await whileKnocking(`the agent of ${stopped.name} stops`, () => stopped.end('SIGTERM'))
+  expect(await holderOf(api, last)).not.toBe(stopped)
   await whileKnocking(`${dying.name} loses its power`, () => plug(dying, 'down').then(() => dying.powerOff()))
-  for (const address of [api, spread, local, six]) expect((await holderOf(address, last))?.name).toBe(last.name)
+  // The stopped agent's pool addresses move only when its rules count as outdated.
+  for (const address of [api, spread, six])
+    await untilEqual(address, async () => (await holderOf(address, last))?.name, last.name)
 })

@@ -3,8 +3,8 @@ import type { Candidacy } from '../election.ts'
 
 /** A working agent touches its order every 3 s. */
 const silenceMs = 20_000
-/** After this time without the agent, its rules count as outdated, and any working node takes the addresses. */
-export const impairedAfterMs = 300_000
+/** After this time without the agent, its rules count as outdated, and a working node soon takes the addresses. */
+export const impairedAfterMs = 50_000
 /** After this time, the addresses may belong to somebody else, so even the only candidate gives them up. */
 export const abandonedAfterMs = 3_600_000
 
