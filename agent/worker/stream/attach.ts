@@ -1,4 +1,5 @@
 import { ApiError } from '../../../api/object/api-error.ts'
+import type { Status } from '../../../api/schema/generated/types/meta-v1.ts'
 import type { AttachOptions, ExecSession } from '../../../api/server/pod/pod-streams.ts'
 import type { SpdyStream } from '../../../api/server/stream/spdy/connection.ts'
 import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
@@ -16,9 +17,11 @@ export async function attachToContainer(
   const { stdin, stdout, stderr, tty } = options
   const wants = { stdin, stdout, stderr: stderr && !tty }
   const exit = Promise.withResolvers<{ exitCode: number }>()
+  // Avoids an unhandled rejection. A caller that awaits `exit` still gets the error.
+  exit.promise.catch(() => {})
   try {
     const { url } = await runtime.attach({ containerId, tty, ...wants }, { timeoutMs: 15_000 })
-    const connection = await connectToRuntime(url, () => exit.resolve({ exitCode: 0 }))
+    const connection = await connectToRuntime(url)
     const open = (type: string) => connection.open(new Map([['streamtype', type]]))
     const told = await open('error')
     const [input, output, errors] = [
@@ -27,22 +30,28 @@ export async function attachToContainer(
       wants.stderr ? await open('stderr') : undefined,
     ]
     const sizes = tty ? await open('resize') : undefined
-    // It says how the session has ended, which is its end.
-    void new Response(told.readable).text().then(
-      () => exit.resolve({ exitCode: 0 }),
-      () => exit.resolve({ exitCode: 0 }),
-    )
+    void exitOf(told).then(exit.resolve, exit.reject)
     return {
       stdin: input && inputOf(input),
       stdout: output?.readable,
       stderr: errors?.readable,
       exit: exit.promise,
       resize: (Width, Height) => void sizes?.write(Buffer.from(JSON.stringify({ Width, Height }))),
-      close: () => connection.close(),
+      close() {
+        exit.reject(new Error('the attached session was closed'))
+        connection.close()
+      },
     }
   } catch (error) {
     throw new ApiError(500, 'InternalError', runtimeMessage(error))
   }
+}
+
+/** The runtime ends every session with a Status. Without one, the connection was lost and output may be missing. */
+async function exitOf(statusStream: SpdyStream): Promise<{ exitCode: number }> {
+  const result = (await new Response(statusStream.readable).json().catch(() => undefined)) as Status | undefined
+  if (result?.status === 'Success') return { exitCode: 0 }
+  throw new Error(result?.message ?? 'the connection to the container runtime was lost: attach again')
 }
 
 function inputOf(stream: SpdyStream): WritableStream<Uint8Array> {

@@ -9,7 +9,7 @@ const maxHeadBytes = 16 * 1024
  * Connects to the runtime's streaming server (remotecommand over SPDY, v4.channel.k8s.io). Unlike its WebSocket
  * protocol, SPDY can close single streams and has backpressure.
  */
-export async function connectToRuntime(url: string, closed: () => void): Promise<SpdyConnection> {
+export async function connectToRuntime(url: string): Promise<SpdyConnection> {
   const { hostname, port, host, pathname, search } = new URL(url)
   const socket = connect({ host: hostname, port: Number(port) })
   const opened = Promise.withResolvers<void>()
@@ -56,7 +56,6 @@ export async function connectToRuntime(url: string, closed: () => void): Promise
   socket.on('close', () => {
     opened.reject(new Error('the container runtime closed the stream'))
     connection.close()
-    closed()
   })
   try {
     await opened.promise
