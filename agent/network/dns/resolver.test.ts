@@ -4,6 +4,7 @@ import type { EndpointSlice } from '../../../api/schema/generated/types/discover
 import { Random } from '../../../test/random/random.ts'
 import { addressOf, contains, parseCidr } from '../address/address.ts'
 import { decode, encode, type Packet } from '../test/dns-packet.ts'
+import { encodeReply } from './reply.ts'
 import { type Forwarding, Resolver } from './resolver.ts'
 import { dnsSchema } from './settings.ts'
 import { ServiceNameView } from './view.ts'
@@ -220,6 +221,20 @@ describe('messages', () => {
     expect(flag_tc).toBe(isCut)
     expect(answers!.length === 200).toBe(!isCut)
     if (isCut) expect(size).toBeGreaterThan(limit - 30)
+  })
+
+  test.each([
+    [undefined, 29],
+    [edns(900), 54],
+  ])('a forwarded answer that is too large keeps the records that fit (%#)', async (additionals, count) => {
+    const name = 'many.example.com'
+    const addresses = Array.from({ length: 100 }, (_, index) => Uint8Array.of(192, 0, 2, index))
+    const records = addresses.map((address) => ({ name, ttlSeconds: 60, type: 'A' as const, address }))
+    const forward: Forwarding['forward'] = async (query) => encodeReply(query, { rcode: 0, answers: records })
+    const query = encode({ type: 'query', flags: 256, questions: [{ name, type: 'A' }], additionals })
+    const answer = decode((await new Resolver(zone, view, { ...forwarding, forward }).resolve(query, false))!)
+    expect(answer.flag_tc).toBe(true)
+    expect(answer.answers!.map(({ data }) => data)).toEqual(addresses.slice(0, count).map((bytes) => bytes.join('.')))
   })
 
   test('EDNS is answered with EDNS, another version with BADVERS', async () => {

@@ -135,11 +135,18 @@ export class Resolver {
 
 const limitOf = (query: Query, isTcp: boolean): number => (isTcp ? maxMessageBytes : udpLimitBytes(query))
 
-/** The header and question of a forwarded answer that is too large for the client. */
+/**
+ * Cuts a forwarded answer after the last answer record that fits, because musl before 1.2.4 does not retry over TCP.
+ * Compressed names point backwards, so they stay valid.
+ */
 function truncate(bytes: Uint8Array, query: Query): Uint8Array {
-  const cut = new Uint8Array(bytes.subarray(0, headerBytes + query.question.length))
+  const ends = (readAnswer(bytes)?.answers ?? [])
+    .map(({ dataOffset, dataBytes }) => dataOffset + dataBytes)
+    .filter((end) => end <= udpLimitBytes(query))
+  const cut = new Uint8Array(bytes.subarray(0, ends.at(-1) ?? headerBytes + query.question.length))
   cut[2] = cut[2]! | 2
   cut.fill(0, 6, headerBytes)
+  new DataView(cut.buffer).setUint16(6, ends.length)
   return cut
 }
 
