@@ -56,6 +56,7 @@ export async function execProbe(
 function confirmsRunning({ tasks }: RuntimeConnection, containerId: string): Promise<boolean> {
   return tasks.get({ containerId }, { headers: containerdHeaders, timeoutMs: checkTimeoutMs }).then(
     ({ process }) => process?.status === Status.RUNNING,
-    () => false,
+    // Another runtime than containerd lacks this service, but it has responded.
+    (error: unknown) => isCode(error, Code.Unimplemented),
   )
 }

@@ -80,7 +80,7 @@ function probing(probes: Partial<Container>) {
   const tell: ProbedPod['tell'] = (_reason, _container, message) => events.push(message)
   const prober = new Prober({} as RuntimeConnection)
   prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell }, containers)
-  return { results: memory.probes.get('c')!, events, [Symbol.dispose]: () => prober.stopAll() }
+  return { results: memory.probes.get('c')!, memory, events, [Symbol.dispose]: () => prober.stopAll() }
 }
 
 test('startup and readiness probes get extra attempts until they succeed, whose failures do not count', async () => {
@@ -109,12 +109,24 @@ test('startup and readiness probes get extra attempts until they succeed, whose 
   expect(pod.events.map((message) => message.split(' ')[0]).sort()).toEqual(['Liveness', 'Readiness', 'Startup'])
 })
 
+test('a liveness probe waits for the postStart hook', async () => {
+  using server = Bun.serve({ port: 0, hostname: '127.0.0.1', fetch: () => new Response(null, { status: 503 }) })
+  const probe = { httpGet: { port: server.port! }, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 }
+  using pod = probing({ livenessProbe: probe, readinessProbe: probe })
+  pod.memory.postStart.set('c', 'running')
+  await until('a period has passed', () => pod.events.length >= 2)
+  expect(pod.results.liveness).toBe('success')
+  pod.memory.postStart.set('c', 'done')
+  await until('the liveness probe fails', () => pod.results.liveness === 'failure')
+})
+
 test("an exec probe's timeout counts only while the runtime responds", async () => {
   const fails = (code: Code) => () => Promise.reject(new ConnectError('failed', code))
   const run = (execSync: unknown, get: unknown) =>
     execProbe({ runtime: { execSync }, tasks: { get } } as RuntimeConnection, 'c', ['true'], 1000)
   const [timesOut, responds] = [fails(Code.DeadlineExceeded), async () => ({ process: { status: Status.RUNNING } })]
   expect(await run(timesOut, responds)).toMatchObject({ result: 'failure' })
+  expect(await run(timesOut, fails(Code.Unimplemented))).toMatchObject({ result: 'failure' })
   expect(await run(timesOut, timesOut)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
   expect(await run(fails(Code.Unavailable), responds)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
 })

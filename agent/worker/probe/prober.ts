@@ -82,13 +82,15 @@ export class Prober {
 
   /** Resolves to undefined if the probe is suspended, or its outcome must be ignored. */
   async #attempt(
-    { pod, podIP, isEnding }: ProbedPod,
+    { pod, memory, podIP, isEnding }: ProbedPod,
     container: Container,
     containerId: string,
     kind: ProbeKind,
     probe: Probe,
   ): Promise<ProbeOutcome | undefined> {
     if (kind !== 'readiness' && isEnding()) return undefined
+    // The kubelet does not probe a container before its postStart hook has ended.
+    if (kind === 'liveness' && memory.postStart.get(containerId) === 'running') return undefined
     const attempt = { uid: pod.metadata?.uid ?? '', isIgnored: false }
     const isExcused = () => kind !== 'readiness' && this.isFrozen?.(pod)
     if (this.#paused.has(attempt.uid) || isExcused()) return undefined
