@@ -255,6 +255,29 @@ while True:
       expect(await session.exit).toEqual({ exitCode: 4 })
     })
 
+    test('when containerd is killed, an attached client gets an error, and a postStart hook is repeated', async () => {
+      const hook = 'echo begun >> /tmp/hook; until [ -e /tmp/go ]; do sleep 0.1; done'
+      const pod = await node.createPod('hooked', {
+        restartPolicy: 'Never',
+        containers: [
+          shell('while echo tick; do sleep 0.2; done', {
+            lifecycle: { postStart: { exec: { command: ['sh', '-c', hook] } } },
+          }),
+        ],
+      })
+      const hasBegun = (count: number) => async () =>
+        (await node.inside(pod, 'grep -c begun /tmp/hook').catch(String)) === `${count}`
+      await until('the hook runs', hasBegun(1))
+      const streams = { stdin: false, stdout: true, stderr: false, tty: false }
+      const session = await node.worker.podStreams.attach(node.ref(pod), { container: 'main', ...streams })
+      await firstLine(session.stdout!)
+      process.kill(node.worker.status().runtimePid!, 'SIGKILL')
+      expect(await failureOf(session.exit)).toMatchObject({ message: expect.stringContaining('attach again') })
+      await until('the hook runs again', hasBegun(2))
+      await node.inside(pod, 'touch /tmp/go')
+      await node.podWhen('hooked', isReady)
+    })
+
     test('a command ends when its client leaves while containerd is down, and when the worker stops', async () => {
       const pod = await node.createPod('abandoned', { containers: [shell(forever)] })
       await node.podWhen('abandoned', isReady)

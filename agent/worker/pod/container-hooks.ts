@@ -1,10 +1,16 @@
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { allContainers } from '../model/state.ts'
 import { callTimeoutMs, runtimeMessage } from '../runtime/connection.ts'
+import { withRunningRuntime } from '../runtime/wait-for-runtime.ts'
 import type { PodContext } from './context/pod-context.ts'
 import { type HookRunner, runHook } from './lifecycle-hook.ts'
 
-/** Starts a container's postStart hook in the background, and records its outcome in the pod's state. */
+const postStartTimeoutMs = 10 * 60_000
+
+/**
+ * Starts a container's postStart hook in the background, and records its outcome in the pod's state. A restart of the
+ * runtime loses a command's exit code, so the command is repeated. Kubernetes delivers hooks at least once.
+ */
 export function runPostStart(
   context: PodContext,
   container: Container,
@@ -15,8 +21,11 @@ export function runPostStart(
   if (!handler) return
   const { memory, pod } = context
   memory.postStart.set(containerId, 'running')
-  const place = { containerId, podIP, timeoutMs: 10 * 60_000 }
-  void runHook(hookRunner(context), pod, container, handler, place)
+  const place = { containerId, podIP, timeoutMs: postStartTimeoutMs }
+  const runner = hookRunner(context)
+  const execSync: HookRunner['execSync'] = (...call) =>
+    withRunningRuntime(context.parts, () => runner.execSync(...call), postStartTimeoutMs)
+  void runHook({ ...runner, execSync }, pod, container, handler, place)
     .then(() => memory.postStart.set(containerId, 'done'))
     .catch((error: unknown) => {
       const message = runtimeMessage(error)
