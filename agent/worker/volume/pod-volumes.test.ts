@@ -1,5 +1,5 @@
 import '../../../test/lab/needs-root.ts'
-import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+import { afterAll, beforeAll, describe, expect, jest, test } from 'bun:test'
 import {
   chmodSync,
   existsSync,
@@ -38,6 +38,7 @@ import { bindSubPath, releaseSubPath } from './filesystem/sub-path.ts'
 import { volumeFor } from './local-path/provisioner.ts'
 import { containerMounts } from './mounts.ts'
 import { PodVolumes } from './pod-volumes.ts'
+import { applyFsGroupOnce } from './volume-group.ts'
 
 if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
   test('volumes of pods, in a mount namespace of its own', async () => {
@@ -304,6 +305,26 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       expect(await start('rolled-back', 3000)).toEqual([3000, 0o660])
       for (const uid of ['stopped', ...running.splice(0).map(({ metadata }) => metadata!.uid!)])
         await volumes.release(uid)
+    })
+
+    test('a slow change of the group is reported, and a finished one is not', async () => {
+      const reasons: string[] = []
+      const node = { nodeName: 'one', events: { record: ({ reason }: { reason: string }) => reasons.push(reason) } }
+      const path = mkdtempSync(join(disk, 'slow-'))
+      const apply = (uid: string) => {
+        const pod = { metadata: { uid }, spec: { containers: [], securityContext: { fsGroup: 3000 } } }
+        return applyFsGroupOnce(pod, { name: 'v', path }, path, node)
+      }
+      jest.useFakeTimers()
+      try {
+        await apply('fast')
+        const slow = apply('slow')
+        jest.advanceTimersByTime(10_000)
+        await slow
+      } finally {
+        jest.useRealTimers()
+      }
+      expect(reasons).toEqual(['VolumePermissionChangeInProgress'])
     })
 
     test('a bound local-path volume does not mount while its folder is missing', async () => {

@@ -295,7 +295,7 @@ export class PodVolumes {
   }
 
   #giveToGroup(pod: Pod, name: string, path: string): Promise<void> {
-    return applyFsGroupOnce(pod, { name, path }, this.directory, this.#options.runningPods)
+    return applyFsGroupOnce(pod, { name, path }, this.directory, this.#options)
   }
 
   /** Unmounts and removes everything of a pod. Nothing is removed while a mount below remains. */
