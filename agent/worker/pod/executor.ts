@@ -160,7 +160,7 @@ export class PodExecutor {
       await parts.cgroups.apply(pod)
       const config = generateSandboxConfig(parts, pod, attempt)
       countPodStart(pod)
-      await parts.creation.run(pod, 'sandbox', () =>
+      await parts.creation.run(pod, this.#volumes, 'sandbox', () =>
         runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }),
       )
       parts.cgroups.limitHugePages(pod)
@@ -211,7 +211,9 @@ export class PodExecutor {
       }
       const { containers } = runtime
       const settings = { attempt, sandbox, imageRef: image.imageRef, volumes: this.#volumes, containers, created }
-      const id = await parts.creation.run(pod, 'container', () => startContainer(parts, pod, container, settings))
+      const id = await parts.creation.run(pod, this.#volumes, 'container', () =>
+        startContainer(parts, pod, container, settings),
+      )
       memory.failures.delete(container.name)
       this.#context.event('Normal', 'Started', `Container started`, container.name)
       runPostStart(this.#context, container, id, sandbox.ips[0])

@@ -20,23 +20,29 @@ test('a restart of the runtime is not a fault', () => {
   expect([countAt(10_000), countAt(30_000)]).toEqual([0, 1])
 })
 
-test('containers are created first, then higher priorities, then pods with a PVC, and otherwise the earliest', async () => {
+test('containers are created first, then higher priorities, then replicated volumes, then any PVC, and otherwise the earliest', async () => {
   const queue = new CreationQueue(1)
   const order: string[] = []
-  const run = (name: string, step: 'sandbox' | 'container', spec: Partial<PodSpec> = {}) =>
-    queue.run({ spec: { containers: [], ...spec } }, step, async () => {
-      order.push(name)
-      if (name === 'fails') throw new Error('failed')
-    })
+  const run = (name: string, step: 'sandbox' | 'container', spec: Partial<PodSpec> = {}, isReplicated = false) =>
+    queue.run(
+      { spec: { containers: [], ...spec } },
+      new Map([['data', { path: '/data', readOnly: false, isReplicated }]]),
+      step,
+      async () => {
+        order.push(name)
+        if (name === 'fails') throw new Error('failed')
+      },
+    )
   await Promise.allSettled([
     run('fails', 'sandbox'),
     run('low', 'sandbox', { priority: -1 }),
     run('first', 'sandbox'),
     run('second', 'sandbox'),
     run('database', 'sandbox', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+    run('protected', 'sandbox', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }, true),
     run('high', 'sandbox', { priority: 1000 }),
     run('begun', 'container'),
   ])
   await run('later', 'sandbox')
-  expect(order).toEqual(['fails', 'begun', 'high', 'database', 'first', 'second', 'low', 'later'])
+  expect(order).toEqual(['fails', 'begun', 'high', 'protected', 'database', 'first', 'second', 'low', 'later'])
 })

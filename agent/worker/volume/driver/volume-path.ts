@@ -6,6 +6,8 @@ export interface VolumePath {
   isBlock?: boolean
   /** Its server may be unreachable: see `requireResponsive`. */
   isRemote?: boolean
+  /** A `copied` or `mirrored` volume. */
+  isReplicated?: boolean
   csiDriver?: string
   /** Containers see the host's later mounts below it, unless they set `mountPropagation`. */
   followsHost?: boolean

@@ -75,7 +75,7 @@ export class ReplicatedMounts {
     // Also for an existing mount, because the agent may have stopped between the two steps.
     mount('', path, '', mountFlags.remount | mountFlags.bind | flags)
     const readOnly = (flags & mountFlags.readOnly) !== 0
-    return { path, readOnly, isRemote: true, usage: async () => this.provider?.usageOf(name) }
+    return { path, readOnly, isRemote: true, isReplicated: true, usage: async () => this.provider?.usageOf(name) }
   }
 
   /** The UIDs of the pods that have the volume mounted. */
