@@ -37,7 +37,7 @@ if (process.argv0 === 'skein-guard') {
 }
 
 if (process.argv0 === 'skein-responder') {
-  const { runResponder } = await import('./feature/network/load-balancer/announce/process/run.ts')
+  const { runResponder } = await import('./feature/network/load-balancer/responder/run.ts')
   await runResponder(process.argv[2]!)
   process.exit(0)
 }

@@ -27,7 +27,7 @@ const exceptions: Record<string, string[]> = {
   ],
   'pods and Services': [
     'agent/feature/network/connect/server/streams.ts',
-    'agent/feature/network/load-balancer/announce/ipv6-relay.ts',
+    'agent/feature/network/load-balancer/responder/ipv6-relay.ts',
     'agent/feature/network/publish/tunnel-',
     'agent/worker/probe/',
     'agent/worker/stream/',

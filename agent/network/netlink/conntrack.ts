@@ -73,12 +73,10 @@ export class ConntrackNetlink {
       .filter(({ isAnswered }) => !isAnswered)
   }
 
-  /** The established and half-closed TCP flows of both families. Consume all of them before another call. */
-  *establishedFlows(): Generator<Flow> {
-    for (const flow of this.scan()) if (flow) yield flow
-  }
-
-  /** Like `establishedFlows`, but yields undefined for each other entry, so that the caller can pause anywhere in the table. */
+  /**
+   * The established and half-closed TCP flows of both families, and undefined for each other entry, so that the caller can
+   * pause anywhere in the table. Consume all of them before another call.
+   */
   *scan(): Generator<Flow | undefined> {
     const type = (conntrackSubsystem << 8) | messageKinds.get
     for (const { body } of this.#socket.stream('list flows', type, flags.dump, new Uint8Array(4)))

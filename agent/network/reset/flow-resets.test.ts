@@ -132,7 +132,7 @@ describe.each(['IPv4', 'IPv6'] as const)('%s', (family) => {
     const client = await connect(far, addresses.pod, 8083)
     node.sh('ip link del vetha')
     const conntrack = node.enter(() => new ConntrackNetlink())
-    for (const flow of [...conntrack.establishedFlows()]) conntrack.remove(flow)
+    for (const flow of [...conntrack.scan()]) if (flow) conntrack.remove(flow)
     conntrack.close()
     expect(await client.echo()).toBe('closed')
   })

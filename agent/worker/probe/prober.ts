@@ -7,7 +7,8 @@ import { type ProbeKind, type ProbeReports, ProbeWorker } from './probe-worker.t
 import type { ProbeOutcome } from './result.ts'
 import { probeTimes } from './threshold.ts'
 
-const kinds: ProbeKind[] = ['startup', 'readiness', 'liveness']
+const probeFields = { startup: 'startupProbe', readiness: 'readinessProbe', liveness: 'livenessProbe' } as const
+const kinds = Object.keys(probeFields) as ProbeKind[]
 
 export interface ProbedPod extends ProbeReports {
   podIP: string
@@ -49,7 +50,7 @@ export class Prober {
       memory.probes.set(state.id, results)
       const startup = Promise.withResolvers<void>()
       const workers = kinds.flatMap((kind) => {
-        const probe = container[`${kind}Probe`]
+        const probe = container[probeFields[kind]]
         if (!probe) return []
         results[kind] = kind === 'liveness' ? 'success' : initialResult(probed.pod, state, kind)
         const attempt = () => this.#attempt(probed, container, state.id, kind, probe)

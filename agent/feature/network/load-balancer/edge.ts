@@ -7,7 +7,7 @@ import type { Started } from '../../../framework/feature.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { ResponderFiles } from './announce/process/files.ts'
+import { ResponderFiles } from './responder/files.ts'
 
 interface Needs extends ComponentSources {
   roster: { clusterKey: string }

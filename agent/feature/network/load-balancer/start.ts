@@ -13,8 +13,8 @@ import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { type ApiAddress, apiAddressText } from '../../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { ResponderFiles } from './announce/process/files.ts'
 import type { loadBalancerFlags } from './flags.ts'
+import { ResponderFiles } from './responder/files.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {

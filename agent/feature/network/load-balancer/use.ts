@@ -8,10 +8,10 @@ import type { Use } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressName } from '../../../network/ownership/api-address.ts'
-import { ResponderFiles } from './announce/process/files.ts'
 import { isConcerned } from './controller/concerned-services.ts'
 import { poolsRef } from './controller/kinds.ts'
 import type { loadBalancerFlags } from './flags.ts'
+import { ResponderFiles } from './responder/files.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
 
 interface Needs {

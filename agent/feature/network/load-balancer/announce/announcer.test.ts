@@ -8,10 +8,10 @@ import type { NetworkAccess } from '../../../../network/network-access.ts'
 import { parseApiAddress } from '../../../../network/ownership/api-address.ts'
 import { type Echo, echo, source, udpClient } from '../../../../network/test/echo.ts'
 import { join, Namespace } from '../../../../network/test/namespace.ts'
+import { bidFrames, readBidFrame, readUnverifiedBidFrame } from '../responder/bid-frames.ts'
+import { ResponderFiles } from '../responder/files.ts'
+import { Responder } from '../responder/responder.ts'
 import { Announcer } from './announcer.ts'
-import { bidFrames, readBidFrame, readUnverifiedBidFrame } from './bid-frames.ts'
-import { ResponderFiles } from './process/files.ts'
-import { Responder } from './responder.ts'
 
 /** One node, and a client whose kernel asks it by ARP and NDP. Several nodes: test/cluster/addresses.long.ts. */
 let node: Namespace

@@ -14,9 +14,9 @@ import type { NetworkAccess } from '../../../../network/network-access.ts'
 import type { PackedNft } from '../../../../network/nftables/nft-program.ts'
 import { networksAnnotation, networksOf, type Plan } from '../../../../network/ownership/announcement-plan.ts'
 import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
-import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from './devices.ts'
-import type { ResponderFiles, ResponderReport } from './process/files.ts'
-import { ResponderLauncher } from './process/launcher.ts'
+import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from '../election/devices.ts'
+import type { ResponderFiles, ResponderReport } from '../responder/files.ts'
+import { ResponderLauncher } from '../responder/launcher.ts'
 import { routedRelays, servedOfApi, servedOfPlan } from './served-addresses.ts'
 import {
   addressConflict,

@@ -8,8 +8,8 @@ import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
 import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
 import { isServedByNodes } from '../../../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../../../network/services/source-ranges.ts'
-import type { DeviceCandidacy } from './devices.ts'
-import type { Ipv6Relay } from './ipv6-relay.ts'
+import type { DeviceCandidacy } from '../election/devices.ts'
+import type { Ipv6Relay } from '../responder/ipv6-relay.ts'
 
 /** An address that the plan allows this node to announce, with the relays that it needs if it is IPv6. */
 export interface Served {

@@ -10,8 +10,8 @@ import {
   etherTypes,
 } from '../../../../network/ethernet/neighbour-frames.ts'
 import { uint16BigEndian } from '../../../../network/netlink/message.ts'
-import type { Bid, Bidder } from './election.ts'
-import type { ConnectionPage } from './handover/connection-pages.ts'
+import type { Bid, Bidder } from '../election/election.ts'
+import type { ConnectionPage } from '../handover/connection-pages.ts'
 
 /** A node ignores the formats that it does not know. */
 const formats = { bids: 1, connections: 2 }

@@ -1,15 +1,15 @@
 /** The responder process. It outlives the agent, so that a restart of the agent moves no address. */
 import { readFileSync, statSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { tryLockDirectory } from '../../../../../../mesh/concurrency/directory-lock.ts'
-import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
-import { startThread } from '../../../../../../mesh/thread/thread.ts'
-import { OrderedThread } from '../../../../../network/ordered-thread.ts'
-import { signal } from '../../../../../payload/processes.ts'
-import { heartbeatMs } from '../election.ts'
-import type { RelayErrors, RelayOrder } from '../ipv6-relay.worker.ts'
+import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
+import { silentLogger } from '../../../../../mesh/logger/logger.ts'
+import { startThread } from '../../../../../mesh/thread/thread.ts'
+import { OrderedThread } from '../../../../network/ordered-thread.ts'
+import { signal } from '../../../../payload/processes.ts'
+import { heartbeatMs } from '../election/election.ts'
 import { type AgentState, agentStateOf } from './agent-absence.ts'
 import { ResponderFiles, type ResponderOrder, type ResponderReport } from './files.ts'
+import type { RelayErrors, RelayOrder } from './ipv6-relay.worker.ts'
 import { Responders } from './responders.ts'
 
 /** How often the agent's order and state are read. It falls on every second bid, and so needs no wake-up of its own. */
@@ -56,7 +56,7 @@ class ResponderProcess {
   isOver = false
   readonly #responders: Responders
   readonly #relays = new OrderedThread<RelayOrder, RelayErrors>(
-    () => startThread('agent/feature/network/load-balancer/announce/ipv6-relay.worker.ts'),
+    () => startThread('agent/feature/network/load-balancer/responder/ipv6-relay.worker.ts'),
     () => {},
     silentLogger,
   )

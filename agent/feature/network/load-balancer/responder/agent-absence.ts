@@ -1,5 +1,5 @@
 /** What a responder may still announce while its agent is away. Pure. */
-import type { Candidacy } from '../election.ts'
+import type { Candidacy } from '../election/election.ts'
 
 /** A working agent touches its order every 3 s. */
 const silenceMs = 20_000

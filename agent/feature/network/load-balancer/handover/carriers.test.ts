@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
-import { addressOf, formatAddress } from '../../../../../network/address/address.ts'
-import { pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from '../bid-frames.ts'
+import { addressOf, formatAddress } from '../../../../network/address/address.ts'
+import { pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from '../responder/bid-frames.ts'
 import { Carriers, carrierSilenceMs } from './carriers.ts'
 import { connectionsIn, PageSender, PageWriter } from './connection-pages.ts'
 

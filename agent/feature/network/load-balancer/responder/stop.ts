@@ -1,8 +1,8 @@
 /** Ends the responder, also without a running agent. */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { DataDirectory } from '../../../../../framework/data-directory.ts'
-import { signal } from '../../../../../payload/processes.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import { signal } from '../../../../payload/processes.ts'
 import { ResponderFiles, responderName } from './files.ts'
 
 const exitWithinMs = 5000

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
-import type { Logger } from '../../../../../../mesh/logger/logger.ts'
-import { startProgram } from '../../../../../../mesh/program/program.ts'
-import { isCompiled } from '../../../../../../mesh/thread/thread.ts'
-import { signal } from '../../../../../payload/processes.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { startProgram } from '../../../../../mesh/program/program.ts'
+import { isCompiled } from '../../../../../mesh/thread/thread.ts'
+import { signal } from '../../../../payload/processes.ts'
 import { type ResponderFiles, type ResponderOrder, type ResponderReport, responderName } from './files.ts'
 import { stopResponder } from './stop.ts'
 
@@ -71,7 +71,7 @@ export class ResponderLauncher {
     const errors = existsSync(errorsPath) ? readFileSync(errorsPath, 'utf8').trim() : ''
     if (errors) this.log.error('the address responder has failed; starting it again', { error: errors.slice(-2000) })
     rmSync(errorsPath, { force: true })
-    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../../main.ts')]
+    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../main.ts')]
     this.#startedMs = performance.now()
     this.#seen.silentChecks = 0
     // The installed file may have been replaced by another release.

@@ -4,8 +4,8 @@
  * Only a carrier has the state of its connections. The address's holder therefore forwards their packets to the carrier,
  * and resets their clients once the carrier is gone.
  */
-import { familyOfText, ofFamily, parseAddress } from '../../../../../network/address/address.ts'
-import { type Bidder, heartbeatMs, silenceMs } from '../election.ts'
+import { familyOfText, ofFamily, parseAddress } from '../../../../network/address/address.ts'
+import { type Bidder, heartbeatMs, silenceMs } from '../election/election.ts'
 import { type ConnectionPage, maxPages } from './connection-pages.ts'
 
 /** A carrier that is silent for this long is gone. A link may be lost for ten seconds, and takes a moment to come up. */

@@ -1,5 +1,5 @@
 /** The nftables rules by which an address's holder forwards older connections to the nodes that carry them. Pure. */
-import { addressOf, familyOfText, formatAddress } from '../../../../../network/address/address.ts'
+import { addressOf, familyOfText, formatAddress } from '../../../../network/address/address.ts'
 import type { Forwarding } from './carriers.ts'
 import { connectionsIn } from './connection-pages.ts'
 

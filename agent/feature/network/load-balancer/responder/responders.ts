@@ -1,9 +1,9 @@
-import { waitForInput } from '../../../../../network/netlink/libc.ts'
-import { heartbeatMs, type SeatState } from '../election.ts'
-import { ConnectionHandover } from '../handover/handover.ts'
-import { Responder } from '../responder.ts'
+import { waitForInput } from '../../../../network/netlink/libc.ts'
+import { heartbeatMs, type SeatState } from '../election/election.ts'
 import { type AgentState, wishDuring } from './agent-absence.ts'
+import { ConnectionHandover } from './connection-handover.ts'
 import type { ResponderOrder, ResponderReport } from './files.ts'
+import { Responder } from './responder.ts'
 
 /** How long to block while nft runs or pages are being sent. */
 const shortWaitMs = 5

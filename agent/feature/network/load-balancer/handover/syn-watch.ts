@@ -1,8 +1,8 @@
-import { addressOf } from '../../../../../network/address/address.ts'
-import { etherTypes } from '../../../../../network/ethernet/neighbour-frames.ts'
-import { openPacketSocket, synConditions, whileUp } from '../../../../../network/ethernet/packet-socket.ts'
-import { closeDescriptor, receive, setSocketOption } from '../../../../../network/netlink/libc.ts'
-import { uint32 } from '../../../../../network/netlink/message.ts'
+import { addressOf } from '../../../../network/address/address.ts'
+import { etherTypes } from '../../../../network/ethernet/neighbour-frames.ts'
+import { openPacketSocket, synConditions, whileUp } from '../../../../network/ethernet/packet-socket.ts'
+import { closeDescriptor, receive, setSocketOption } from '../../../../network/netlink/libc.ts'
+import { uint32 } from '../../../../network/netlink/message.ts'
 
 const [socketLevel, receiveBuffer] = [1, 8]
 /** More than fit into the smallest receive buffer. */

@@ -10,12 +10,12 @@ import {
 import { joinGroup, openPacketSocket, whileUp } from '../../../../network/ethernet/packet-socket.ts'
 import { closeDescriptor, receive, send, setSocketOption } from '../../../../network/netlink/libc.ts'
 import { uint32 } from '../../../../network/netlink/message.ts'
+import type { DeviceCandidacies } from '../election/devices.ts'
+import { type Bid, type Bidder, Election } from '../election/election.ts'
+import { Carriers } from '../handover/carriers.ts'
+import { PageSender } from '../handover/connection-pages.ts'
+import { SynWatch } from '../handover/syn-watch.ts'
 import { bidFrames, pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from './bid-frames.ts'
-import type { DeviceCandidacies } from './devices.ts'
-import { type Bid, type Bidder, Election } from './election.ts'
-import { Carriers } from './handover/carriers.ts'
-import { PageSender } from './handover/connection-pages.ts'
-import { SynWatch } from './handover/syn-watch.ts'
 
 /** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256

@@ -1,6 +1,6 @@
 /** A node's list of the TCP connections that it carries at an address, in pages that fit a frame. Pure. */
-import { type Address, addressOf } from '../../../../../network/address/address.ts'
-import type { Election } from '../election.ts'
+import { type Address, addressOf } from '../../../../network/address/address.ts'
+import type { Election } from '../election/election.ts'
 
 export interface Connection {
   client: Address

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { addressOf } from '../../../../../network/address/address.ts'
-import { ConntrackNetlink } from '../../../../../network/netlink/conntrack.ts'
-import { NftProgram, type PackedNft } from '../../../../../network/nftables/nft-program.ts'
-import type { Direction } from '../../../../../network/nftables/raw-segments.ts'
-import { tickle, tickleAttempts } from '../../../../../network/nftables/tickle.ts'
-import type { Responder } from '../responder.ts'
-import type { Handover } from './carriers.ts'
-import { connectionsIn, PageWriter } from './connection-pages.ts'
-import { type DeviceForwarding, forwardingScript } from './forwarding-rules.ts'
+import { addressOf } from '../../../../network/address/address.ts'
+import { ConntrackNetlink } from '../../../../network/netlink/conntrack.ts'
+import { NftProgram, type PackedNft } from '../../../../network/nftables/nft-program.ts'
+import type { Direction } from '../../../../network/nftables/raw-segments.ts'
+import { tickle, tickleAttempts } from '../../../../network/nftables/tickle.ts'
+import type { Handover } from '../handover/carriers.ts'
+import { connectionsIn, PageWriter } from '../handover/connection-pages.ts'
+import { type DeviceForwarding, forwardingScript } from '../handover/forwarding-rules.ts'
+import type { Responder } from './responder.ts'
 
 /** The least time between two readings of the conntrack table. It grows with the table, to use at most 2 % of a core. */
 const minScanIntervalMs = 1000
