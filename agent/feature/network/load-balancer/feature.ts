@@ -16,7 +16,10 @@ export const loadBalancer = defineFeature({
   ],
   warnings: () => [import('./announce/warnings.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
-  hooks: { uninstallBeforePods: () => import('./responder/stop.ts') },
+  hooks: {
+    uninstallBeforePods: () => import('./responder/stop.ts'),
+    uninstallAfterPods: () => import('./responder/stop.ts'),
+  },
   use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: {

@@ -167,14 +167,14 @@ function defaultsSection(): string {
     `timeout client ${duration(clientTimeoutMs)}`,
     'timeout client-fin 30s',
     'timeout server 60s',
-    // WebSockets may be idle for long. TCP keep-alive detects dead peers.
+    // WebSockets may be idle for long. TCP keep-alive detects dead peers, but must outlast the restart of a switch.
     'timeout tunnel 24h',
     'option tcpka',
     'clitcpka-idle 60s',
     'clitcpka-intvl 20s',
-    'clitcpka-cnt 6',
-    'srvtcpka-idle 15s',
-    'srvtcpka-intvl 5s',
-    'srvtcpka-cnt 6',
+    'clitcpka-cnt 15',
+    'srvtcpka-idle 60s',
+    'srvtcpka-intvl 20s',
+    'srvtcpka-cnt 15',
   ])
 }

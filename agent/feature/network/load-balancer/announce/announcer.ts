@@ -1,4 +1,3 @@
-import { basename } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import type { EventSink, EventType } from '../../../../../api/client/event/event-sink.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
@@ -169,7 +168,7 @@ export class Announcer {
         relays,
         apiAddresses: ofApi.map(({ wish }) => wish.address),
         agentPid: process.pid,
-        table: basename(files.directory),
+        table: files.table,
         nft,
       })
     this.#tell()

@@ -1,4 +1,11 @@
-import { addressOf, contains, formatAddress, formatCidr } from '../../../../network/address/address.ts'
+import {
+  addressOf,
+  contains,
+  familyOfText,
+  formatAddress,
+  formatCidr,
+  ofFamily,
+} from '../../../../network/address/address.ts'
 import { isAssignable } from '../../../../network/address/private.ts'
 import { isSkeinDevice } from '../../../../network/netlink/device-names.ts'
 import { type Link, type LinkAddress, type Route, skeinRouteProtocol } from '../../../../network/netlink/route.ts'
@@ -50,8 +57,10 @@ export function takenAddresses({ links, routes, addresses }: HostNetwork): Map<s
 }
 
 /**
- * Decides on which interfaces to bid for each address. An address of another site gets none. An interface that has lost
- * its carrier keeps its `previous` addresses, so that its connections can continue when the link returns.
+ * Decides on which interfaces to bid for each address. An address of another site gets none.
+ *
+ * An interface that has lost its carrier or its network keeps following its `previous` addresses, so that its connections
+ * can continue when the link and its DHCP lease return. With a carrier but without the network, it cannot serve them.
  */
 export function assignToDevices(
   wishes: readonly DeviceCandidacy[],
@@ -63,14 +72,17 @@ export function assignToDevices(
   const placed = wishes.map(({ devices, ...wish }) => ({ wish, devices, link: linkTo(wish.address) }))
   return host.links.flatMap((device): DeviceCandidacies | [] => {
     const { index, name, ethernet } = device
-    if (!canAnnounce(device)) {
-      const before = previous.find((one) => one.index === index && one.hardware === ethernet?.hardware)
-      const had = new Set(before?.wishes.map(({ address }) => address))
-      const kept = placed.filter(({ wish, link }) => link === undefined && had.has(wish.address))
-      return before && kept.length > 0 ? { ...before, wishes: kept.map(({ wish }) => wish) } : []
-    }
-    const here = placed.filter(({ devices, link }) => devices?.includes(name) ?? link === index).map(({ wish }) => wish)
-    return here.length === 0 ? [] : { index, name, hardware: ethernet!.hardware, wishes: here, ...hopsOf(index, host) }
+    const before = previous.find((one) => one.index === index && one.hardware === ethernet?.hardware)
+    const had = new Set(before?.wishes.map(({ address }) => address))
+    const here = placed.flatMap(({ wish, devices, link }): Candidacy | [] => {
+      if (canAnnounce(device) && (devices?.includes(name) ?? link === index)) return wish
+      if (link !== undefined || !had.has(wish.address)) return []
+      return canAnnounce(device) ? { ...wish, canServe: false } : wish
+    })
+    if (here.length === 0) return []
+    const { nextHops, router } = hopsOf(index, host)
+    const missing = before?.nextHops.filter((hop) => ofFamily(nextHops, familyOfText(hop)).length === 0) ?? []
+    return { index, name, hardware: ethernet!.hardware, wishes: here, nextHops: [...nextHops, ...missing], router }
   })
 }
 

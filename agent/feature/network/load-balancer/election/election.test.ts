@@ -1,4 +1,6 @@
 import { expect, test } from 'bun:test'
+import { addressOf, parseCidr } from '../../../../network/address/address.ts'
+import { assignToDevices } from './devices.ts'
 import { type Candidacy, Election, impairmentMs, probationMs } from './election.ts'
 
 const address = '192.168.1.240'
@@ -183,4 +185,19 @@ test('addresses are spread over the nodes', () => {
   }))
   const { nodes, holder } = wire(3, () => wishes)
   for (const node of nodes) expect(wishes.filter((wish) => holder(wish.address) === node).length).toBeGreaterThan(12)
+})
+
+test('an interface keeps its addresses without a carrier, and only follows them while it waits for DHCP', () => {
+  const host = (hasCarrier: boolean, hasLease: boolean) => ({
+    links: [{ index: 2, name: 'eth0', mtu: 1500, isUp: true, ethernet: { hardware: '02', hasCarrier } }],
+    routes: hasLease ? [{ destination: parseCidr('192.168.1.0/24'), link: 2, protocol: 2 }] : [],
+    addresses: hasLease ? [{ link: 2, address: addressOf('192.168.1.2'), prefixLength: 24 }] : [],
+  })
+  let wires = assignToDevices(wish(), host(true, false))
+  expect(wires).toEqual([])
+  const states = [host(true, true), host(false, false), host(true, false), host(true, true)].map((state) => {
+    wires = assignToDevices(wish(), state, wires)
+    return `${wires[0]!.wishes[0]!.canServe} ${wires[0]!.nextHops}`
+  })
+  expect(states).toEqual([true, true, false, true].map((canServe) => `${canServe} 192.168.1.2`))
 })

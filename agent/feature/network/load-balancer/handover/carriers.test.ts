@@ -3,6 +3,7 @@ import { addressOf, formatAddress } from '../../../../network/address/address.ts
 import { pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from '../responder/bid-frames.ts'
 import { Carriers, carrierSilenceMs } from './carriers.ts'
 import { connectionsIn, PageSender, PageWriter } from './connection-pages.ts'
+import { OwnConnections } from './own-connections.ts'
 
 const address = '192.168.1.240'
 const key = new Uint8Array(32)
@@ -129,4 +130,21 @@ test('a full IPv6 page fits a frame, which other keys and the reader of bids ign
   expect(formatAddress(connectionsIn([readPageFrame(frame, key)!.connections], six).next().value!.client)).toBe(six)
   const ignored = [readPageFrame(frame, Uint8Array.of(1)), readBidFrame(frame, key), readUnverifiedBidFrame(frame)]
   expect(ignored).toEqual([undefined, undefined, undefined])
+})
+
+test('a new connection is listed at once, and stays until a reading could have seen it', () => {
+  const own = new OwnConnections()
+  const ports = () =>
+    connectionsIn(own.pagesOf(address), address)
+      .map(({ clientPort }) => clientPort)
+      .toArray()
+  const syn = { client: addressOf('10.0.0.1'), clientPort: 7, port: 443 }
+  own.add({ opened: [[address, syn]], isIncomplete: false }, 1000)
+  own.replace(new Map([[address, pagesOf(2)]]), 2000)
+  expect(ports()).toEqual([1, 2, 7])
+  own.replace(new Map([[address, pagesOf(2)]]), 32_000)
+  expect([ports(), own.hasRecent]).toEqual([[1, 2], false])
+  own.isIncomplete = false
+  own.add({ opened: Array(5000).fill([address, syn]), isIncomplete: false }, 33_000)
+  expect([ports().length, own.isIncomplete]).toEqual([4098, true])
 })

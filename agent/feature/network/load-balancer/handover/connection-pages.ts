@@ -98,7 +98,7 @@ export class PageSender {
     const unsent = [...pages.keys()].filter(isUnsent)
     if (unsent.length === 0 && (isFinal || pages.length !== (before?.pages.length ?? 0))) unsent.push(0)
     this.#lists.set(address, { receivers: '', repeated: 0, sentMs: 0, ...before, pages, unsent })
-    this.#isFinal = isFinal
+    this.#isFinal ||= isFinal
   }
 
   due(election: Pick<Election, 'follows' | 'holds' | 'rivalsFor'>, nowMs: number): PageContent[] {

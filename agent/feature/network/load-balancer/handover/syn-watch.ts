@@ -1,18 +1,23 @@
-import { addressOf } from '../../../../network/address/address.ts'
-import { etherTypes } from '../../../../network/ethernet/neighbour-frames.ts'
+import { addressOf, formatAddress } from '../../../../network/address/address.ts'
+import { ethernetBytes, etherTypes } from '../../../../network/ethernet/neighbour-frames.ts'
 import { openPacketSocket, synConditions, whileUp } from '../../../../network/ethernet/packet-socket.ts'
-import { closeDescriptor, receive, setSocketOption } from '../../../../network/netlink/libc.ts'
-import { uint32 } from '../../../../network/netlink/message.ts'
+import { closeDescriptor, receive } from '../../../../network/netlink/libc.ts'
+import type { Connection } from './connection-pages.ts'
 
-const [socketLevel, receiveBuffer] = [1, 8]
-/** More than fit into the smallest receive buffer. */
-const maxReads = 16
+/** For each socket and call. A socket's buffer holds more, so a lost SYN implies that this limit was reached. */
+const maxReads = 64
 
-/** Notices that clients open connections, so that an idle node need not read its conntrack table. */
+export interface SeenSyns {
+  opened: [address: string, Connection][]
+  /** More SYNs have arrived than were read. */
+  isIncomplete: boolean
+}
+
+/** Sees clients open connections. That is sooner than the conntrack table could be read, and costs an idle node nothing. */
 export class SynWatch {
-  #sockets: number[] = []
+  #sockets: { fd: number; addressBytes: number }[] = []
   #watched = ''
-  readonly #buffer = new Uint8Array(1)
+  readonly #frame = Buffer.alloc(64)
 
   constructor(private readonly device: number) {}
 
@@ -20,29 +25,33 @@ export class SynWatch {
   watch(addresses: readonly string[]): void {
     if (addresses.join() === this.#watched) return
     this.close()
-    for (const [length, ofFamily] of Map.groupBy(addresses.map(addressOf), (address) => address.length)) {
-      const fd = openPacketSocket(
-        this.device,
-        length === 4 ? etherTypes.ipv4 : etherTypes.ipv6,
-        synConditions(ofFamily),
-      )
-      this.#sockets.push(fd)
-      // One SYN says as much as many, so the kernel may drop the rest.
-      setSocketOption(fd, socketLevel, receiveBuffer, uint32(0))
+    for (const [addressBytes, ofFamily] of Map.groupBy(addresses.map(addressOf), ({ length }) => length)) {
+      const type = addressBytes === 4 ? etherTypes.ipv4 : etherTypes.ipv6
+      this.#sockets.push({ fd: openPacketSocket(this.device, type, synConditions(ofFamily)), addressBytes })
     }
     this.#watched = addresses.join()
   }
 
-  /** Whether a SYN has arrived since the last call. */
-  hasSeenAny(): boolean {
-    let count = 0
-    for (const fd of this.#sockets)
-      while (count < maxReads && whileUp(() => receive(fd, this.#buffer, 0)) !== undefined) count++
-    return count > 0
+  /** The SYNs since the last call. */
+  read(): SeenSyns {
+    const seen: SeenSyns = { opened: [], isIncomplete: false }
+    const frame = this.#frame
+    for (const { fd, addressBytes } of this.#sockets) {
+      // Both addresses come directly before the TCP header.
+      const tcpAt = ethernetBytes + (addressBytes === 4 ? 20 : 40)
+      let count = 0
+      for (; count < maxReads && whileUp(() => receive(fd, frame, 0)) !== undefined; count++) {
+        const client = Uint8Array.from(frame.subarray(tcpAt - 2 * addressBytes, tcpAt - addressBytes))
+        const connection = { client, clientPort: frame.readUInt16BE(tcpAt), port: frame.readUInt16BE(tcpAt + 2) }
+        seen.opened.push([formatAddress(frame.subarray(tcpAt - addressBytes, tcpAt)), connection])
+      }
+      seen.isIncomplete ||= count === maxReads
+    }
+    return seen
   }
 
   close(): void {
-    for (const fd of this.#sockets.splice(0)) closeDescriptor(fd)
+    for (const { fd } of this.#sockets.splice(0)) closeDescriptor(fd)
     this.#watched = ''
   }
 }

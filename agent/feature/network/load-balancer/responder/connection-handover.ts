@@ -13,7 +13,7 @@ import type { Responder } from './responder.ts'
 /** The least time between two readings of the conntrack table. It grows with the table, to use at most 2 % of a core. */
 const minScanIntervalMs = 1000
 const scanCostFactor = 50
-/** How often a former holder checks whether its connections have ended. */
+/** How often the table is read to remove ended connections, after new ones have opened or the address has moved on. */
 const rescanMs = 30_000
 /** An announcement waits at most this long for the forwarding rules. */
 const maxRulesWaitMs = 500
@@ -30,6 +30,9 @@ export interface KernelOptions {
   nft?: PackedNft
 }
 
+export const setForwarding = ({ table, nft }: KernelOptions, forwardings: readonly DeviceForwarding[]): Promise<void> =>
+  new NftProgram(nft).run(forwardingScript(table, forwardings, existsSync('/proc/net/if_inet6')))
+
 /** Lists this node's connections for its successors, and forwards or resets the connections of its predecessors. */
 export class ConnectionHandover {
   /** Why the last change of the rules failed. */
@@ -40,8 +43,6 @@ export class ConnectionHandover {
   readonly #startedMs = performance.now()
   #scan: Promise<void> | undefined
   #scannedMs = Number.NEGATIVE_INFINITY
-  /** A handshake may not have finished at the first reading after its SYN. */
-  #needsSecondScan = false
   #scanIntervalMs = minScanIntervalMs
   /** Undefined while the kernel's rules are unknown. */
   #applied: DeviceForwarding[] | undefined
@@ -75,9 +76,9 @@ export class ConnectionHandover {
     const wires = [...this.wires()].map(([, wire]) => wire)
     const hasHandedOver = ({ pages, election }: Responder) => pages.addresses.some((one) => !election.holds(one))
     const ageMs = nowMs - this.#scannedMs
-    const isDue =
-      this.#needsSecondScan ||
-      wires.some((wire) => wire.hasNewConnections || (ageMs >= rescanMs && hasHandedOver(wire)))
+    const isDue = wires.some(
+      (wire) => wire.own.isIncomplete || (ageMs >= rescanMs && (wire.own.hasRecent || hasHandedOver(wire))),
+    )
     if (isDue && ageMs >= this.#scanIntervalMs && this.#scan === undefined) void this.list(false)
   }
 
@@ -114,8 +115,7 @@ export class ConnectionHandover {
 
   async #apply(forwardings: DeviceForwarding[]): Promise<void> {
     try {
-      const { table, nft } = this.kernel()
-      await new NftProgram(nft).run(forwardingScript(table, forwardings, existsSync('/proc/net/if_inet6')))
+      await setForwarding(this.kernel(), forwardings)
       this.#applied = forwardings
       this.problem = undefined
     } catch (error) {
@@ -149,8 +149,7 @@ export class ConnectionHandover {
 
   async #read(isFinal: boolean): Promise<void> {
     const wires = [...this.wires()].map(([, wire]) => wire)
-    this.#needsSecondScan = wires.some((wire) => wire.hasNewConnections)
-    for (const wire of wires) wire.hasNewConnections = false
+    for (const { own } of wires) own.isIncomplete = false
     const addresses = wires.flatMap(({ election }) => election.states.map(({ address }) => address))
     const writers = new Map(addresses.map((address) => [addressOf(address).toHex(), new PageWriter()]))
     const cpuBefore = process.cpuUsage()
@@ -165,9 +164,11 @@ export class ConnectionHandover {
     }
     const { user, system } = process.cpuUsage(cpuBefore)
     this.#scanIntervalMs = Math.max(minScanIntervalMs, (scanCostFactor * (user + system)) / 1000)
-    for (const { election, pages } of wires)
-      for (const { address } of election.states)
-        pages.set(address, writers.get(addressOf(address).toHex())?.pages ?? [], isFinal)
+    const read = new Map(addresses.map((address) => [address, writers.get(addressOf(address).toHex())!.pages]))
+    for (const { own, pages } of wires) {
+      own.replace(read, this.#scannedMs)
+      for (const address of addresses) pages.set(address, own.pagesOf(address), isFinal)
+    }
   }
 
   async #busy(task: Promise<void>): Promise<void> {

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, statSync, utimesSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { writeAtomicallySync } from '../../../../../mesh/file/atomic-file.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
@@ -56,6 +56,11 @@ export class ResponderFiles {
 
   get report(): ResponderReport | undefined {
     return this.#read('report')
+  }
+
+  /** The name of its nftables tables. */
+  get table(): string {
+    return basename(this.directory)
   }
 
   /** The responder's standard error. */

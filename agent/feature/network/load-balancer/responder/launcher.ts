@@ -8,8 +8,8 @@ import { signal } from '../../../../payload/processes.ts'
 import { type ResponderFiles, type ResponderOrder, type ResponderReport, responderName } from './files.ts'
 import { stopResponder } from './stop.ts'
 
-/** A responder that has not touched its report during this many checks, at least 2 s apart, hangs. */
-const maxSilentChecks = 4
+/** A responder that has not touched its report during this many checks, at least 2 s apart, hangs. Its successor must start before other nodes reset its clients. */
+const maxSilentChecks = 2
 const checkIntervalMs = 2000
 
 /** Keeps a responder of this release running, and passes the agent's orders to it. */

@@ -14,6 +14,7 @@ import type { DeviceCandidacies } from '../election/devices.ts'
 import { type Bid, type Bidder, Election } from '../election/election.ts'
 import { Carriers } from '../handover/carriers.ts'
 import { PageSender } from '../handover/connection-pages.ts'
+import { OwnConnections } from '../handover/own-connections.ts'
 import { SynWatch } from '../handover/syn-watch.ts'
 import { bidFrames, pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from './bid-frames.ts'
 
@@ -44,8 +45,9 @@ export class Responder {
   readonly election: Election
   readonly carriers = new Carriers()
   readonly pages = new PageSender()
-  /** Set when a client has opened a connection. The reader resets it. */
-  hasNewConnections = true
+  readonly own = new OwnConnections()
+  /** The hardware addresses of this node's interfaces. They share their connections, so they are not each other's carriers. */
+  siblings: readonly string[] = []
   readonly #device: number
   readonly #self: Bidder
   /** Bids are sent under each key, so that a neighbour that has missed a key rotation does not take the address too. */
@@ -116,10 +118,11 @@ export class Responder {
         else requests.push(...this.#hearNeighbour(this.#buffer.subarray(0, size), nowMs))
       }
     }
-    if (nowMs >= this.election.nextBeatMs && this.#syns.hasSeenAny()) {
-      this.hasNewConnections = true
-      this.election.contact.heard(nowMs)
-    }
+    if (nowMs >= this.election.nextBeatMs)
+      for (const address of this.own.add(this.#syns.read(), nowMs)) {
+        this.pages.set(address, this.own.pagesOf(address))
+        this.election.contact.heard(nowMs)
+      }
     const { bids, tell } = this.election.step(nowMs)
     this.#send(this.keys.flatMap((key) => bidFrames(this.#self, bids, key)))
     for (const address of tell) this.#unannounced.add(address)
@@ -169,10 +172,11 @@ export class Responder {
     if (said) {
       if (this.#members.size < maxMembers) this.#members.add(said.from.hardware)
       this.election.hear(said.from, said.bids, nowMs)
-      for (const { address, state } of said.bids)
+      for (const { address, state } of this.siblings.includes(said.from.hardware) ? [] : said.bids)
         if (state === 'holds' && this.election.follows(address)) this.carriers.heardHolder(address, said.from, nowMs)
     } else if (page) {
-      if (this.election.follows(page.address)) this.carriers.heardPage(page, nowMs)
+      if (this.election.follows(page.address) && !this.siblings.includes(page.hardware))
+        this.carriers.heardPage(page, nowMs)
     } else if (this.isFallback) {
       const other = readUnverifiedBidFrame(frame)
       if (other) this.election.hear(other.from, other.bids.map(unbeatable), nowMs)

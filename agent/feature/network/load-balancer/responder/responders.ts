@@ -56,6 +56,7 @@ export class Responders {
       )
       this.#hardware.set(index, hardware)
       wire.keys = keys
+      wire.siblings = order.wires.map((one) => one.hardware)
       try {
         wire.wish({ ...hops, wishes: wishes.map((wish) => wishDuring(state, wish, apiAddresses)) }, nowMs)
       } catch (error) {

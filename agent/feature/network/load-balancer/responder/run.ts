@@ -14,8 +14,9 @@ import { Responders } from './responders.ts'
 
 /** How often the agent's order and state are read. It falls on every second bid, and so needs no wake-up of its own. */
 const checkMs = 2 * heartbeatMs - 10
-/** How often the report is touched and the relays' addresses are renewed. */
+/** How often the relays' addresses are renewed. */
 const renewMs = 3000
+const touchMs = 1000
 /** A predecessor that does not make way within this time hangs. */
 const replaceWithinMs = 2000
 /** The longest wait for the last lists of connections to be sent. */
@@ -70,6 +71,7 @@ class ResponderProcess {
   #reported: ResponderReport | undefined
   #nextCheckMs = 0
   #nextRenewalMs = 0
+  #nextTouchMs = 0
 
   constructor(
     private readonly files: ResponderFiles,
@@ -150,10 +152,13 @@ class ResponderProcess {
     const { relays } = this.#order
     this.#nextRenewalMs = nowMs + renewMs
     this.#relays.order(relays.length > 0 ? relays : undefined, true)
-    if (!this.files.touch('report')) this.#reported = undefined
   }
 
   #report(nowMs: number): void {
+    if (nowMs >= this.#nextTouchMs) {
+      this.#nextTouchMs = nowMs + touchMs
+      if (!this.files.touch('report')) this.#reported = undefined
+    }
     const report = this.#reportNow(nowMs)
     if (this.isOver || Bun.deepEquals(report, this.#reported)) return
     try {

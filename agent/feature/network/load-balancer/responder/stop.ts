@@ -2,7 +2,10 @@
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import { packedNft } from '../../../../network/nftables/nft-program.ts'
+import type { Payload } from '../../../../payload/payload.ts'
 import { signal } from '../../../../payload/processes.ts'
+import { setForwarding } from './connection-handover.ts'
 import { ResponderFiles, responderName } from './files.ts'
 
 const exitWithinMs = 5000
@@ -37,3 +40,12 @@ export async function stopResponder(files: ResponderFiles): Promise<void> {
 
 export const uninstallBeforePods = (directory: DataDirectory): Promise<void> =>
   stopResponder(ResponderFiles.of(directory))
+
+/** A responder that was killed has left its tables. Without a payload, no responder can have run. */
+export async function uninstallAfterPods(
+  directory: DataDirectory,
+  payload: Pick<Payload, 'path'> | undefined,
+): Promise<void> {
+  if (payload === undefined || !existsSync(payload.path('bin/nft'))) return
+  await setForwarding({ table: ResponderFiles.of(directory).table, nft: packedNft(payload) }, [])
+}
