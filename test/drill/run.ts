@@ -58,6 +58,7 @@ export async function runDrill(plan: Plan, { executable, directory, minutes, sig
       if (violations.length > 0 || isLate) break
       log(`ROUND ${played.rounds.push(round)}: ${round.map(({ name, manner }) => `${name} (${manner})`).join(', ')}`)
       savePlan()
+      await world.openConnections()
       world.beginRound()
       const results = round.map((planned) =>
         play(

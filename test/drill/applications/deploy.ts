@@ -9,7 +9,7 @@ import { marker } from '../world/site.ts'
 import type { World } from '../world/world.ts'
 import { bindNamespace, siteStack } from './bind.ts'
 import { copyIntervalSeconds, Ledger } from './ledger.ts'
-import { composeFile, cronJob, type Engine, ledgerObjects } from './manifests.ts'
+import { composeFile, connectionObjects, cronJob, type Engine, ledgerObjects } from './manifests.ts'
 import { tickingCronJob } from './ticks.ts'
 
 /** Creates the applications of the setup, starts their clients, and orders their first backup. */
@@ -38,12 +38,14 @@ export async function deploy(world: World): Promise<void> {
     failover: world.has('automatic-failover') ? 'auto' : 'manual',
   })
   const labels = world.has('autonomy') ? { 'skein.local/autonomy': 'site' } : {}
+  const replicatedName = bound?.binding.hasRealHosts ? 'mirrored' : 'copied'
   const objects = [
     ...(bound ? [] : [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } }]),
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'marker' }, stringData: { MARKER: marker } },
     { ...replicated, allowVolumeExpansion: true },
     ...ledger('local', 'file', 'local-path'),
-    ...ledger(bound?.binding.hasRealHosts ? 'mirrored' : 'copied', 'file', bound ? undefined : 'replicated'),
+    ...ledger(replicatedName, 'file', bound ? undefined : 'replicated'),
+    ...connectionObjects(replicatedName, isOld ? 'skein' : undefined),
   ]
   if (bound) objects.push(tickingCronJob(outside), siteStack(world, bound))
   const edge = present.find(({ role }) => role === 'edge')

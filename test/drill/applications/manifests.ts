@@ -1,5 +1,6 @@
 /** Each application serves `/cgi-bin/ledger?ID`, which stores the ID durably. Without an ID, it lists all IDs. */
 import { existsSync } from 'node:fs'
+import { pushPeriodMs } from '../../lab/connections/manifests.ts'
 import { claim } from '../../lab/script-pod.ts'
 import { postgresShell } from '../../storage/databases.ts'
 import type { Machine } from '../world/machine.ts'
@@ -7,6 +8,24 @@ import { image } from '../world/services.ts'
 
 export const composePort = 8090
 export const controlPort = 8091
+export const connectionsHost = 'connections.test'
+export const connectionsNodePort = 30081
+const connectionsPort = 8081
+
+/**
+ * Serves one connection of test/lab/connections/client.py, whose requests have seven bytes. Its greeting names the container.
+ * `/peer` returns the greeting over plain HTTP.
+ */
+const webSocketScript = String.raw`#!/bin/sh
+read -r method path rest
+while read -r line && [ $(expr length "$line") -gt 1 ]; do :; done
+[ "$path" != /peer ] || exec printf 'HTTP/1.0 200 OK\r\n\r\n%s' $PEER
+printf 'HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n'
+printf 'Sec-WebSocket-Accept: ICX+Yqv66kxgM0FcWaLWlFLwTAI=\r\n\r\n'
+frame="\\201\\$(printf %03o $(expr length $PEER))$PEER"
+while printf "$frame"; do
+  if [ "$path" = /listen ]; then read -r -t ${pushPeriodMs / 1000} line; else read -r -n 7 line || exit; fi
+done`
 
 const engines = {
   file: {
@@ -41,6 +60,11 @@ else ${list} && printf '\\nend\\n'; fi
 END
 chmod +x /tmp/www/cgi-bin/ledger
 WRITER=$(cat /proc/sys/kernel/random/uuid) httpd -p 8080 -h /tmp/www
+cat >/tmp/web-socket <<'END'
+${webSocketScript}
+END
+chmod +x /tmp/web-socket
+PEER=$(cat /proc/sys/kernel/random/uuid)@$NODE nc -ll -p ${connectionsPort} -e /tmp/web-socket &
 ${wait}`
 }
 
@@ -86,6 +110,18 @@ export function ledgerObjects(
       metadata,
       spec: { ingressClassName, rules: [{ host: `${name}.test`, http: { paths } }] },
     },
+  ]
+}
+
+/** A NodePort Service and an Ingress for the WebSockets of this ledger's pod. */
+export function connectionObjects(ledger: string, ingressClassName?: string): object[] {
+  const metadata = { name: 'connections' }
+  const ports = [{ port: connectionsPort, nodePort: connectionsNodePort }]
+  const backend = { service: { ...metadata, port: { number: connectionsPort } } }
+  const rules = [{ host: connectionsHost, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
+  return [
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { type: 'NodePort', selector: { app: ledger }, ports } },
+    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { ingressClassName, rules } },
   ]
 }
 

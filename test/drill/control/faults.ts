@@ -7,6 +7,8 @@ export interface Period {
 export interface Fault extends Period {
   /** A `failure` is an unplanned loss of power, network or disk. With `agent`, the agent is down and the pods keep running. */
   kind: 'failure' | 'shutdown' | 'agent'
+  /** A loss of the link that TCP outlasts. */
+  isBrief?: boolean
 }
 
 /** What the drill has done to one server, line or witness. */
@@ -14,8 +16,8 @@ export class FaultLog {
   readonly #faults: Fault[] = []
 
   /** Returns a function that ends the fault. */
-  begin(kind: Fault['kind']): () => void {
-    const fault = { kind, startMs: Date.now(), endMs: Number.POSITIVE_INFINITY }
+  begin(kind: Fault['kind'], isBrief = false): () => void {
+    const fault = { kind, isBrief, startMs: Date.now(), endMs: Number.POSITIVE_INFINITY }
     this.#faults.push(fault)
     return () => {
       fault.endMs = Date.now()

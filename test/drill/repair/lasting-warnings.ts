@@ -10,7 +10,7 @@ const ofTheLab = ['discovery-single-point', 'outside-dns', 'cpu-starved']
 
 /** Whether a healthy cluster of the drill may have this warning. */
 export function isLasting(
-  { peers, realHosts, bound, wasStarved }: World,
+  { peers, realHosts, bound, wasStarved, hadHungProxy }: World,
   { code, remedy }: Pick<Warning, 'code' | 'remedy'>,
 ): boolean {
   // The first copy needs a second server in the primary's site.
@@ -18,6 +18,8 @@ export function isLasting(
     return [...Map.groupBy(peers, ({ site }) => site).values()].some(({ length }) => length === 1)
   // A busy virtual machine often responds more than 500 ms late, and its links then do change their transport.
   if (code === 'link-unstable') return realHosts.length > 0 || wasStarved
+  // It stays for an hour. Otherwise the agent has killed a proxy that worked.
+  if (code === 'ingress-proxy-hung') return hadHungProxy || wasStarved
   // See `BoundSite.lacksThirdVote`.
   if (code === 'standby-not-ready') return bound?.binding.arbiter === 'cluster' && remedy === remedies['no-third-vote']
   return timed.includes(code) || ofTheLab.includes(code)

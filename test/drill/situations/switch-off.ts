@@ -6,6 +6,7 @@ import { situation } from '../prediction/situation.ts'
 export const step: Step = situation('binding', async (pair, { random }) => {
   const { world, primary, standby } = pair
   world.log('the switch is off')
+  world.round.disturbedProxies.add(primary).add(standby)
   const repair = await pullCables(primary.port, standby.port)
   await world.sleep(random.integer(12_000, 45_000))
   await repair()

@@ -10,6 +10,8 @@ export const step: Step = {
   async run(world, { random }) {
     return world.withMachine(random, await world.redundant(), async (machine) => {
       const [{ admin, round, revoked }, { name, role }] = [world, machine]
+      // The thief can create this from the disk. The agent will not, because a former member stands still.
+      const { ok, stdout } = await admin.read('skein kubeconfig', machine, 20_000)
       machine.isGone = true
       round.lostDisks.add(name)
       await machine.powerOff()
@@ -22,7 +24,6 @@ export const step: Step = {
       const switchOn = async () => {
         await machine.boot()
         await world.sleep(20_000)
-        const { ok, stdout } = await admin.read('skein kubeconfig', machine, 20_000)
         revoked.set(name, ok ? credentialOf(stdout) : undefined)
         await world.destroy(machine)
         return true

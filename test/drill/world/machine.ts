@@ -125,10 +125,10 @@ export class Machine {
     await this.site.router.output(['ip', 'link', 'set', this.port.name, state])
   }
 
-  async unplugged(during: () => Promise<void>): Promise<void> {
+  async unplugged(during: () => Promise<void>, { isBrief = false } = {}): Promise<void> {
     this.log(`${this.name} is unplugged`)
     await this.setCable('down')
-    await this.faults.during('failure', during)
+    await during().finally(this.faults.begin('failure', isBrief))
     await this.setCable('up')
     this.log(`${this.name} is plugged in`)
   }

@@ -1,6 +1,7 @@
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import type { Loss } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
 import type { Comparison } from '../prediction/observe.ts'
+import type { Machine } from './machine.ts'
 
 /** What has happened since the cluster was last healthy. Invariants use it to decide what the manual allows. */
 export class Round {
@@ -13,6 +14,8 @@ export class Round {
   readonly outdatedMirrors = new Set<string>()
   /** Warnings, events, and the output of commands. */
   readonly reports = new Set<string>()
+  /** Servers whose ingress proxy hung, or could not reach the pods for as long as its keepalives wait. */
+  readonly disturbedProxies = new Set<Machine>()
   readonly comparisons: Comparison[] = []
   /** Workloads that waited for `skein site takeover`, which no warning advised or which did not start them. */
   readonly stoppedDespiteAdvice: string[] = []

@@ -8,6 +8,7 @@ import { serveRegistry } from '../../outside/registry.ts'
 import { serveS3 } from '../../outside/s3-server.ts'
 import type { Random } from '../../random/random.ts'
 import { Clients } from '../applications/clients.ts'
+import { Connections } from '../applications/connections.ts'
 import type { Ledger } from '../applications/ledger.ts'
 import { skipped } from '../contracts.ts'
 import { Controls } from '../control/controls.ts'
@@ -37,7 +38,11 @@ export class World {
   readonly revoked = new Map<string, Bun.TLSOptions | undefined>()
   /** An agent was starved of CPU on purpose. */
   wasStarved = false
+  /** An ingress proxy was stopped on purpose. */
+  hadHungProxy = false
   round = new Round()
+  /** This round's clients without timeouts. There are none while servers run the last release. */
+  connections: Connections | undefined
   bound: BoundSite | undefined
   lab!: Lab
   outside!: OutsideHost
@@ -116,6 +121,13 @@ export class World {
     this.round = new Round()
   }
 
+  /** Replaces the last round's clients, because they may hang for reasons that the manual allows. */
+  async openConnections(): Promise<void> {
+    await this.connections?.[Symbol.asyncDispose]()
+    this.connections = this.installed === this.outside.path('last-release') ? undefined : new Connections(this)
+    await this.connections?.untilServed()
+  }
+
   /** Before a disk is lost: copies that are listed as current must have the writes until now. */
   async noteCopies(): Promise<void> {
     const [atMs, volumes] = [Date.now(), await this.admin.volumes()]
@@ -151,7 +163,11 @@ export class World {
 
   async open(executable: string): Promise<void> {
     this.lab = await Lab.forTest('drill')
-    this.outside = await OutsideHost.open(this.lab, ['tcpdump', ...(this.has('postgres') ? ['postgresql'] : [])])
+    this.outside = await OutsideHost.open(this.lab, [
+      'tcpdump',
+      'python3',
+      ...(this.has('postgres') ? ['postgresql'] : []),
+    ])
     await copyFile(executable, this.executable)
     this.installed = this.has('last-release') ? this.outside.path('last-release') : this.executable
     if (this.has('last-release')) await copyFile(await releaseExecutable(), this.installed)
@@ -192,6 +208,7 @@ export class World {
 
   async close(): Promise<void> {
     this.clients.stop()
+    await this.connections?.[Symbol.asyncDispose]()
     await this.controls.stop()
     for (const machine of this.machines) {
       await machine.powerOff()
