@@ -32,6 +32,8 @@ async function untilRecovered(lan: Lan, sinceMs: number, absentNode?: string): P
 /** Gives all clients new connections, and observes them from `act` until the cluster is whole again. */
 async function observe(lan: Lan, act: () => Promise<Facts>, leastMs = quietMs, serversOn = 3): Promise<Play> {
   await lan.reconnect(serversOn)
+  // Real connections are not all a few milliseconds old when something happens.
+  await lan.sleep(1000)
   const fromMs = Date.now()
   const facts = await act()
   const actedMs = Date.now()
