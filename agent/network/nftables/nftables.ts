@@ -69,7 +69,7 @@ export class Nftables {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Forgets UDP flows of these frontends that lead elsewhere than to their endpoints. Returns how many. */
+  /** Forgets UDP and unanswered TCP flows of these frontends that lead elsewhere than to their endpoints. Returns how many were UDP. */
   forgetStaleFlows(frontends: Frontend[]): Promise<number> {
     return this.#call('forgetStaleFlows', frontends)
   }

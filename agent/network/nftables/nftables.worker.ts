@@ -7,7 +7,7 @@ import { probeFlows, resetFlows } from './flow-resets.ts'
 import type { Target } from './flow-selection.ts'
 import { NftProgram, type PackedNft } from './nft-program.ts'
 import { promptSyn } from './prompt-syn.ts'
-import { staleUdpFlows, unansweredFlows } from './stale-flows.ts'
+import { staleFlows, unansweredFlows } from './stale-flows.ts'
 
 export interface NftablesOptions {
   /** Those of which it is told when others change them. */
@@ -97,7 +97,9 @@ function open(options: NftablesOptions): string {
 
 function forgetStaleFlows(all: Opened, frontends: Frontend[]): number {
   const ownAddresses = new Set(all.route.addresses().map(({ address }) => formatAddress(address)))
-  return forgetFlows(all, staleUdpFlows(frontends, ownAddresses))
+  const has = (wanted: Frontend['protocol']): boolean => frontends.some(({ protocol }) => protocol === wanted)
+  if (has('tcp')) restartFlows(all, staleFlows('tcp', frontends, ownAddresses))
+  return has('udp') ? forgetFlows(all, staleFlows('udp', frontends, ownAddresses)) : 0
 }
 
 /** Returns how many flows were removed. */

@@ -3,23 +3,27 @@ import { type Frontend, frontendFamily } from '../address/frontend.ts'
 import { type Flow, ipProtocols } from '../netlink/conntrack.ts'
 
 /**
- * Returns a test for the UDP flows that must be removed from connection tracking. A flow lasts as long as its client
- * sends and keeps the translation of its first packet, even if that endpoint is gone or the Service had none then.
+ * Returns a test for the flows of one protocol that lead elsewhere than to their frontend's endpoints. A flow lasts as long
+ * as its client sends and keeps the translation of its first packet, even if that endpoint is gone or the Service had none then.
  *
  * `frontends` are those that changed. A frontend without an address is reached at all of `ownAddresses`.
  */
-export function staleUdpFlows(frontends: Iterable<Frontend>, ownAddresses: Set<string>): (flow: Flow) => boolean {
+export function staleFlows(
+  wanted: keyof typeof ipProtocols,
+  frontends: Iterable<Frontend>,
+  ownAddresses: Set<string>,
+): (flow: Flow) => boolean {
   const endpointsOf = new Map<string, Set<string>>()
   for (const frontend of frontends) {
     const { address, protocol, port, endpoints, localEndpoints = [], own } = frontend
-    if (protocol !== 'udp') continue
+    if (protocol !== wanted) continue
     const all = [...endpoints, ...localEndpoints, ...(own ? [own] : [])].map(
       (endpoint) => `${endpoint.address} ${endpoint.port}`,
     )
     endpointsOf.set(`${address ?? frontendFamily(frontend)} ${port}`, new Set(all))
   }
   return (flow) => {
-    if (flow.protocol !== ipProtocols.udp) return false
+    if (flow.protocol !== ipProtocols[wanted]) return false
     const destination = formatAddress(flow.destination)
     const endpoints =
       endpointsOf.get(`${destination} ${flow.destinationPort}`) ??

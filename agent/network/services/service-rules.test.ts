@@ -276,3 +276,14 @@ const withoutOrder = (listing: string): string[] =>
     .map((part) => part.trim().replace(/packets \d+ bytes \d+/, ''))
     .filter((part) => part !== '' && part !== 'elements =' && !part.includes('expires'))
     .sort()
+
+test('an outside client that came before the rules is served once they exist', async () => {
+  const address = '192.168.50.1'
+  await serve()
+  // Like the LAN after a boot, the far pod takes the packets and does not respond.
+  node.sh(`ip route add ${address} via 10.99.0.2`)
+  const answer = source(client, address, 80)
+  await until('the flow is tracked', () => node.sh('cat /proc/net/nf_conntrack').includes(`src=${address} `))
+  await serve(tcp({ address, scope: 'external', endpoints: [endpoints.a] }))
+  expect(await answer).toStartWith('a ')
+})

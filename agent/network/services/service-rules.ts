@@ -37,6 +37,12 @@ export interface ServiceRulesCounters {
 const driftCheckMs = 1000
 const retryMs = 1000
 
+/** After a boot, outside clients retransmit before the rules exist. Their flows would never be translated, or reset. */
+const mayHaveStaleFlows = ({ protocol, address, scope }: Frontend): boolean =>
+  protocol === 'udp' || (protocol === 'tcp' && address !== undefined && scope !== 'cluster')
+
+const changeKey = ({ address, family, protocol, port }: Frontend): string => `${address ?? family} ${protocol} ${port}`
+
 /**
  * The kernel's service rules, kept at what `set` was given last: changes are applied one transaction after the other,
  * those that come meanwhile together in the next; a table changed by others is made anew.
@@ -90,8 +96,7 @@ export class ServiceRules {
   /** Replaces an owner's frontends; takes effect with the next `apply`. */
   set(owner: string, frontends: Frontend[]): void {
     for (const frontend of this.#tables.set(owner, frontends))
-      if (frontend.protocol === 'udp')
-        this.#changed.set(`${frontend.address ?? frontend.family} ${frontend.port}`, frontend)
+      if (mayHaveStaleFlows(frontend)) this.#changed.set(changeKey(frontend), frontend)
   }
 
   /** Replaces those who may send to pods in the clear; takes effect with the next `apply`. */
@@ -144,7 +149,7 @@ export class ServiceRules {
     const { log } = this.#options
     const isRebuild = this.#needsRebuild
     this.#needsRebuild = false
-    const changedUdp = [...this.#changed.values()]
+    const changed = [...this.#changed.values()]
     this.#changed.clear()
     try {
       const script = this.#tables.takeScript(isRebuild)
@@ -157,22 +162,21 @@ export class ServiceRules {
       // Whatever the reason, the table may no longer be what it was taken for.
       this.#needsRebuild = true
       this.counters.failures++
-      for (const frontend of changedUdp)
-        this.#changed.set(`${frontend.address ?? frontend.family} ${frontend.port}`, frontend)
+      for (const frontend of changed) this.#changed.set(changeKey(frontend), frontend)
       log.error('service rules could not be applied; trying again', { error: (error as Error).message })
       return false
     }
-    await this.#forgetFlows(changedUdp)
+    await this.#forgetFlows(changed)
     return true
   }
 
-  async #forgetFlows(changedUdp: Frontend[]): Promise<void> {
-    if (changedUdp.length === 0) return
+  async #forgetFlows(changed: Frontend[]): Promise<void> {
+    if (changed.length === 0) return
     try {
-      this.counters.flowsForgotten += await this.nftables.forgetStaleFlows(changedUdp)
+      this.counters.flowsForgotten += await this.nftables.forgetStaleFlows(changed)
     } catch (error) {
       if (!this.#isStopped)
-        this.#options.log.warn('stale UDP flows could not be removed', { error: (error as Error).message })
+        this.#options.log.warn('stale flows could not be removed', { error: (error as Error).message })
     }
   }
 
