@@ -138,7 +138,7 @@ export PATH="$(dirname "$BUN"):$PATH"
 # need_lab_packages: what tests and quick start use beside skein itself, which needs nothing but the kernel.
 need_lab_packages() {
   local program missing=()
-  if command -v apt-get >/dev/null; then need_packages ca-certificates curl e2fsprogs iproute2 kmod mount nftables procps util-linux zstd
+  if command -v apt-get >/dev/null; then need_packages ca-certificates conntrack curl e2fsprogs iproute2 kmod mount nftables procps util-linux zstd
   else
     for program in curl ip mke2fs modprobe mount nft nsenter ps zstd; do command -v $program >/dev/null || missing+=($program); done
     [ ${#missing[@]} = 0 ] || { say "install these programs first: ${missing[*]}"; return 1; }

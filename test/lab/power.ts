@@ -120,6 +120,9 @@ async function unmountBelow(directories: string[]): Promise<void> {
 /** Addresses, links and tables that a node made; the host's own links to other hosts stay. */
 async function forgetNetwork({ host }: Server): Promise<void> {
   await host.output(['nft', 'flush', 'ruleset'])
+  // The killed programs' sockets would tell their clients of the end, once the cable is back. Not every kernel can destroy them.
+  await host.run(['ss', '--kill', '--tcp', 'state', 'fin-wait-1', 'state', 'last-ack', 'state', 'closing'])
+  await host.run(['conntrack', '--flush'])
   const links = JSON.parse(await host.output(['ip', '-j', 'link'])) as { ifname: string }[]
   for (const { ifname } of links) {
     if (!['lo', 'wan', 'eth0'].includes(ifname)) await host.run(['ip', 'link', 'delete', ifname])
