@@ -1,16 +1,59 @@
 /** What users run: two servers with systemd, cgroup v2, DRBD and a watchdog, and a database with default settings. */
 import '../lab/needs-root.ts'
 import { afterAll, expect } from 'bun:test'
+import type { PoolsInUse } from '../../agent/feature/network/load-balancer/shared/responses.ts'
 import { testIf } from '../lab/conditional.ts'
+import { type ClientGroup, Clients } from '../lab/connections/clients.ts'
+import type { RealServer } from '../lab/real-server.ts'
 import type { Server } from '../lab/server.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
+import { untilEqual } from '../lab/until.ts'
 import { untilSellsWithoutLoss, whileSelling } from '../storage/mirrored-sales.ts'
 
 let till: LanTill
 afterAll(() => till?.close(), 120_000)
 
+const poolAddress = '192.168.2.240'
+const clientCount = 6
+
+/** A sender and a listener without timeouts, at a pool address and at each server's NodePort. */
+async function connectClients(): Promise<Clients> {
+  const { shop } = till
+  await shop.office.ask('pool', 'add', 'shop', `${poolAddress}/32`, '--site', 'shop')
+  const spec = { type: 'LoadBalancer', selector: { app: 'db' }, ports: [{ port: 5432 }] }
+  await shop.create({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'pool' }, spec })
+  await addressHolder()
+  const targets = [
+    { name: 'the pool address', host: poolAddress, port: 5432 },
+    ...till.servers.map((server) => ({ name: server.name, host: shop.addressOf(server), port: till.port })),
+  ]
+  const groups = targets.flatMap(({ name, ...target }): ClientGroup[] => [
+    { ...target, id: `the sender at ${name}`, count: 1, protocol: 'postgres', habit: 'sends', periodMs: 500 },
+    { ...target, id: `the listener at ${name}`, count: 1, protocol: 'postgres', habit: 'listens', periodMs: 0 },
+  ])
+  const clients = new Clients(`${shop.office.directory}/clients`)
+  clients.startOn(shop.cluster.siteOf(till.servers[0]!).uplink, groups)
+  return clients
+}
+
+function addressHolder(): Promise<RealServer> {
+  return till.shop.cluster.eventually('a server holds the pool address', async () => {
+    const { addresses }: PoolsInUse = JSON.parse(await till.servers[0]!.ask('pool', 'list', '-o', 'json'))
+    return till.servers.find(({ name }) => name === addresses.find(({ address }) => address === poolAddress)?.node)
+  })
+}
+
+async function restartHolder(): Promise<void> {
+  const holder = await addressHolder()
+  await holder.machine.output('systemctl restart skein')
+  await till.shop.cluster.untilReady([holder])
+  await till.untilMirrored()
+  await till.shop.untilPaired('cluster')
+  expect((await addressHolder()).name).toBe(holder.name)
+}
+
 testIf(process.arch === 'x64', 'real hosts need x86-64')(
-  'a running database gets its mirror with the second server, and then loses no order in a power cut',
+  'a running database gets its mirror with the second server, keeps its connections while an agent restarts, and loses no order in a power cut',
   async () => {
     till = await LanTill.open('failover')
     const { office } = till.shop
@@ -37,8 +80,22 @@ testIf(process.arch === 'x64', 'real hosts need x86-64')(
       expect((await standby.skein(['check'])).stdout).toMatch(/^volumes +ok +classes copied and mirrored/m)
       await till.untilMirrored()
       await till.shop.untilPaired('cluster')
+      await using clients = await connectClients()
+      await clients.untilServed(clientCount)
+      await restartHolder()
+      const peers = (): string[][] => clients.histories().map(({ connections }) => connections.map(({ peer }) => peer))
+      expect(peers()).toEqual(Array(clientCount).fill([primary.name]))
+      expect(clients.histories().flatMap(({ connections }) => connections.filter(({ endedMs }) => endedMs))).toEqual([])
+      const cutMs = Date.now()
       await primary.powerOff()
       await untilSellsWithoutLoss(till)
+      // A listener at the dead server's own address cannot be told.
+      const told = () => clients.histories().filter(({ group }) => !group.endsWith(primary.name))
+      const waiting = async () =>
+        told().flatMap(({ group, connections }) => (connections.at(-1)!.peer === standby.name ? [] : group))
+      await untilEqual('the clients without timeouts reach the new primary', waiting, [])
+      for (const { group, connections } of told())
+        console.log(`${group}: connection ended after ${Math.round((connections[0]!.endedMs! - cutMs) / 1000)} s`)
       await primary.start()
       expect((await till.untilMirrored()).primary.name).toBe(standby.name)
       expect(till.servers.map(({ reboots }) => reboots)).toEqual([0, 0])
