@@ -77,6 +77,8 @@ export interface DataDirectory {
   network: string
   /** The traffic of the last days, by purpose. */
   traffic: string
+  /** The addresses and ports of the clients at this node's pool addresses. It may be deleted. */
+  connections: string
   /** The resource usage of the last 24 hours, one file for each hour. */
   usage: string
   /** Crashes and stops of this node and its neighbours, with their last log lines. */
@@ -146,6 +148,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     registries: below('worker', 'certs.d'),
     network: below('network'),
     traffic: below('network', 'traffic.json'),
+    connections: below('network', 'connections.json'),
     usage: below('worker', 'usage'),
     evidence: below('worker', 'evidence'),
     agentRun: below('worker', 'agent-run.json'),

@@ -167,6 +167,8 @@ async function* linkLosses(lan: Lan): AsyncGenerator<Play> {
 async function* totalPowerCut(lan: Lan): AsyncGenerator<Play> {
   const { roles, peers } = await lan.placement()
   yield observe(lan, async () => {
+    // Most real connections are older than this. Nodes do not store younger ones.
+    await lan.sleep(60_000)
     const lost = { atMs: Date.now(), peers, addresses: [...roles.values()].flat() }
     const repairs = await Promise.all(lan.servers.map((server) => powerCut(lan, server)))
     const fromMs = Date.now()

@@ -29,6 +29,7 @@ export async function start(node: Needs): Promise<Started> {
     access: node.networkAccess,
     nodeName: node.assignment.nodeName,
     files: ResponderFiles.of(node.directory),
+    connectionsPath: node.directory.connections,
     nft: node.payload && packedNft(node.payload),
     keys: () => [key],
     isFallback: true,

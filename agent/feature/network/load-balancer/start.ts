@@ -40,6 +40,7 @@ export async function start(node: Needs): Promise<Started> {
     access: node.networkAccess,
     nodeName: node.assignment.nodeName,
     files: ResponderFiles.of(node.directory),
+    connectionsPath: node.directory.connections,
     nft: node.payload && packedNft(node.payload),
     apiEndpoint: node.apiEndpoint,
     ownApiAddresses: node.options.apiAddresses,

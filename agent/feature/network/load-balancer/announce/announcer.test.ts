@@ -59,7 +59,15 @@ beforeAll(async () => {
     async leadHere() {},
   }
   const unused = { client: {} as Client, events: { record() {} }, apiEndpoint: { host: '127.0.0.1', port: 1 } }
-  announcer = new Announcer({ ...unused, access, files, nodeName: 'one', keys: () => [key], log: silentLogger })
+  announcer = new Announcer({
+    ...unused,
+    access,
+    files,
+    connectionsPath: `${files.directory}/connections`,
+    nodeName: 'one',
+    keys: () => [key],
+    log: silentLogger,
+  })
   const all = ['192.168.9.240', 'fd09::f0', 'fd09::f1', '192.168.9.2', '192.168.9.254', '192.168.77.1']
   const addresses = all.map((address) => ({ address, pool: 'shop', services: [address], group: 0 }))
   announcer.set({ addresses, groups: [[{ node: 'one', weight: 0 }]] }, [])

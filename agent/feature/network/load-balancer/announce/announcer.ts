@@ -32,6 +32,7 @@ export interface AnnouncerOptions {
   access: NetworkAccess
   nodeName: string
   files: ResponderFiles
+  connectionsPath: string
   nft?: PackedNft
   /** Where this node's API listens. Absent on an edge node. */
   apiEndpoint?: ApiAddress
@@ -125,7 +126,7 @@ export class Announcer {
   }
 
   async #look(): Promise<void> {
-    const { access, nodeName, apiEndpoint, keys, isFallback, files, nft } = this.#options
+    const { access, nodeName, apiEndpoint, keys, isFallback, files, connectionsPath, nft } = this.#options
     const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
     const taken = takenAddresses(host)
     const site = this.#site
@@ -168,6 +169,7 @@ export class Announcer {
         relays,
         apiAddresses: ofApi.map(({ wish }) => wish.address),
         agentPid: process.pid,
+        connectionsPath,
         table: files.table,
         nft,
       })

@@ -80,7 +80,8 @@ interface List {
 /** Decides which pages of this node's lists to send. An address without connections causes no traffic. */
 export class PageSender {
   readonly #lists = new Map<string, List>()
-  #isFinal = false
+  /** This node is leaving. The order of its successors may still change, so all nodes get the last lists. */
+  isFinal = false
 
   /** The addresses at which this node carries connections. */
   get addresses(): string[] {
@@ -95,10 +96,10 @@ export class PageSender {
   set(address: string, pages: string[], isFinal = false): void {
     const before = this.#lists.get(address)
     const isUnsent = (index: number) => pages[index] !== before?.pages[index] || before?.unsent.includes(index)
-    const unsent = [...pages.keys()].filter(isUnsent)
+    const unsent = [...pages.keys()].filter((index) => isFinal || isUnsent(index))
     if (unsent.length === 0 && (isFinal || pages.length !== (before?.pages.length ?? 0))) unsent.push(0)
     this.#lists.set(address, { receivers: '', repeated: 0, sentMs: 0, ...before, pages, unsent })
-    this.#isFinal ||= isFinal
+    this.isFinal ||= isFinal
   }
 
   due(election: Pick<Election, 'follows' | 'holds' | 'rivalsFor'>, nowMs: number): PageContent[] {
@@ -116,7 +117,7 @@ export class PageSender {
         list.unsent.push(list.repeated++ % pages.length)
       while (list.unsent.length > 0 && due.length < pagesPerStep) {
         const index = list.unsent.shift()!
-        const isFinal = this.#isFinal && list.unsent.length === 0
+        const isFinal = this.isFinal && list.unsent.length === 0
         due.push({ address, index, count: pages.length, connections: pages[index] ?? '', ...(isFinal && { isFinal }) })
         list.sentMs = nowMs
       }

@@ -8,6 +8,7 @@ import { tickle, tickleAttempts } from '../../../../network/nftables/tickle.ts'
 import type { Handover } from '../handover/carriers.ts'
 import { connectionsIn, PageWriter } from '../handover/connection-pages.ts'
 import { type DeviceForwarding, forwardingScript } from '../handover/forwarding-rules.ts'
+import type { StoredConnections } from '../handover/stored-connections.ts'
 import type { Responder } from './responder.ts'
 
 /** The least time between two readings of the conntrack table. It grows with the table, to use at most 2 % of a core. */
@@ -53,6 +54,7 @@ export class ConnectionHandover {
   constructor(
     private readonly wires: () => Iterable<[device: number, Responder]>,
     private readonly kernel: () => KernelOptions,
+    private readonly stored: StoredConnections,
   ) {}
 
   get isApplying(): boolean {
@@ -74,6 +76,8 @@ export class ConnectionHandover {
   step(nowMs: number): void {
     this.#decide(nowMs)
     const wires = [...this.wires()].map(([, wire]) => wire)
+    this.stored.writeIfDue(nowMs)
+    this.#resetStored(wires)
     const hasHandedOver = ({ pages, election }: Responder) => pages.addresses.some((one) => !election.holds(one))
     const ageMs = nowMs - this.#scannedMs
     const isDue = wires.some(
@@ -111,6 +115,16 @@ export class ConnectionHandover {
       this.#applying = { sinceMs: nowMs, done }
     }
     for (const reset of resets) void this.#reset(reset)
+  }
+
+  /** Any node can send the tickles, as soon as some node holds the address and resets the responses. */
+  #resetStored(wires: readonly Responder[]): void {
+    const { pending } = this.stored
+    for (const [address] of pending.size > 0 ? wires.flatMap(({ election }) => election.holders()) : []) {
+      const pages = pending.get(address)
+      if (pages) void this.#reset({ address, pages })
+      pending.delete(address)
+    }
   }
 
   async #apply(forwardings: DeviceForwarding[]): Promise<void> {
@@ -165,6 +179,7 @@ export class ConnectionHandover {
     const { user, system } = process.cpuUsage(cpuBefore)
     this.#scanIntervalMs = Math.max(minScanIntervalMs, (scanCostFactor * (user + system)) / 1000)
     const read = new Map(addresses.map((address) => [address, writers.get(addressOf(address).toHex())!.pages]))
+    this.stored.set(read)
     for (const { own, pages } of wires) {
       own.replace(read, this.#scannedMs)
       for (const address of addresses) pages.set(address, own.pagesOf(address), isFinal)

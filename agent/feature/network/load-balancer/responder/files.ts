@@ -21,6 +21,8 @@ export interface ResponderOrder extends KernelOptions {
   relays: Ipv6Relay[]
   /** The addresses that only a running agent serves. */
   apiAddresses: string[]
+  /** Where the list of connections outlives a power cut. */
+  connectionsPath: string
   /** Absent after the agent has stopped. */
   agentPid?: number
 }

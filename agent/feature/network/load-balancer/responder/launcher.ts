@@ -54,6 +54,7 @@ export class ResponderLauncher {
   }
 
   async stop(): Promise<void> {
+    this.detach()
     this.#ordered = undefined
     await stopResponder(this.files)
   }

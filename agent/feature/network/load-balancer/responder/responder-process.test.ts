@@ -1,5 +1,7 @@
 /** Real responder processes on one LAN. Each node's kernel serves the addresses, as the Service rules would. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { runProgram } from '../../../../../mesh/program/program.ts'
 import { until, untilEqual } from '../../../../../test/lab/until.ts'
@@ -21,6 +23,7 @@ setDefaultTimeout(120_000)
 const addresses = ['192.168.9.240', 'fd09::f0']
 const api = '192.168.9.200'
 const relayed = 'fd09::f1'
+const disk = mkdtempSync(`${tmpdir()}/skein-responder-`)
 let lan: Namespace
 let client: Namespace
 const nodes: TestNode[] = []
@@ -31,6 +34,7 @@ class TestNode {
   readonly order: ResponderOrder
   readonly server
   launcher: ResponderLauncher
+  readonly #sockets: Bun.Socket[] = []
   #timer: Timer | undefined
 
   constructor(
@@ -47,7 +51,15 @@ class TestNode {
     for (const address of addresses) namespace.sh(`ip addr add ${address} dev lo`)
     namespace.sh(`nft "table inet tracking { chain c { type filter hook input priority 0; ct state new counter; }; }"`)
     this.server = namespace.enter(() =>
-      Bun.listen({ hostname: '::', port: 80, socket: { data: (socket) => void socket.write(name), error() {} } }),
+      Bun.listen({
+        hostname: '::',
+        port: 80,
+        socket: {
+          open: (socket) => void this.#sockets.push(socket),
+          data: (socket) => void socket.write(name),
+          error() {},
+        },
+      }),
     )
     const [link] = JSON.parse(namespace.sh('ip -j link show eth0'))
     const wishes = [...addresses, api, relayed].map((address) => ({ address, weight: 0, canServe: true }))
@@ -56,6 +68,7 @@ class TestNode {
       node: name,
       keys: ['00'],
       table: 'handover',
+      connectionsPath: `${disk}/${name}`,
       wires: [{ index: link.ifindex, name: 'eth0', hardware: link.address.replaceAll(':', ''), wishes, ...hops }],
       relays: [{ address: relayed, protocol: 'tcp', port: 81, to: { host: '127.0.0.1', port: 80 } }],
       apiAddresses: [api],
@@ -84,6 +97,10 @@ class TestNode {
 
   setServing(canServe: boolean): void {
     for (const wish of this.order.wires[0]!.wishes) wish.canServe = canServe
+  }
+
+  forgetConnections(): void {
+    for (const socket of this.#sockets.splice(0)) socket.terminate()
   }
 
   plug(state: 'up' | 'down'): void {
@@ -178,6 +195,7 @@ afterAll(async () => {
     node.server.stop(true)
   }
   for (const namespace of [lan, client, ...nodes.map((node) => node.namespace)]) namespace?.remove()
+  rmSync(disk, { recursive: true })
 })
 
 test('without the agent, only the API address moves; a new responder continues the old one', async () => {
@@ -195,6 +213,18 @@ test('without the agent, only the API address moves; a new responder continues t
   await until('the new relay listens', () => answerAt(relayed, 81).then(Boolean, () => false))
   for (const { end } of connections) end()
   await until('the old process has exited', () => holder.files.runningPid(before) === undefined)
+})
+
+test('a responder that is terminated beside a running agent resets nothing', async () => {
+  const holder = nodes[0]!
+  const connections = (await connectTo(holder)).slice(0, addresses.length)
+  await listed(connections)
+  const { pid } = holder.launcher.report!
+  process.kill(pid, 'SIGTERM')
+  await until('it is started again', () => (holder.launcher.report?.pid ?? pid) !== pid)
+  for (const one of addresses) await until('the address has moved', async () => (await answerAt(one)) !== 'n1')
+  expect(await askAll(connections)).toEqual(['n1'])
+  for (const { end } of connections) end()
 })
 
 test('connections stay with their node when the address moves on, twice', async () => {
@@ -261,6 +291,32 @@ test('clients that only wait are reset when the holder is gone, or has shut down
   nodes[1]!.plug('down')
   await Promise.all(later.map(({ closed }) => closed))
   expect(nodes.flatMap(({ launcher }) => launcher.report?.handoverProblem ?? [])).toEqual([])
+})
+
+test('after all nodes have lost power, the clients that only wait are reset', async () => {
+  const holder = nodes[2]!
+  const cutPower = async (node: TestNode) => {
+    node.stopAgent()
+    const pid = node.files.runningPid()
+    if (pid) process.kill(pid, 'SIGKILL')
+    await until('it has exited', () => node.files.runningPid() === undefined)
+  }
+  const waiting = await connectTo(holder)
+  // A new process reads the conntrack table at once, and not after half a minute.
+  holder.files.write('report', { ...holder.launcher.report!, executable: 0 })
+  const path = holder.order.connectionsPath
+  const isStored = ({ localPort }: (typeof waiting)[number]) =>
+    Object.entries<string[]>(JSON.parse(readFileSync(path, 'utf8'))).some(([address, pages]) =>
+      connectionsIn(pages, address).some(({ clientPort }) => clientPort === localPort),
+    )
+  await until('the connections are on disk', () => existsSync(path) && waiting.every(isStored))
+  holder.plug('down')
+  await Promise.all(nodes.map(cutPower))
+  holder.forgetConnections()
+  holder.plug('up')
+  holder.setServing(false)
+  for (const node of [holder, nodes[0]!]) node.startAgent()
+  await Promise.all(waiting.map(({ closed }) => closed))
 })
 
 test('a long absence of the agent first lowers its rank, and then ends its candidacy', () => {

@@ -201,7 +201,7 @@ export class Responder {
     for (const page of this.pages.due(this.election, nowMs)) {
       const [nextHop] = ofFamily(nextHops, familyOfText(page.address))
       if (nextHop === undefined) continue
-      const rivals = this.election.rivalsFor(page.address)
+      const rivals = this.pages.isFinal ? [] : this.election.rivalsFor(page.address)
       for (const to of rivals.length > 0 ? rivals : [undefined])
         this.#send(this.keys.map((key) => pageFrame({ ...page, hardware, nextHop }, key, to)))
     }

@@ -1,5 +1,6 @@
 import { waitForInput } from '../../../../network/netlink/libc.ts'
 import { heartbeatMs, type SeatState } from '../election/election.ts'
+import type { StoredConnections } from '../handover/stored-connections.ts'
 import { type AgentState, wishDuring } from './agent-absence.ts'
 import { ConnectionHandover } from './connection-handover.ts'
 import type { ResponderOrder, ResponderReport } from './files.ts'
@@ -13,16 +14,18 @@ export class Responders {
   /** By interface index. */
   readonly #wires = new Map<number, Responder>()
   readonly #hardware = new Map<number, string>()
-  readonly handover = new ConnectionHandover(
-    () => this.#wires,
-    () => this.#order,
-  )
+  readonly handover: ConnectionHandover
   #order: ResponderOrder
   #state: AgentState = 'present'
   #faults: ResponderReport['faults'] = []
 
-  constructor(order: ResponderOrder) {
+  constructor(order: ResponderOrder, stored: StoredConnections) {
     this.#order = order
+    this.handover = new ConnectionHandover(
+      () => this.#wires,
+      () => this.#order,
+      stored,
+    )
   }
 
   get seats(): Record<number, SeatState[]> {

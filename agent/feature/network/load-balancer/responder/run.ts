@@ -7,6 +7,7 @@ import { startThread } from '../../../../../mesh/thread/thread.ts'
 import { OrderedThread } from '../../../../network/ordered-thread.ts'
 import { signal } from '../../../../payload/processes.ts'
 import { heartbeatMs } from '../election/election.ts'
+import { StoredConnections } from '../handover/stored-connections.ts'
 import { type AgentState, agentStateOf } from './agent-absence.ts'
 import { ResponderFiles, type ResponderOrder, type ResponderReport } from './files.ts'
 import type { RelayErrors, RelayOrder } from './ipv6-relay.worker.ts'
@@ -79,9 +80,11 @@ class ResponderProcess {
     seats: ResponderReport['seats'],
   ) {
     this.#order = order
-    this.#responders = new Responders(order)
+    const stored = new StoredConnections(order.connectionsPath)
+    this.#responders = new Responders(order, stored)
     this.#responders.apply(order, this.#state, performance.now())
     if (seats) this.#responders.inherit(seats)
+    else void stored.load()
   }
 
   async turn(): Promise<void> {
@@ -98,12 +101,13 @@ class ResponderProcess {
     this.#responders.wait()
   }
 
-  /** Hands the addresses to other nodes, and lets those reset the clients that this node cannot serve any more. */
+  /** Hands the addresses to other nodes. If the agent has stopped too, those reset this node's clients. */
   async leave(): Promise<void> {
     const responders = this.#responders
     responders.apply(this.#order, 'abandoned', performance.now())
     responders.step(performance.now())
-    await responders.handover.list(true)
+    // A running agent starts another responder, and the connections continue.
+    await responders.handover.list(!isRunning(this.files.order?.agentPid))
     for (const endMs = performance.now() + leaveWithinMs; performance.now() < endMs; await Bun.sleep(5)) {
       responders.step(performance.now())
       if (!responders.hasUnsentPages) break
