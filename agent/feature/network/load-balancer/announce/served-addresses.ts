@@ -67,7 +67,17 @@ export function servedOfPlan(
     const isImpaired = !access.areRulesCurrent() || !services.every(reachesEndpoint)
     const hasRelays = own !== undefined && address.includes(':')
     const relays = hasRelays ? services.flatMap((key) => relaysOf(address, access.service(key))) : []
-    return { wish: { address, weight: own?.weight ?? 0, devices: own?.devices, canServe, isImpaired }, relays }
+    return {
+      wish: {
+        address,
+        weight: own?.weight ?? 0,
+        devices: own?.devices,
+        canServe,
+        isImpaired,
+        mayStandIn: own !== undefined,
+      },
+      relays,
+    }
   })
 }
 

@@ -15,6 +15,8 @@ const speakers = 2
 export const probationMs = 30_000
 /** Nodes notice a change of endpoints at different times. An impairment must outlast that before it moves an address. */
 export const impairmentMs = 10_000
+/** Long enough for the election and all tickles. */
+const standInMs = 5000
 const maxWeight = 2 ** 16 - 1
 
 /** Decides between nodes of equal ability and weight, so an address stays with its holder. The hash decides last. */
@@ -25,6 +27,8 @@ export interface Candidacy {
   weight: number
   /** False: this node only listens. Absent: not observed yet, so the last observation stays in force. */
   canServe?: boolean
+  /** While no node can serve the address, this one may hold it briefly, to reset a dead holder's clients. */
+  mayStandIn?: boolean
   /** This node reaches no endpoint or has outdated rules. It holds the address only if no other node does better. */
   isImpaired?: boolean
   /** This node is about to reboot. It yields to any settled node, so that new connections go elsewhere first. */
@@ -64,6 +68,7 @@ interface Seat {
   isEstablished: boolean
   /** When the impairment last began or ended. */
   impairmentChangedMs: number
+  standsInUntilMs: number
   biddingSinceMs?: number
   tellAtMs: number[]
   /** By their hardware addresses. */
@@ -113,6 +118,12 @@ export class Election {
       const seat = this.#seats.get(address)
       if (seat) Object.assign(seat, { canServe: seat.wish.canServe ?? canServe, isHeld, isEstablished: isHeld })
     }
+  }
+
+  /** Bids for a few seconds with the lowest score, if `mayStandIn` allows it and nobody holds the address. */
+  standIn(address: string, nowMs: number): void {
+    const seat = this.#seats.get(address)
+    if (seat?.wish.mayStandIn && !hasOtherHolder(seat)) seat.standsInUntilMs = nowMs + standInMs
   }
 
   /** Starts the time again in which this node displaces no holder. */
@@ -182,7 +193,7 @@ export class Election {
       seat.rivals.delete(hardware)
       this.contact.lostRival(nowMs)
     }
-    if (!seat.canServe) {
+    if (!seat.canServe && (nowMs >= seat.standsInUntilMs || !seat.wish.mayStandIn)) {
       Object.assign(seat, { isHeld: false, biddingSinceMs: undefined })
       return
     }
@@ -198,7 +209,7 @@ export class Election {
     }
     seat.biddingSinceMs = better.length < speakers ? (seat.biddingSinceMs ?? nowMs) : undefined
     if (better.length > 0 || nowMs - seat.biddingSinceMs! < settleMs) return
-    if (this.#isOnProbation(nowMs) && seat.rivals.values().some(({ state }) => state === 'holds')) return
+    if (this.#isOnProbation(nowMs) && hasOtherHolder(seat)) return
     Object.assign(seat, { isHeld: true, isEstablished: false, heldSinceMs: nowMs })
     seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
   }
@@ -212,6 +223,7 @@ export class Election {
     const { weight, isImpaired, isReluctant } = seat.wish
     const score = (isAble: boolean, countedWeight: number, standing: number): number =>
       ((isAble ? maxWeight + 1 : 0) + Math.min(countedWeight, maxWeight)) * 2 ** 35 + standing * 2 ** 32 + seat.hash
+    if (!seat.canServe) return score(false, 0, standings.reluctant)
     const isRecentChange = nowMs - seat.impairmentChangedMs < impairmentMs
     if (seat.isHeld) {
       const isIsolated = this.contact.isIsolated(nowMs)
@@ -225,6 +237,8 @@ export class Election {
   }
 }
 
+const hasOtherHolder = ({ rivals }: Seat): boolean => rivals.values().some(({ state }) => state === 'holds')
+
 const newSeat = ({ node }: Bidder, wish: Candidacy): Seat => ({
   wish,
   hash: Bun.hash.murmur32v3(`${node} ${wish.address}`),
@@ -233,6 +247,7 @@ const newSeat = ({ node }: Bidder, wish: Candidacy): Seat => ({
   heldSinceMs: 0,
   isEstablished: false,
   impairmentChangedMs: Number.NEGATIVE_INFINITY,
+  standsInUntilMs: Number.NEGATIVE_INFINITY,
   tellAtMs: [],
   rivals: new Map(),
 })

@@ -40,9 +40,9 @@ test('the holder forwards to a silent carrier for a while, and then resets its c
   const { sender, send } = carrier(1, carriers)
   sender.set(address, pagesOf(50_000))
   while (sender.hasUnsent) send(0)
-  expect(carriers.decide(waiting, 0, 1000)).toEqual({ forwardings: [], resets: [] })
+  expect(carriers.decide(waiting, 0, 1000)).toEqual({ forwardings: [], resets: [], orphaned: [] })
   const forwardings = [{ address, nextHop: '192.168.1.1', hardware: ['020000000001'], earlier: [] }]
-  expect(carriers.decide(holding, 0, carrierSilenceMs - 1)).toEqual({ forwardings, resets: [] })
+  expect(carriers.decide(holding, 0, carrierSilenceMs - 1)).toEqual({ forwardings, resets: [], orphaned: [] })
   const gone = carriers.decide(holding, 0, carrierSilenceMs)
   expect(gone.forwardings).toEqual([])
   expect(new Set(connectionsIn(gone.resets[0]!.pages, address).map(({ clientPort }) => clientPort)).size).toBe(50_000)
@@ -60,7 +60,7 @@ test('a node that takes the address much later still resets the clients', () => 
   const { sender, send } = carrier(1, carriers)
   sender.set(address, pagesOf(3))
   send(0)
-  carriers.decide(waiting, 0, 60_000)
+  expect([60_000, 61_000].map((nowMs) => carriers.decide(waiting, 0, nowMs).orphaned)).toEqual([[address], []])
   expect(carriers.decide(holding, 0, 300_000).resets).toHaveLength(1)
 })
 

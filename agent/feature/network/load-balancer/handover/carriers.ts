@@ -26,6 +26,7 @@ interface Carrier {
   pages: (string | undefined)[]
   isFinal: boolean
   isReset: boolean
+  isOrphaned: boolean
 }
 
 export interface Forwarding {
@@ -42,6 +43,8 @@ export interface Handover {
   forwardings: Forwarding[]
   /** Each carrier's connections are returned once after it has gone. */
   resets: { address: string; pages: Carrier['pages'] }[]
+  /** The addresses, each once, at which a carrier has gone while this node is not the holder. */
+  orphaned: string[]
 }
 
 export class Carriers {
@@ -66,7 +69,7 @@ export class Carriers {
 
   /** @param returnedMs when this node's own isolation ended; a carrier could not be heard before that */
   decide(holds: (address: string) => boolean, returnedMs: number, nowMs: number): Handover {
-    const handover: Handover = { forwardings: [], resets: [] }
+    const handover: Handover = { forwardings: [], resets: [], orphaned: [] }
     for (const [address, carriers] of this.#carriers) {
       const alive: Carrier[] = []
       for (const [hardware, carrier] of carriers) {
@@ -74,10 +77,13 @@ export class Carriers {
         if (nowMs - carrier.heardMs >= rememberMs) carriers.delete(hardware)
         else if (!isGone) {
           alive.push(carrier)
-          carrier.isReset = false
+          carrier.isReset = carrier.isOrphaned = false
         } else if (holds(address) && !carrier.isReset) {
           handover.resets.push({ address, pages: [...carrier.pages] })
           carrier.isReset = true
+        } else if (!carrier.isReset && !carrier.isOrphaned && carrier.pages.length > 0) {
+          handover.orphaned.push(address)
+          carrier.isOrphaned = true
         }
       }
       if (carriers.size === 0) this.#carriers.delete(address)
@@ -108,6 +114,7 @@ export class Carriers {
       pages: [],
       isFinal: false,
       isReset: false,
+      isOrphaned: false,
     }
     // The map's order is that of the last frames.
     carriers.delete(hardware)

@@ -20,6 +20,7 @@ export function agentStateOf(isRunning: boolean, silentMs: number): AgentState {
 /** Pods, the proxy and the kernel's rules serve without the agent. The API does not. */
 export function wishDuring(state: AgentState, wish: Candidacy, apiAddresses: readonly string[]): Candidacy {
   if (state === 'present') return wish
-  if (state === 'abandoned' || apiAddresses.includes(wish.address)) return { ...wish, canServe: false }
+  if (state === 'abandoned' || apiAddresses.includes(wish.address))
+    return { ...wish, canServe: false, mayStandIn: false }
   return state === 'outdated' ? { ...wish, weight: 0, isImpaired: true } : wish
 }

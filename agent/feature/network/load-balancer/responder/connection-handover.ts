@@ -105,6 +105,7 @@ export class ConnectionHandover {
     this.#wanted = [...this.wires()].flatMap(([device, { carriers, election }]) => {
       const handover = carriers.decide((address) => election.holds(address), election.contact.returnedMs, nowMs)
       resets.push(...handover.resets)
+      for (const address of handover.orphaned) election.standIn(address, nowMs)
       return handover.forwardings.map((forwarding) => ({ ...forwarding, device }))
     })
     const isEarly = this.#wanted.length === 0 && nowMs - this.#startedMs < startMs

@@ -62,7 +62,12 @@ class TestNode {
       }),
     )
     const [link] = JSON.parse(namespace.sh('ip -j link show eth0'))
-    const wishes = [...addresses, api, relayed].map((address) => ({ address, weight: 0, canServe: true }))
+    const wishes = [...addresses, api, relayed].map((address) => ({
+      address,
+      weight: 0,
+      canServe: true,
+      mayStandIn: true,
+    }))
     const hops = { nextHops: [`192.168.9.${n}`, `fd09::${n}`], router: '192.168.9.99' }
     this.order = {
       node: name,
@@ -285,11 +290,16 @@ test('clients that only wait are reset when the holder is gone, or has shut down
   await Promise.all(waiting.map(({ closed }) => closed))
   nodes[0]!.plug('up')
 
+  // With the traffic policy Local, no other node may have a pod.
   const later = await connectTo(nodes[1]!)
+  const others = [nodes[0]!, nodes[2]!]
+  for (const node of others) node.setServing(false)
+  await until('they have the order', () => others.every(({ files }) => !files.order!.wires[0]!.wishes[0]!.canServe))
   nodes[1]!.stopAgent()
   await nodes[1]!.launcher.stop()
   nodes[1]!.plug('down')
   await Promise.all(later.map(({ closed }) => closed))
+  await untilEqual('nobody holds them', async () => holdersOf(addresses, others), ['', ''])
   expect(nodes.flatMap(({ launcher }) => launcher.report?.handoverProblem ?? [])).toEqual([])
 })
 
