@@ -1,4 +1,3 @@
-import { createHmac } from 'node:crypto'
 import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
@@ -7,6 +6,7 @@ import type { Started } from '../../../framework/feature.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { commonKeyOf } from './announce/bid-keys.ts'
 import { ResponderFiles } from './responder/files.ts'
 
 interface Needs extends ComponentSources {
@@ -21,7 +21,7 @@ export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('addresses')
   const client = node.routingSwitch.client('system:skein-addresses')
   const events = new EventRecorder(client, node.mesh.clock, log)
-  const key = createHmac('sha256', node.roster.clusterKey).update('skein edge address bids').digest()
+  const key = commonKeyOf(node.roster.clusterKey)
   const addresses = new AnnouncedAddresses({
     client,
     events,
@@ -32,6 +32,7 @@ export async function start(node: Needs): Promise<Started> {
     connectionsPath: node.directory.connections,
     nft: node.payload && packedNft(node.payload),
     keys: () => [key],
+    commonKey: key,
     isFallback: true,
   })
   await addresses.start()

@@ -2,6 +2,7 @@ import { createHmac } from 'node:crypto'
 import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { clusterKeyPair } from '../../../../mesh/identity/cluster-key.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import { trustedKeySets } from '../../../cluster/certificate/trust.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
@@ -13,6 +14,7 @@ import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { type ApiAddress, apiAddressText } from '../../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { commonKeyOf } from './announce/bid-keys.ts'
 import type { loadBalancerFlags } from './flags.ts'
 import { ResponderFiles } from './responder/files.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
@@ -45,6 +47,7 @@ export async function start(node: Needs): Promise<Started> {
     apiEndpoint: node.apiEndpoint,
     ownApiAddresses: node.options.apiAddresses,
     certify: node.certifyApi,
+    commonKey: commonKeyOf(clusterKeyPair(node.liveKeyring.current).publicKey.toString('hex')),
     keys: () =>
       trustedKeySets(node.liveKeyring.current).map(({ clusterSeed }) =>
         createHmac('sha256', clusterSeed).update('skein address bids').digest(),

@@ -66,6 +66,7 @@ beforeAll(async () => {
     connectionsPath: `${files.directory}/connections`,
     nodeName: 'one',
     keys: () => [key],
+    commonKey: key,
     log: silentLogger,
   })
   const all = ['192.168.9.240', 'fd09::f0', 'fd09::f1', '192.168.9.2', '192.168.9.254', '192.168.77.1']

@@ -40,6 +40,8 @@ export interface AnnouncerOptions {
   isFallback?: boolean
   /** The keys that authenticate bids: one, or more during a key rotation. */
   keys(): Uint8Array[]
+  /** See `commonKeyOf`. */
+  commonKey: Uint8Array
   log: Logger
 }
 
@@ -126,7 +128,7 @@ export class Announcer {
   }
 
   async #look(): Promise<void> {
-    const { access, nodeName, apiEndpoint, keys, isFallback, files, connectionsPath, nft } = this.#options
+    const { access, nodeName, apiEndpoint, keys, commonKey, isFallback, files, connectionsPath, nft } = this.#options
     const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
     const taken = takenAddresses(host)
     const site = this.#site
@@ -164,6 +166,7 @@ export class Announcer {
       this.#responder.order({
         node: nodeName,
         keys: keys().map((key) => key.toHex()),
+        commonKey: commonKey.toHex(),
         isFallback,
         wires,
         relays,

@@ -32,8 +32,8 @@ export const maxPages = 2048
 const pagesPerStep = 16
 /** A node that has handed over an address shows this often that it is alive. A holder's bids do that. */
 const keepAliveMs = 500
-/** A holder repeats one page this often, in case a frame was lost. */
-const repeatMs = 2000
+/** A holder repeats one page this often, in case a frame was lost. An edge node cannot verify a full peer's bids, and relies on these. */
+const repeatMs = 1000
 
 /** Collects the connections of one address. */
 export class PageWriter {

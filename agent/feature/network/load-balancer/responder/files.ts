@@ -16,6 +16,7 @@ export interface ResponderOrder extends KernelOptions {
   node: string
   /** In hex. */
   keys: string[]
+  commonKey: string
   isFallback?: boolean
   wires: DeviceCandidacies[]
   relays: Ipv6Relay[]

@@ -1,4 +1,4 @@
-/** Real responder processes on one LAN. Each node's kernel serves the addresses, as the Service rules would. */
+/** Real responder processes on one LAN. Each node's kernel serves the addresses, as the Service rules would. n3 is an edge node. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -41,6 +41,7 @@ class TestNode {
     readonly name: string,
     n: number,
   ) {
+    const isEdge = n === 3
     const namespace = new Namespace(name)
     this.namespace = namespace
     join([namespace, 'eth0', `192.168.9.${n}/24`], [lan, name])
@@ -71,7 +72,9 @@ class TestNode {
     const hops = { nextHops: [`192.168.9.${n}`, `fd09::${n}`], router: '192.168.9.99' }
     this.order = {
       node: name,
-      keys: ['00'],
+      keys: [isEdge ? '00' : '01'],
+      commonKey: '00',
+      isFallback: isEdge,
       table: 'handover',
       connectionsPath: `${disk}/${name}`,
       wires: [{ index: link.ifindex, name: 'eth0', hardware: link.address.replaceAll(':', ''), wishes, ...hops }],

@@ -52,6 +52,8 @@ export class Responder {
   readonly #self: Bidder
   /** Bids are sent under each key, so that a neighbour that has missed a key rotation does not take the address too. */
   keys: readonly Uint8Array[]
+  /** Edge nodes and full peers both have this key, so they can hand connections to each other. */
+  commonKey: Uint8Array = new Uint8Array(0)
   /** Yields to every bid under another key. An edge node so defers to full peers, whose key it does not have. */
   readonly isFallback: boolean
   /** By EtherType. */
@@ -167,20 +169,21 @@ export class Responder {
   }
 
   #hearNode(frame: Buffer, nowMs: number): void {
+    const mayCarry = (address: string, hardware: string): boolean =>
+      this.election.follows(address) && !this.siblings.includes(hardware)
+    const page = readPageFrame(frame, this.commonKey)
+    if (page && mayCarry(page.address, page.hardware)) this.carriers.heardPage(page, nowMs)
     const said = this.keys.map((key) => readBidFrame(frame, key)).find(Boolean)
-    const page = said ? undefined : this.keys.map((key) => readPageFrame(frame, key)).find(Boolean)
     if (said) {
       if (this.#members.size < maxMembers) this.#members.add(said.from.hardware)
       this.election.hear(said.from, said.bids, nowMs)
-      for (const { address, state } of this.siblings.includes(said.from.hardware) ? [] : said.bids)
-        if (state === 'holds' && this.election.follows(address)) this.carriers.heardHolder(address, said.from, nowMs)
-    } else if (page) {
-      if (this.election.follows(page.address) && !this.siblings.includes(page.hardware))
-        this.carriers.heardPage(page, nowMs)
     } else if (this.isFallback) {
       const other = readUnverifiedBidFrame(frame)
       if (other) this.election.hear(other.from, other.bids.map(unbeatable), nowMs)
     }
+    const { from, bids = [] } = said ?? readBidFrame(frame, this.commonKey) ?? {}
+    for (const { address, state } of bids)
+      if (state === 'holds' && mayCarry(address, from!.hardware)) this.carriers.heardHolder(address, from!, nowMs)
   }
 
   #hearNeighbour(frame: Buffer, nowMs: number): NeighbourRequest[] {
@@ -203,7 +206,7 @@ export class Responder {
       if (nextHop === undefined) continue
       const rivals = this.pages.isFinal ? [] : this.election.rivalsFor(page.address)
       for (const to of rivals.length > 0 ? rivals : [undefined])
-        this.#send(this.keys.map((key) => pageFrame({ ...page, hardware, nextHop }, key, to)))
+        this.#send([pageFrame({ ...page, hardware, nextHop }, this.commonKey, to)])
     }
   }
 

@@ -59,6 +59,7 @@ export class Responders {
       )
       this.#hardware.set(index, hardware)
       wire.keys = keys
+      wire.commonKey = Buffer.from(order.commonKey, 'hex')
       wire.siblings = order.wires.map((one) => one.hardware)
       try {
         wire.wish({ ...hops, wishes: wishes.map((wish) => wishDuring(state, wish, apiAddresses)) }, nowMs)
