@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { addonDirectory } from '../../test/lab/addon-directory.ts'
 import { Lab } from '../../test/lab/lab.ts'
+import { DemoTill } from '../../test/lab/sites/demo-till.ts'
 import { forwardDashboard } from '../../test/lab/sites/forwarded-dashboard.ts'
 import { raiseMachineLimits } from '../../test/lab/sites/machine-limits.ts'
 import { Shop } from '../../test/lab/sites/shop.ts'
 import { demoShop, playShopDemo } from '../../test/lab/sites/shop-demo.ts'
-import { Till } from '../../test/lab/sites/till.ts'
 import { labName } from './stop.ts'
 
 const sudo = process.env.SUDO_USER ? 'sudo ' : ''
@@ -54,7 +54,7 @@ Remove the demo:  ${sudo}scripts/quickstart --stop`)
 const restoreLimits = raiseMachineLimits(demoShop.nodes!, 0)
 const shop = await Shop.open(await Lab.open(labName), demoShop).finally(restoreLimits)
 try {
-  await playShopDemo(new Till(shop), report)
+  await playShopDemo(new DemoTill(shop), report)
   await printNextSteps(shop)
 } catch (error) {
   console.error(await shop.describe())

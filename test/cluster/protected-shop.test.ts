@@ -3,13 +3,13 @@ import { afterAll, expect, test } from 'bun:test'
 import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
 import { containerProcesses } from '../lab/power.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
+import { DemoTill } from '../lab/sites/demo-till.ts'
 import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
 import { isServing, Shop } from '../lab/sites/shop.ts'
 import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
-import { Till } from '../lab/sites/till.ts'
 
 let shop: Shop
-let till: Till
+let till: DemoTill
 afterAll(() => shop?.close(), 120_000)
 
 const archive = scriptPod('archive', 'touch /data/file', {
@@ -20,7 +20,7 @@ const archive = scriptPod('archive', 'touch /data/file', {
 archive.spec!.containers[0]!.image = 'skein.local/postgres:1'
 
 /** The application is installed while the shop has one server. The same containers then get their replica, and fail over. */
-class EarlyTill extends Till {
+class EarlyTill extends DemoTill {
   protected override async startSelling(): Promise<void> {
     const { office, servers } = shop
     const moveSecondTo = (site: string) =>

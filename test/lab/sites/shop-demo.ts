@@ -2,16 +2,18 @@
 import assert from 'node:assert/strict'
 import { link, rm } from 'node:fs/promises'
 import type { Server } from '../server.ts'
+import type { DemoTill } from './demo-till.ts'
 import { playSellingScene, type Report, type Sales } from './selling-scene.ts'
 import { type Shop, smallShop } from './shop.ts'
 import type { SiteClusterOptions } from './site-cluster.ts'
-import { type Till, tillImages } from './till.ts'
+import { tillImages } from './till.ts'
 
 export const demoShop: Partial<SiteClusterOptions> = { ...smallShop, images: tillImages }
 
 const settings = `skein node voters 1: only head office votes in the cluster's Raft group
 namespace retail is protected in the shop, so its volume gets a replica and fails over
 spec.tieBreaker: router, so the shop's router is the third vote for its two servers
+the till keeps one connection to the database and sets no timeout; it runs on the other server
 the image is already on every server, and the volume's first copy is complete`
 
 async function joinFromPackedExecutable(shop: Shop, report: Report): Promise<void> {
@@ -48,7 +50,7 @@ function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
 }
 
 /** Needs a shop that was opened with `demoShop`, and not started. */
-export async function playShopDemo(till: Till, report: Report): Promise<Sales> {
+export async function playShopDemo(till: DemoTill, report: Report): Promise<Sales> {
   const { shop } = till
   await joinFromPackedExecutable(shop, report)
   await shop.createNamespace()

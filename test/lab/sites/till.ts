@@ -28,7 +28,7 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$result"
 END
 chmod +x cgi-bin/sql; exec httpd -f -p 8080`
 
-function template(app: string, script: string, container: object = {}, spec: object = {}) {
+export function podTemplate(app: string, script: string, container: object = {}, spec: object = {}): object {
   const env = [
     ...Object.entries({ PGHOST: 'db', PGDATABASE: 'postgres', PGCONNECT_TIMEOUT: '2' }).map(([name, value]) => ({
       name,
@@ -47,7 +47,7 @@ function template(app: string, script: string, container: object = {}, spec: obj
 }
 
 export const databaseTemplate = (container: object = {}, spec: object = {}): object =>
-  template('db', database, { volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }, spec)
+  podTemplate('db', database, { volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }, spec)
 
 const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,
@@ -55,7 +55,7 @@ const object = (apiVersion: string, kind: string, name: string, spec: object) =>
   metadata: { name },
   spec,
 })
-const besideDatabase = { labelSelector: { matchLabels: { app: 'db' } }, topologyKey: 'kubernetes.io/hostname' }
+export const besideDatabase = { labelSelector: { matchLabels: { app: 'db' } }, topologyKey: 'kubernetes.io/hostname' }
 
 const databaseObjects = [
   object('v1', 'Service', 'db', { selector: { app: 'db' }, ports: [{ port: 5432 }] }),
@@ -70,30 +70,18 @@ const databaseObjects = [
     ],
   }),
 ]
-/** The till starts beside the database, so that one power failure takes both. */
-const tillObjects = [
+const podAffinity = {
+  preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: besideDatabase }],
+}
+const tillObjects = (template: object): object[] => [
   object('v1', 'Service', 'till', { type: 'NodePort', selector: { app: 'till' }, ports: [{ port: 8080, nodePort }] }),
-  object('apps/v1', 'Deployment', 'till', {
-    selector: { matchLabels: { app: 'till' } },
-    template: template(
-      'till',
-      till,
-      {},
-      {
-        affinity: {
-          podAffinity: {
-            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: besideDatabase }],
-          },
-        },
-      },
-    ),
-  }),
+  object('apps/v1', 'Deployment', 'till', { selector: { matchLabels: { app: 'till' } }, template }),
 ]
 export const tickingCronJob = object('batch/v1', 'CronJob', 'report', {
   schedule: '* * * * *',
   jobTemplate: {
     spec: {
-      template: template('report', `psql -c "insert into ticks values ('$JOB')"`, {}, { restartPolicy: 'Never' }),
+      template: podTemplate('report', `psql -c "insert into ticks values ('$JOB')"`, {}, { restartPolicy: 'Never' }),
     },
   },
 })
@@ -101,6 +89,8 @@ export const tickingCronJob = object('batch/v1', 'CronJob', 'report', {
 export class Till {
   /** When each order was acknowledged, by `Date.now()`, which is also the clock of the volume's copies. */
   readonly sold = new Map<number, number>()
+  /** The till starts beside the database, so that one power failure takes both. */
+  protected readonly template: object = podTemplate('till', till, {}, { affinity: { podAffinity } })
   #nextOrder = 1
 
   constructor(readonly shop: Shop) {}
@@ -116,7 +106,7 @@ export class Till {
     await shop.office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
     await shop.create(...databaseObjects)
     await shop.until('the database runs', async () => Boolean(await this.roles(shop.office)))
-    await shop.create(...tillObjects)
+    await shop.create(...tillObjects(this.template))
     await this.untilSelling(shop.servers[0]!)
   }
 
