@@ -15,6 +15,7 @@ import { until } from './until.ts'
 
 const [podPort, hostPort, nodePort] = [8080, 8081, 30080]
 const clusterIps = ['10.43.0.80', 'fd10:43::80']
+const poolAddresses = ['192.168.1.240', '2001:db8:1::f0']
 const lanAddresses = (index: number): string[] => [`192.168.1.${index + 2}`, `2001:db8:1::${index + 2}`]
 
 const echoServer = `import os, selectors, socket
@@ -74,9 +75,9 @@ function workload(marker: string): object[] {
     {
       apiVersion: 'v1',
       kind: 'Service',
-      metadata,
+      metadata: { ...metadata, annotations: { 'metallb.io/loadBalancerIPs': poolAddresses.join() } },
       spec: {
-        type: 'NodePort',
+        type: 'LoadBalancer',
         selector: labels,
         ports,
         ipFamilyPolicy: 'RequireDualStack',
@@ -154,6 +155,7 @@ export class ConnectedLan {
     const token = await admin.token('--uses', '2')
     await Promise.all(others.map((server) => server.up(['--join', token])))
     await until('three nodes vote', async () => (await admin.status())?.quorum?.voters.length === 3)
+    await admin.ask('pool', 'add', 'lan', '192.168.1.224/27', '2001:db8:1::e0/123')
     await prepare?.(admin)
     await admin.kubectl(['apply', '-f', '-'], { stdin: manifest(...workload(admin.directory)) })
     await admin.kubectl(['rollout', 'status', 'deployment/echo', '--timeout=150s'])
@@ -207,7 +209,10 @@ export class ConnectedLan {
         status!.podIPs!.map(({ ip }) => ({ host: ip!, port: podPort, node: spec!.nodeName! })),
       ),
     ]
-    this.#startClient('outside', this.router.command([]), atNodes)
+    this.#startClient('outside', this.router.command([]), [
+      ...atNodes,
+      ...poolAddresses.flatMap((host) => toEachPod(host, podPort)),
+    ])
     for (const { name, host } of this.servers) {
       const pid = echoPid(this.servers[0]!.directory, name)
       this.#startClient(`the pod of ${name}`, ['nsenter', `--net=/proc/${pid}/ns/net`], inCluster)

@@ -7,7 +7,7 @@ import { OwnConnections } from './own-connections.ts'
 
 const address = '192.168.1.240'
 const key = new Uint8Array(32)
-const [holding, waiting] = [() => true, () => false]
+const [holding, waiting] = [(): boolean => true, (): boolean => false]
 const bidder = (n: number) => ({
   node: `n${n}`,
   hardware: `02000000000${n}`,
@@ -23,7 +23,7 @@ function pagesOf(count: number, client = '10.0.0.1'): string[] {
 /** A node that sends its list to `carriers` in real frames. */
 function carrier(n: number, carriers: Carriers) {
   const sender = new PageSender()
-  const election = { follows: () => true, holds: waiting, rivalsFor: () => ['standby'] }
+  const election = { follows: () => true, holds: holding, rivalsFor: () => ['standby'] }
   const send = (nowMs: number): number => {
     const due = sender.due(election, nowMs)
     for (const page of due) {
@@ -100,16 +100,18 @@ test('a holder of release 0.5.0, or with a malformed address, gets nothing forwa
   expect(carriers.decide(holding, 0, 1).forwardings).toEqual([])
 })
 
-test('only changes are sent, a new rival gets everything, and an empty list is sent once', () => {
+test('only changes are sent, a new rival gets everything, all nodes do after a move, and an empty list is sent once', () => {
   const { sender, election, send } = carrier(1, new Carriers())
   sender.set(address, [])
   expect(send(0)).toBe(0)
   sender.set(address, pagesOf(300))
   expect(send(0)).toBe(4)
   sender.set(address, pagesOf(301))
-  expect([send(1), send(2), send(1000)]).toEqual([1, 0, 1])
+  expect([send(1), send(2), send(1001)]).toEqual([1, 0, 1])
   election.rivalsFor = () => ['another']
   expect(send(1001)).toBe(4)
+  election.holds = waiting
+  expect(sender.due(election, 1001).map(({ to }) => to)).toEqual([[], [], [], []])
   sender.set(address, [])
   expect([send(1002), send(60_000)]).toEqual([1, 0])
 })

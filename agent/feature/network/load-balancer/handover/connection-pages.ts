@@ -23,7 +23,10 @@ export interface ConnectionPage {
   isFinal?: boolean
 }
 
-type PageContent = Omit<ConnectionPage, 'hardware' | 'nextHop'>
+interface DuePage extends Omit<ConnectionPage, 'hardware' | 'nextHop'> {
+  /** Hardware addresses. Empty for all nodes. */
+  to: string[]
+}
 
 const pageBytes = 720
 /** 184,320 IPv4 or 73,728 IPv6 connections at one address. The clients of further ones are not reset. */
@@ -80,8 +83,7 @@ interface List {
 /** Decides which pages of this node's lists to send. An address without connections causes no traffic. */
 export class PageSender {
   readonly #lists = new Map<string, List>()
-  /** This node is leaving. The order of its successors may still change, so all nodes get the last lists. */
-  isFinal = false
+  #isFinal = false
 
   /** The addresses at which this node carries connections. */
   get addresses(): string[] {
@@ -99,26 +101,35 @@ export class PageSender {
     const unsent = [...pages.keys()].filter((index) => isFinal || isUnsent(index))
     if (unsent.length === 0 && (isFinal || pages.length !== (before?.pages.length ?? 0))) unsent.push(0)
     this.#lists.set(address, { receivers: '', repeated: 0, sentMs: 0, ...before, pages, unsent })
-    this.isFinal ||= isFinal
+    this.#isFinal ||= isFinal
   }
 
-  due(election: Pick<Election, 'follows' | 'holds' | 'rivalsFor'>, nowMs: number): PageContent[] {
-    const due: PageContent[] = []
+  due(election: Pick<Election, 'follows' | 'holds' | 'rivalsFor'>, nowMs: number): DuePage[] {
+    const due: DuePage[] = []
     for (const [address, list] of this.#lists) {
       const { pages } = list
       if (!election.follows(address) || pages.length + list.unsent.length === 0) {
         this.#lists.delete(address)
         continue
       }
-      const receivers = election.rivalsFor(address).sort().join()
+      // A holder's successor is among the bidders, if there are any. A later holder may be any node.
+      const to = election.holds(address) ? election.rivalsFor(address).sort() : []
+      const receivers = to.join()
       if (receivers !== list.receivers && pages.length > 0) list.unsent = [...pages.keys()]
       list.receivers = receivers
       if (list.unsent.length === 0 && nowMs - list.sentMs >= (election.holds(address) ? repeatMs : keepAliveMs))
         list.unsent.push(list.repeated++ % pages.length)
       while (list.unsent.length > 0 && due.length < pagesPerStep) {
         const index = list.unsent.shift()!
-        const isFinal = this.isFinal && list.unsent.length === 0
-        due.push({ address, index, count: pages.length, connections: pages[index] ?? '', ...(isFinal && { isFinal }) })
+        const isFinal = this.#isFinal && list.unsent.length === 0
+        due.push({
+          to,
+          address,
+          index,
+          count: pages.length,
+          connections: pages[index] ?? '',
+          ...(isFinal && { isFinal }),
+        })
         list.sentMs = nowMs
       }
     }

@@ -15,7 +15,7 @@ import { connectionsIn } from '../handover/connection-pages.ts'
 import { forwardingScript } from '../handover/forwarding-rules.ts'
 import { abandonedAfterMs, agentStateOf, impairedAfterMs, wishDuring } from './agent-absence.ts'
 import { readPageFrame } from './bid-frames.ts'
-import { ResponderFiles, type ResponderOrder } from './files.ts'
+import { ResponderFiles, type ResponderOrder, type ResponderReport } from './files.ts'
 import { ResponderLauncher } from './launcher.ts'
 
 setDefaultTimeout(120_000)
@@ -97,6 +97,19 @@ class TestNode {
   stopAgent(): void {
     clearInterval(this.#timer)
     this.launcher.detach()
+  }
+
+  /** The agent takes the running responder for one of another release. */
+  async upgradeResponder(): Promise<void> {
+    const { pid } = this.launcher.report!
+    class NextFiles extends ResponderFiles {
+      override get report(): ResponderReport | undefined {
+        return { ...super.report!, executable: 0 }
+      }
+    }
+    const next = new ResponderLauncher(new NextFiles(this.files.directory), silentLogger)
+    this.namespace.enter(() => next.order(structuredClone(this.order)))
+    await until('it is replaced', () => (this.launcher.report?.pid ?? pid) !== pid)
   }
 
   holds(address: string): boolean {
@@ -212,10 +225,8 @@ test('without the agent, only the API address moves; a new responder continues t
   holder.stopAgent()
   await until('the API has moved', () => nodes.slice(1).some((node) => node.holds(api)))
   const before = holder.launcher.report!
-  // The next agent takes this responder for one of another release.
-  holder.files.write('report', { ...before, executable: 0 })
   holder.startAgent()
-  await until('it is replaced', () => (holder.launcher.report?.pid ?? before.pid) !== before.pid)
+  await holder.upgradeResponder()
   expect(holdersOf([...addresses, relayed])).toEqual(['n1', 'n1', 'n1'])
   expect(await askAll(connections)).toEqual(['n1'])
   await until('the new relay listens', () => answerAt(relayed, 81).then(Boolean, () => false))
@@ -228,6 +239,7 @@ test('a responder that is terminated beside a running agent resets nothing', asy
   const connections = (await connectTo(holder)).slice(0, addresses.length)
   await listed(connections)
   const { pid } = holder.launcher.report!
+  holder.setServing(false)
   process.kill(pid, 'SIGTERM')
   await until('it is started again', () => (holder.launcher.report?.pid ?? pid) !== pid)
   for (const one of addresses) await until('the address has moved', async () => (await answerAt(one)) !== 'n1')
@@ -316,7 +328,7 @@ test('after all nodes have lost power, the clients that only wait are reset', as
   }
   const waiting = await connectTo(holder)
   // A new process reads the conntrack table at once, and not after half a minute.
-  holder.files.write('report', { ...holder.launcher.report!, executable: 0 })
+  await holder.upgradeResponder()
   const path = holder.order.connectionsPath
   const isStored = ({ localPort }: (typeof waiting)[number]) =>
     Object.entries<string[]>(JSON.parse(readFileSync(path, 'utf8'))).some(([address, pages]) =>

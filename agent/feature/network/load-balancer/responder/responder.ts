@@ -198,15 +198,13 @@ export class Responder {
     return address && this.election.holds(address) ? [{ address, reply: replyFrame(this.#station(address), from) }] : []
   }
 
-  /** The pages go to the nodes that may succeed this one. If none bids yet, any node may get the next ready pod. */
   #sendPages(nowMs: number): void {
     const { hardware, nextHops = [] } = this.#self
-    for (const page of this.pages.due(this.election, nowMs)) {
+    for (const { to, ...page } of this.pages.due(this.election, nowMs)) {
       const [nextHop] = ofFamily(nextHops, familyOfText(page.address))
       if (nextHop === undefined) continue
-      const rivals = this.pages.isFinal ? [] : this.election.rivalsFor(page.address)
-      for (const to of rivals.length > 0 ? rivals : [undefined])
-        this.#send([pageFrame({ ...page, hardware, nextHop }, this.commonKey, to)])
+      for (const one of to.length > 0 ? to : [undefined])
+        this.#send([pageFrame({ ...page, hardware, nextHop }, this.commonKey, one)])
     }
   }
 
