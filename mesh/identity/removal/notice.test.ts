@@ -132,3 +132,8 @@ test('a notice that arrives during the start is kept', () => {
   nodes.onReceived((text) => received.push(text))
   expect(received).toEqual([JSON.stringify(noticeBy(first))])
 })
+
+test('a stored notice of format 1 still convinces its node', async () => {
+  const { noticeKey, notice } = await Bun.file(`${import.meta.dir}/../../../test/fixtures/removal-notice-1.json`).json()
+  expect(verifyNotice(JSON.stringify(notice), notice, noticeKey)).toMatchObject({ name: 'shop-1', reason: 'replaced' })
+})

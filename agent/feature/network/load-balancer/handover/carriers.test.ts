@@ -4,6 +4,7 @@ import { pageFrame, readBidFrame, readPageFrame, readUnverifiedBidFrame } from '
 import { Carriers, carrierSilenceMs } from './carriers.ts'
 import { connectionsIn, PageSender, PageWriter } from './connection-pages.ts'
 import { OwnConnections } from './own-connections.ts'
+import { StoredConnections } from './stored-connections.ts'
 
 const address = '192.168.1.240'
 const key = new Uint8Array(32)
@@ -149,4 +150,24 @@ test('a new connection is listed at once, and stays until a reading could have s
   own.isIncomplete = false
   own.add({ opened: Array(5000).fill([address, syn]), isIncomplete: false }, 33_000)
   expect([ports().length, own.isIncomplete]).toEqual([4098, true])
+})
+
+test('a stored list of connections of format 1 is read, and a damaged file is ignored', async () => {
+  const read = async (path: string) => {
+    const stored = new StoredConnections(path)
+    await stored.load()
+    return [...stored.pending].flatMap(([own, pages]) =>
+      [...connectionsIn(pages, own)].map(({ client, clientPort, port }) => [
+        formatAddress(client),
+        clientPort,
+        own,
+        port,
+      ]),
+    )
+  }
+  expect(await read(`${import.meta.dir}/../../../../../test/fixtures/connections-1.json`)).toEqual([
+    ['192.168.1.7', 40_000, address, 443],
+    ['fd00::7', 40_000, 'fd00::f0', 443],
+  ])
+  expect(await read(import.meta.path)).toEqual([])
 })
