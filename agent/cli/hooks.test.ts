@@ -7,9 +7,10 @@ import { commandTable } from './table.ts'
 
 const { features } = nodeFeatures
 
-test('uninstalling withdraws routes before it stops the proxy', () => {
+test('uninstalling withdraws addresses and routes before it stops the proxy', () => {
   expect(features.filter(({ hooks }) => hooks?.uninstallBeforePods).map(({ name }) => name)).toEqual([
     'fencing',
+    'load-balancer',
     'bgp',
     'ingress',
   ])
