@@ -31,6 +31,7 @@ const mayLoad = {
   'they add to the API, the status or the metrics': 'compose history k3s monitoring node-removal',
   'other features need what they provide': 'autonomy bandwidth dashboard images registries site-log',
   'every node must answer before the cluster enables it': 'ipv6',
+  'a removed node must stop before any other feature starts': 'removed-nodes',
 }
 
 /** For any other folder: the source of its manifest, flags, `use.ts` and declared state. */
