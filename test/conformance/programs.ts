@@ -61,11 +61,12 @@ export async function prepareConformance(): Promise<boolean> {
   return !process.env.SKEIN_OFFLINE && addAlpineImage(built.images)
 }
 
-/** kube-apiserver, which benches compare with: a quarter of an hour on two cores, once. Needs Go. */
-export async function apiServerProgram(): Promise<string> {
-  const program = join(folder, 'kube-apiserver')
-  if (!existsSync(program))
-    await go('build', '-ldflags', '-s -w', '-o', program, 'k8s.io/kubernetes/cmd/kube-apiserver')
+export type ProgramName = 'kubelet' | 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler' | 'kube-proxy'
+
+/** A Kubernetes program to compare with. The first build needs Go, and takes up to a quarter of an hour on two cores. */
+export async function optimisedProgram(name: ProgramName): Promise<string> {
+  const program = join(folder, name)
+  if (!existsSync(program)) await go('build', '-ldflags', linking, '-o', program, `k8s.io/kubernetes/cmd/${name}`)
   return program
 }
 

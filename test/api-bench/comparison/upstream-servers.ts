@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
-import { apiServerProgram } from '../../conformance/programs.ts'
+import { optimisedProgram } from '../../conformance/programs.ts'
 import { Host } from '../../lab/host.ts'
 import { until } from '../../lab/until.ts'
 import { etcdClientUrl, etcdCommands } from '../../store-bench/etcd.ts'
@@ -17,7 +17,7 @@ const lifetimeMs = 24 * 3600_000
  * @param programs A directory with `kube-apiserver` and `etcd`. By default, kube-apiserver is built with Go.
  */
 export async function startUpstreamServers(count: number, programs?: string): Promise<Contender> {
-  const program = programs ? join(programs, 'kube-apiserver') : await apiServerProgram()
+  const program = programs ? join(programs, 'kube-apiserver') : await optimisedProgram('kube-apiserver')
   const directory = mkdtempSync(join(tmpdir(), 'skein-bench-upstream-'))
   const members = etcdCommands(directory, count, programs && join(programs, 'etcd'))
   await writeCertificates(directory)
