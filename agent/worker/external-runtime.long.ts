@@ -64,7 +64,7 @@ testInNamespace(
           {
             name: 'main',
             image: 'skein.local/nginx:1',
-            readinessProbe: { httpGet: { path: '/healthz', port: 80 }, periodSeconds: 1 },
+            readinessProbe: { httpGet: { path: '/healthz', port: 80 } },
             resources: { limits: { memory: '64Mi' } },
           },
         ],

@@ -72,7 +72,7 @@ testInNamespace(
         containers: [
           shell('dd if=/dev/zero of=/scratch/large bs=1M 2>&1; sleep 3600', {
             volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }],
-            readinessProbe: { exec: { command: ['test', '-s', '/scratch/large'] }, periodSeconds: 1 },
+            readinessProbe: { exec: { command: ['test', '-s', '/scratch/large'] } },
           }),
         ],
       })

@@ -262,7 +262,7 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
       volumes: [{ name: 'out', hostPath: { path: shared, type: 'DirectoryOrCreate' } }],
       containers: [
         shell('trap "echo term >> /out/log; exit 0" TERM; touch /tmp/traps; while true; do sleep 0.05; done', {
-          readinessProbe: { exec: { command: ['test', '-e', '/tmp/traps'] }, periodSeconds: 1, timeoutSeconds: 60 },
+          readinessProbe: { exec: { command: ['test', '-e', '/tmp/traps'] }, timeoutSeconds: 60 },
           volumeMounts: [{ name: 'out', mountPath: '/out' }],
           lifecycle: {
             postStart: { exec: { command: ['sh', '-c', 'echo post >> /out/log'] } },

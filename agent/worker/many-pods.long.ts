@@ -19,7 +19,7 @@ testOnNode(
     const names = Array.from({ length: maxPods }, (_, index) => `pod-${index}`)
     const containers = [
       shell('mkdir /www; hostname > /www/index.html; exec httpd -f -p 80 -h /www', {
-        readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 },
+        readinessProbe: { httpGet: { port: 80 } },
       }),
     ]
 

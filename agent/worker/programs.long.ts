@@ -64,7 +64,7 @@ testOnNode(
           name: 'redis',
           image: at('redis'),
           volumeMounts: [{ name: 'data', mountPath: '/data' }],
-          readinessProbe: { exec: { command: ['redis-cli', 'ping'] }, periodSeconds: 1 },
+          readinessProbe: { exec: { command: ['redis-cli', 'ping'] } },
           livenessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 1 },
           lifecycle: { preStop: { exec: { command: ['redis-cli', 'set', 'farewell', 'said'] } } },
         },
@@ -126,7 +126,7 @@ testOnNode(
             command: ['python3', '-c', program],
             env: [{ name: 'WHERE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             volumeMounts: [{ name: 'out', mountPath: '/out' }],
-            readinessProbe: { exec: { command: ['test', '-s', '/out/seen.json'] }, periodSeconds: 1 },
+            readinessProbe: { exec: { command: ['test', '-s', '/out/seen.json'] } },
           },
         ],
       })
@@ -149,9 +149,7 @@ testOnNode(
     test('nginx ends its last answer when it is asked to leave', async () => {
       const pod = await create('nginx', {
         terminationGracePeriodSeconds: 30,
-        containers: [
-          { name: 'nginx', image: at('nginx'), readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } },
-        ],
+        containers: [{ name: 'nginx', image: at('nginx'), readinessProbe: { httpGet: { port: 80 } } }],
       })
       const { status } = await node.podWhen('nginx', isReady)
       await node.exec(pod, 'nginx', ['sh', '-c', 'dd if=/dev/zero of=/usr/share/nginx/html/large bs=1M count=64'])

@@ -29,7 +29,7 @@ testOnNode(
           // The input can arrive before the output is attached, so the reply is repeated.
           shell('read line; while echo got $line; do sleep 1; done', { stdin: true }),
           shell('mkdir /www; echo loop > /www/index.html; httpd -p 7001 -h /www; httpd -f -p 127.0.0.1:7000 -h /www', {
-            readinessProbe: { exec: { command: ['wget', '-qO-', 'http://127.0.0.1:7000/'] }, periodSeconds: 1 },
+            readinessProbe: { exec: { command: ['wget', '-qO-', 'http://127.0.0.1:7000/'] } },
             name: 'loop',
           }),
         ],

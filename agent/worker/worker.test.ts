@@ -14,7 +14,7 @@ testOnNode('a worker runs pods in real containers', import.meta.path, {}, (node)
         {
           name: 'nginx',
           image: 'skein.local/nginx:1',
-          readinessProbe: { httpGet: { path: '/healthz', port: 80 }, periodSeconds: 1 },
+          readinessProbe: { httpGet: { path: '/healthz', port: 80 } },
         },
       ],
     })

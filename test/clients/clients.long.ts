@@ -17,7 +17,7 @@ spec:
   - name: main
     image: skein.local/busybox:1
     command: [sh, -c, 'seq 1 100000; exec nc -ll -p ${port} -e cat 2>/dev/null']
-    readinessProbe: {tcpSocket: {port: ${port}}, periodSeconds: 1}
+    readinessProbe: {tcpSocket: {port: ${port}}}
 `
 
 describe('programs on the clients that people use, against a pod of the same server and one of another', () => {

@@ -66,7 +66,7 @@ async function installWebhook(): Promise<void> {
     image: 'skein.local/python:1',
     command: ['python3', '-c', program],
     volumeMounts: [{ name: 'certificate', mountPath: '/certificate' }],
-    readinessProbe: { tcpSocket: { port: 8443 }, periodSeconds: 1 },
+    readinessProbe: { tcpSocket: { port: 8443 } },
   }
   const spec = { containers: [container], volumes: [{ name: 'certificate', secret: { secretName: 'hook' } }] }
   await apply(

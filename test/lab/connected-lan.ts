@@ -59,7 +59,7 @@ function workload(marker: string): object[] {
     command: ['python3', '-c', echoServer, marker],
     env: [{ name: 'ECHO_NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
     ports: [{ containerPort: podPort, hostPort }],
-    startupProbe: { tcpSocket: { port: podPort }, periodSeconds: 1, failureThreshold: 300 },
+    startupProbe: { tcpSocket: { port: podPort }, failureThreshold: 30 },
   }
   const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 0, containers: [container] } }
   const ports = [{ port: podPort, nodePort }]

@@ -8,7 +8,7 @@ export interface ScriptPodOptions extends Partial<PodSpec> {
 }
 
 export function scriptPod(name: string, script: string, { mounts, written, ...spec }: ScriptPodOptions): Pod {
-  const readinessProbe = written && { exec: { command: ['test', '-s', written] }, periodSeconds: 1, timeoutSeconds: 60 }
+  const readinessProbe = written && { exec: { command: ['test', '-s', written] }, timeoutSeconds: 60 }
   const container = {
     name: 'main',
     image: 'skein.local/busybox:1',

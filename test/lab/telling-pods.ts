@@ -11,7 +11,7 @@ export function tellingPods(app: string, more: Partial<PodSpec> = {}, listen = '
     image: 'skein.local/busybox:1',
     command: ['sh', '-c', `${script} '${listen}:8080'`],
     env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
-    startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, failureThreshold: 300 },
+    startupProbe: { tcpSocket: { port: 8080 }, failureThreshold: 30 },
   }
   const template = {
     metadata: { labels: { app } },

@@ -20,7 +20,7 @@ spec:
       - name: nginx
         image: ${images.first}
         ports: [{name: http, containerPort: 80}]
-        readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1}
+        readinessProbe: {httpGet: {path: /, port: http}}
         resources: {requests: {cpu: 10m, memory: 16Mi}}
         volumeMounts:
         - {name: settings, mountPath: /etc/settings}

@@ -70,7 +70,7 @@ spec:
         - name: wardle-server
           image: skein.local/extension:1
           args: ['--etcd-servers=http://localhost:2379', '--secure-port=8443', '--cert-dir=/tmp']
-          readinessProbe: { httpGet: { path: /readyz, port: 8443, scheme: HTTPS }, periodSeconds: 1 }
+          readinessProbe: { httpGet: { path: /readyz, port: 8443, scheme: HTTPS } }
         - name: etcd
           image: skein.local/extension:1
           command: [/etcd, --data-dir=/tmp/etcd]

@@ -46,8 +46,14 @@ export function podTemplate(app: string, script: string, container: object = {},
   }
 }
 
+/** The probe is that of docs/start/production.md, so failover times include the wait for it. */
+const databaseContainer = {
+  readinessProbe: { tcpSocket: { port: 5432 } },
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
+}
+
 export const databaseTemplate = (container: object = {}, spec: object = {}): object =>
-  podTemplate('db', database, { volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }, spec)
+  podTemplate('db', database, { ...databaseContainer, ...container }, spec)
 
 const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,

@@ -60,7 +60,6 @@ export const databaseObjects: object[] = [
         { name: 'HOST', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
         { name: 'NODE', value: 'db-0@$(HOST)' },
       ],
-      readinessProbe: { tcpSocket: { port: 5432 }, periodSeconds: 2 },
       // PostgreSQL's fast shutdown, which Docker Hub's image asks for with STOPSIGNAL.
       lifecycle: { preStop: { exec: { command: ['kill', '-INT', '1'] } } },
     }),

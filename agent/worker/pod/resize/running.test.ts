@@ -63,7 +63,7 @@ testOnNode('cpu and memory of running pods', import.meta.path, { images: ['busyb
     const main = shell(`${fill.replace('mkdir /m; ', '')}; ${forever}`, {
       resources: resources('100m', '16Mi'),
       volumeMounts: [{ name: 'm', mountPath: '/m' }],
-      readinessProbe: { exec: { command: ['test', '-e', '/m/x'] }, periodSeconds: 1 },
+      readinessProbe: { exec: { command: ['test', '-e', '/m/x'] } },
     })
     const pod = await node.createPod('full', { containers: [main], volumes: [memory] })
     await node.podWhen('full', isReady)

@@ -10,7 +10,7 @@ spec:
       containers:
         - name: main
           image: {{ .Values.image }}
-          readinessProbe: { httpGet: { path: /healthz, port: 80 }, periodSeconds: 1 }
+          readinessProbe: { httpGet: { path: /healthz, port: 80 } }
 ---
 apiVersion: v1
 kind: Service
