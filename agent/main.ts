@@ -5,6 +5,7 @@ import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { restartWithRuntimeSettings } from '../mesh/thread/runtime-settings.ts'
 import type { Terminal } from './cli/command-line.ts'
+import { forbidCoreDumps } from './host/core-dumps.ts'
 import { packedToken } from './payload/packed-token.ts'
 
 /** Whole and in order before the process ends; a reader that has gone (`skein help | head -1`) is no failure. */
@@ -29,6 +30,8 @@ function commandLine(): string[] {
   if (linkName) return [linkName, '--', ...given]
   return given.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : given
 }
+
+forbidCoreDumps()
 
 if (process.argv0 === 'skein-guard') {
   const { runGuard } = await import('./feature/sites/fencing/guard/guard.ts')

@@ -32,6 +32,7 @@ const mountsComment = '# The data directory; skein install rewrites the next lin
 /**
  * The text of a node's systemd unit. Pods outlive the agent: systemd stops only the agent's process (KillMode=process)
  * and lets it manage the cgroups below it (Delegate). See systemd.service(5) and systemd.kill(5).
+ * LimitCORE only lets containers turn core dumps on again: see core-dumps.ts.
  */
 export function unitText({ executable, flags, mounts, added = [] }: UnitOptions): string {
   const command = [executable, 'start', ...flags].map(quoted).join(' ')

@@ -2,8 +2,6 @@
  * Lets systemd restart an agent whose event loop hangs. The watchdog is enabled at run time and not by `WatchdogSec`,
  * because the unit also runs an upgrade's supervisor and earlier releases, which send no keep-alives.
  */
-import { dlopen, FFIType } from 'bun:ffi'
-import { constants } from 'node:os'
 import { setAlignedInterval } from '../../../mesh/clock/aligned-interval.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { restartingService } from '../../../mesh/program/own-service.ts'
@@ -41,9 +39,7 @@ export function startWatchdog(log: Logger): Disposable {
   let stop: (() => void) | undefined
   let isDisposed = false
   const enable = async (): Promise<void> => {
-    const service = await restartingService()
-    if (service === undefined || isDisposed) return
-    if (service.watchdogSignal !== constants.signals.SIGKILL) forbidCoreDumps()
+    if ((await restartingService()) === undefined || isDisposed) return
     // The faults of the start count too: a host that was paging then may still be.
     let last: KeepAlive = { atMs: performance.now(), majorFaults: 0, overloadedMs: Number.NEGATIVE_INFINITY }
     const keepAlive = (): void => {
@@ -63,13 +59,4 @@ export function startWatchdog(log: Logger): Disposable {
       if (stop) notifySystemd('WATCHDOG_USEC=0')
     },
   }
-}
-
-/** The units of earlier releases end a hung agent with SIGABRT, whose core dump would write the cluster's keys to disk. */
-function forbidCoreDumps(): void {
-  const setDumpable = 4
-  const libc = dlopen('libc.so.6', { prctl: { args: [FFIType.i32, FFIType.u64], returns: FFIType.i32 } })
-  // Unlike a resource limit, this does not pass to the programs that the agent starts.
-  libc.symbols.prctl(setDumpable, 0)
-  libc.close()
 }
