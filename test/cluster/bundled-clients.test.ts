@@ -61,11 +61,12 @@ afterAll(async () => {
   rmSync(home, { recursive: true })
 })
 
-test('the commands of "Your first application" lead to HTTPS', async () => {
-  const page = readFileSync(join(import.meta.dir, '../../docs/start/first-application.md'), 'utf8')
-  const lines = [...page.matchAll(/```sh\n([^`]*)```/g)].flatMap(([, block]) => block!.trim().split(/\n */))
+test('the commands of "Deploy a first application" lead to HTTPS', async () => {
+  const page = readFileSync(join(import.meta.dir, '../../docs/start/installation.md'), 'utf8')
+  const section = page.split(/^## /m).find((text) => text.includes('Deploy a first application\n'))!
+  const lines = [...section.matchAll(/```sh\n([^`]*)```/g)].flatMap(([, block]) => block!.trim().split(/\n */))
   let printed = ''
-  for (const line of lines.filter((one) => !one.startsWith('ssh '))) {
+  for (const line of lines) {
     // The page asks the reader to wait for these lists.
     if (line.endsWith(' list'))
       await until(line, async () => /default\/web.*( ok |\d{4}-)/.test(await shell(`${line} || true`)))
