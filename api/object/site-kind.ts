@@ -7,6 +7,8 @@ export type SiteValue = string | number | boolean
 export interface SiteSpec {
   /** The site gets as many voters as it can hold. */
   home?: boolean
+  /** New namespaces are protected in this site. */
+  protectsNamespaces?: boolean
   /** How long the site may be cut off before its pods are replaced elsewhere: a number and `s`, `m`, `h` or `d`. */
   lostAfter?: string
   /** An administrator has given the site up. Cleared when the site is heard again. */

@@ -47,6 +47,12 @@ export function isAutonomous(namespace: KubernetesObject | undefined): boolean {
   return namespace?.metadata?.labels?.[autonomyLabel] === 'site' || boundSiteOf(namespace) !== undefined
 }
 
+/** On a Namespace, with the value `false`: `skein protect --all` leaves it out, and health does not list its unreplicated data. */
+export const protectLabel = 'skein.local/protect'
+
+export const declinesProtection = (namespace: KubernetesObject | undefined): boolean =>
+  namespace?.metadata?.labels?.[protectLabel] === 'false'
+
 export const zoneLabel = 'topology.kubernetes.io/zone'
 
 /** On a Node: the value that Skein gave to the zone label. Any other value of that label was set by somebody else. */

@@ -10,6 +10,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/helm', 'Node', '`false` keeps the Jobs of [HelmCharts](../tasks/helm.md) off this node. Otherwise the node sets `true` at first use.'],
     ['skein.local/ingress', 'Node', '`false` keeps the [ingress proxy](../tasks/ingress-and-tls.md) off this node.'],
     ['skein.local/autonomy', 'Namespace', '`site` lets a cut-off site [manage its share](../tasks/cut-line.md) of the workloads.'],
+    ['skein.local/protect', 'Namespace', '`false` keeps it out of [`skein protect --all`](../tasks/protect.md#protect-all-namespaces). Adding the label ends its protection.'],
     ['skein.local/site', 'Node, Namespace', 'The [site](../tasks/sites.md) of a node, which Skein sets unless you do, or the site of a protected namespace.'],
   ],
   'Annotations that you set': [
@@ -90,7 +91,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/in-use', 'StorageClass', 'A command is about to create a Volume of this class, so the leader installs the Volume CRD.'],
     ['skein.local/class-defaulted', 'PersistentVolumeClaim', 'It got the class `skein-protected` by default, so it becomes a folder where no replicated volume is possible.'],
     ['skein.local/single-server', 'Volume', 'Its site has not had a second server yet, so the missing replica raises no warning.'],
-    ['skein.local/class-chosen', 'PersistentVolumeClaim', 'It named the class `local-path` in a protected namespace, so it raises no `pvc-unprotected`.'],
+    ['skein.local/class-chosen', 'PersistentVolumeClaim', 'It named the class `local-path` in a protected namespace, or you set this to `true`. It raises no `pvc-unprotected`, and `skein protect --all` does not convert it.'],
     ['skein.local/settings', 'Node', 'Its progress with the [node settings from the cluster](../tasks/configuration.md#change-settings-from-the-cluster).'],
     ['skein.local/shared-flags', 'Node', 'Its values of `--encrypt` and `--disable`, which other nodes compare with their own.'],
     ['skein.local/host', 'Node', "The host's addresses and the ports that are in use on it, as JSON."],

@@ -62,7 +62,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'BGPPeer 1 533f33e8',
     'HelmChart 2 0aa7fd31',
     'IPAddressPool 1 08fb58ca',
-    'Site 5 c7198239',
+    'Site 6 27aa5cc1',
     'SiteDeployment 2 0b5018d3',
     'SiteStack 2 43940828',
     'Upgrade 2 d5b84bbd',

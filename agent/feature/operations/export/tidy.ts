@@ -13,6 +13,7 @@ export const userSetNames = {
     'skein.local/autonomy',
     'skein.local/ingress-budget',
     'skein.local/ingress-destinations',
+    'skein.local/protect',
     'skein.local/site',
   ],
   Node: ['skein.local/helm', 'skein.local/ingress', 'skein.local/ingress-namespaces', 'skein.local/mirror-namespaces'],

@@ -153,7 +153,7 @@ async function assertUnbound(client: Client, site: string): Promise<void> {
 }
 
 /** Installs the CRD in a cluster that has none yet, and waits until the leader has created the Site. */
-async function untilStored(client: Client, name: string): Promise<void> {
+export async function untilStored(client: Client, name: string): Promise<void> {
   await installCrds(client, siteCrds)
   if (!(await objectWhen(client.resource(sites), name, () => true)))
     throw new AdminRefusal('Site objects are not available yet: upgrade all nodes, and run this again')

@@ -6,9 +6,11 @@ import type { LevelCheck } from '../../../framework/feature.ts'
 import { bindingGuard } from './binding-guard.ts'
 import { arpTargetsAlias } from './site-admission/arp-targets.ts'
 import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
+import { newNamespaces } from './site-admission/new-namespaces.ts'
 
 export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
   siteDeletionGuard,
   arpTargetsAlias,
+  newNamespaces,
   bindingGuard(new RbacAuthorizer(rbacSource(registry)), levels),
 ]

@@ -4,11 +4,19 @@ import { boundSiteOf, siteLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
-import { ingresses, pods, services } from '../../../../api/schema/generated/resources.ts'
+import { ingresses, nodes, pods, services } from '../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { LevelCheck } from '../../../framework/feature.ts'
-import { addressChange, bindingRefusal, emptySiteWarning, isExposed, unbindingRefusal } from './binding-rules.ts'
+import {
+  addressChange,
+  bindingRefusal,
+  emptySiteWarning,
+  hasAllNodes,
+  isExposed,
+  unbindingRefusal,
+} from './binding-rules.ts'
+import { protectingSite } from './site-admission/new-namespaces.ts'
 import { bindingUse } from './state.ts'
 
 /** Checks each change of a namespace's site, also by an undo, an import or a controller. */
@@ -35,11 +43,17 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
       if (why) throw forbidden(definition, name, `cannot end its protection in site ${from}: ${why}`)
     }
     if (to !== undefined) {
-      const why = permissionRefusal(request, to) ?? (await levelRefusal()) ?? bindingRefusal(view, name, to)
+      // With skein protect --all, an administrator has given the permission for every new namespace.
+      const isGranted = !request.current && to === protectingSite(view)
+      const why =
+        (isGranted ? undefined : permissionRefusal(request, to)) ??
+        (await levelRefusal()) ??
+        bindingRefusal(view, name, to)
       if (why) throw forbidden(definition, name, `cannot protect it in site ${JSON.stringify(to)}: ${why}`)
       const empty = emptySiteWarning(view, to)
       if (empty) context.warn(empty)
-      if (isExposed(view.list(ingresses, name), view.list(services, name) as Service[])) context.warn(addressChange(to))
+      const isServed = isExposed(view.list(ingresses, name), view.list(services, name) as Service[])
+      if (isServed && !hasAllNodes(to, view.list(nodes))) context.warn(addressChange(to))
       return
     }
     // kubectl replace, or an apply of an older manifest, drops the label without naming it.

@@ -1,5 +1,6 @@
 /** When a namespace may be bound to a site, and unbound. Pure. */
 import { isEdgeNode } from '../../../../api/object/edge-node.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { siteLabel, siteNamePattern, siteNameRule, siteOf, verdictOf } from '../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
@@ -14,6 +15,12 @@ import { reportAnnotation, reportOf } from '../../../network/ownership/node-repo
 type View = Pick<ClusterView, 'get' | 'list'>
 
 const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease', 'metallb-system']
+
+/** What `skein protect --all` leaves out. Kubernetes reserves the prefix `kube-`. */
+export const isSystemNamespace = (name: string): boolean => name.startsWith('kube-') || systemNamespaces.includes(name)
+
+export const hasAllNodes = (site: string, all: readonly KubernetesObject[]): boolean =>
+  all.length > 0 && all.every((node) => siteOf(node) === site)
 
 const nodesIn = (view: View, site: string): Node[] =>
   (view.list(nodes) as Node[]).filter((node) => siteOf(node) === site)
@@ -57,10 +64,12 @@ export const addressChange = (site: string): string =>
   `only the nodes of the site ${site} will serve the namespace's Ingresses and LoadBalancer Services, and their addresses may change: check DNS records and port forwarding`
 
 function* podsElsewhere(view: View, namespace: string, site: string, own: Node[]): Generator<string> {
+  const isOnlySite = hasAllNodes(site, view.list(nodes))
   for (const pod of view.list(pods, namespace) as Pod[]) {
     if (phaseOf(pod) === 'Succeeded' || phaseOf(pod) === 'Failed') continue
     const { nodeName, nodeSelector } = pod.spec ?? {}
-    if (nodeName ? own.some((node) => nameOf(node) === nodeName) : nodeSelector?.[siteLabel] === site) continue
+    if (nodeName ? own.some((node) => nameOf(node) === nodeName) : isOnlySite || nodeSelector?.[siteLabel] === site)
+      continue
     const where = nodeName ? `is on ${nodeName}, outside the site` : 'could still be scheduled outside the site'
     yield `the pod ${nameOf(pod)} ${where}: stop its workload, or give it the nodeSelector ${siteLabel}=${site}`
   }

@@ -3,6 +3,7 @@ import {
   bindingLabels,
   boundSiteLabel,
   boundSiteOf,
+  protectLabel,
   siteLabel,
   verdictAnnotation,
 } from '../../../../api/object/site.ts'
@@ -27,6 +28,7 @@ import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { renameSite, showSite } from './admin.ts'
 import { admissionPlugins } from './admission.ts'
 import { bindingRefusal, unbindingRefusal } from './binding-rules.ts'
+import { protectAll } from './protect/all.ts'
 import { SiteSettings } from './site-settings.ts'
 import { siteLab } from './test/site-lab.ts'
 
@@ -138,7 +140,8 @@ function viewOf(objects: Record<string, object[]>, verdict?: string): Parameters
   const node = {
     metadata: { name: 'c', labels: { [siteLabel]: 'shop' }, annotations: { [verdictAnnotation]: verdict } },
   }
-  const list = (ref: { resource: string }) => (ref === nodes ? [node] : (objects[ref.resource] ?? [])) as never[]
+  const list = (ref: { resource: string }) =>
+    (ref === nodes ? [node, ...(objects.nodes ?? [])] : (objects[ref.resource] ?? [])) as never[]
   return { list, get: (ref) => list(ref).map((object) => ({ object, key: '', revision: 1 }))[0] }
 }
 
@@ -151,7 +154,8 @@ test.each<[string, Record<string, object[]>]>([
   ['accepted', { volumes: [{ spec: { claim }, status: { primary: 'c' } }] }],
   ['orders is on a', { volumes: [{ spec: { claim }, status: { primary: 'a' } }] }],
   ['can mount', { persistentvolumes: [{ spec: { claimRef: claim, nodeAffinity: onA }, status: { phase: 'Bound' } }] }],
-  ['could still be scheduled', { pods: [{ metadata: claim, spec: {} }] }],
+  ['could still be scheduled', { pods: [{ metadata: claim, spec: {} }], nodes: [{ metadata: { name: 'a' } }] }],
+  ['accepted', { pods: [{ metadata: claim, spec: {} }] }],
   ['accepted', { pods: [{ spec: { nodeName: 'a' }, status: { phase: 'Succeeded' } }] }],
 ])('binding: %s', (expected, objects) => {
   expect(bindingRefusal(viewOf(objects), 'till', 'shop') ?? 'accepted').toContain(expected)
@@ -184,3 +188,35 @@ test('the ARP targets of a Site are also stored under the name that release 0.4.
   await expect(patch({ arpTargets: ['printer'] })).rejects.toThrow('arpTargets')
   expect(await patch({ arpTargets: null })).toEqual({})
 })
+
+test('protect --all covers new namespaces, also those of a tenant, until they decline or it is turned off', async () => {
+  await using lab = await guardedLab()
+  const { client, registry, label } = lab
+  const all = (request: object, version = '0.5.1-dev') => protectAll(client, [{ name: 'b', version }], request, false)
+  const warnings: string[] = []
+  const context = { user: { name: 'tenant', groups: [] }, warn: (text: string) => void warnings.push(text) }
+  const target = { definition: registry.definitionOf(namespaces), namespace: '', context }
+  const create = async (name: string, labels = {}) => {
+    await createObject(registry, target, () => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } }))
+    return boundSiteOf(await client.resource(namespaces).get(name))
+  }
+  await expect(all({})).rejects.toThrow('the servers are in the sites site-a, site-c: choose one with --site')
+  expect(await create('local', { [protectLabel]: 'false' })).toBeUndefined()
+  expect(await all({ site: 'site-a' })).toMatchObject({ namespaces: ['till'], unprotected: [] })
+  expect(await all({}, '0.5.0')).toMatchObject({ steps: [], unprotected: [expect.stringContaining('through b')] })
+
+  expect(await create('new')).toBe('site-a')
+  expect(warnings).toEqual([expect.stringContaining('its pods run only there')])
+  await expect(create('other', { [siteLabel]: 'site-c' })).rejects.toThrow('needs the verb "use"')
+  await expect(create('typo', { [protectLabel]: 'no' })).rejects.toThrow('can only be "false"')
+  expect(await create('kube-addon')).toBeUndefined()
+  expect(await create('declined', { [protectLabel]: 'false' })).toBeUndefined()
+  expect(boundSiteOf(await label({ [siteLabel]: null }, 'new'))).toBe('site-a')
+  expect(boundSiteOf(await label({ [siteLabel]: 'site-c' }, 'new'))).toBe('site-c')
+  expect(boundSiteOf(await label({ [protectLabel]: 'false' }, 'new'))).toBeUndefined()
+
+  await all({ off: true })
+  // As after applying the export of another cluster.
+  await client.resource(sites).create({ metadata: { name: 'gone' }, spec: { protectsNamespaces: true } })
+  expect(await create('later')).toBeUndefined()
+}, 30_000)

@@ -7,6 +7,10 @@ const addresses = { type: 'array', maxItems: 8, items: { type: 'string', format:
 
 const spec = {
   home: { type: 'boolean', description: 'The site gets as many voters as it can hold.' },
+  protectsNamespaces: {
+    type: 'boolean',
+    description: 'New namespaces are protected here. Set it with skein protect --all.',
+  },
   lostAfter: {
     type: 'string',
     pattern: '^[1-9][0-9]{0,5}[smhd]$',
@@ -81,5 +85,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 5
+export const revision = 6
 export const crds = [siteCrd]

@@ -11,7 +11,7 @@ export const sites = defineFeature({
     },
     {
       name: 'protect',
-      summary: "give a namespace's volumes a replica and automatic failover in its site",
+      summary: 'give the volumes of one or all namespaces a replica and automatic failover',
       load: () => import('./protect/command.ts'),
     },
   ],

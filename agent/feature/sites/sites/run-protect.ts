@@ -10,7 +10,7 @@ import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.
 import { announcedStores, volumeScheduleCall } from '../../data/backup/index.ts'
 import { modeChangesUse } from '../../data/volumes/index.ts'
 import { siteNamed } from './admin.ts'
-import { addressChange, isExposed } from './binding-rules.ts'
+import { addressChange, hasAllNodes, isExposed } from './binding-rules.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import { checkSite } from './check/report.ts'
 import { convertAll } from './protect/conversions.ts'
@@ -47,11 +47,13 @@ export async function protect(
       () => undefined,
       ({ message }: Error) => message,
     ),
+    request.keepsFolders,
   )
   if (!boundSiteOf(facts.namespaces.get(namespace))) {
     plan.notes.push('A protected namespace prevents renaming the site, and a downgrade to release 0.3.')
     const { items } = await client.resource(ingresses, namespace).list({ resourceVersion: '0' })
-    if (isExposed(items, facts.services)) plan.notes.push(`Once the namespace is protected, ${addressChange(site)}.`)
+    if (isExposed(items, facts.services) && !hasAllNodes(site, facts.nodes))
+      plan.notes.push(`Once the namespace is protected, ${addressChange(site)}.`)
     const labels = bindingLabels(site)
     await client
       .resource(namespaces)

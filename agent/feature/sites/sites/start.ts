@@ -6,7 +6,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
-import { handle } from '../../../framework/admin-rpc.ts'
+import { handle, type RequestOf } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
@@ -19,7 +19,7 @@ import { checkedLogOf, siteVotersCall } from './check/peer-rpc.ts'
 import { homeOutlook } from './check/voter-advice.ts'
 import { SiteController } from './controller.ts'
 import { unprotectedPvcWarnings } from './protect/default-pvcs.ts'
-import { planProtectionCall, protectCall } from './protect/rpc.ts'
+import { planProtectAllCall, planProtectionCall, protectAllCall, protectCall } from './protect/rpc.ts'
 import type { Sources } from './read-facts.ts'
 import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { SiteSettings } from './site-settings.ts'
@@ -88,6 +88,8 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
   const nodeDetails = () => node.running.admin.call(nodeDetailsCall)
+  const protectAll = (dryRun: boolean) => async (request: RequestOf<typeof protectAllCall>) =>
+    (await import('./protect/all.ts')).protectAll(client, (await nodeDetails()) ?? [], request, dryRun)
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     gives: {
@@ -133,6 +135,8 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
       }),
       handle(planProtectionCall, async (request) => (await protection()).protect(sources, services, request, true)),
       handle(protectCall, async (request) => (await protection()).protect(sources, services, request, false)),
+      handle(planProtectAllCall, protectAll(true)),
+      handle(protectAllCall, protectAll(false)),
     ],
   }
 }

@@ -1,9 +1,10 @@
 import { expect, test } from 'bun:test'
 import { hostClaimsAnnotation } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
-import { bindingLabels, siteLabel } from '../../../../../api/object/site.ts'
+import { bindingLabels, boundSiteLabel, siteLabel } from '../../../../../api/object/site.ts'
 import { controllerName } from '../model/classes.ts'
 import { sharedSite } from '../model/model.ts'
+import { Proxies } from '../status/addresses.ts'
 import { overviewOf } from '../status/overview.ts'
 import { storedObjects } from '../test/stored-objects.ts'
 import { SitePlans } from './site-plans.ts'
@@ -125,4 +126,22 @@ test.each([
   ] as KubernetesObject[])
   const { hosts } = new SitePlans(objects, facts).own.ports.get(80)!.sites.get(sharedSite)!
   expect<unknown>(hosts.get('pay.shop.test')).toEqual(isLeftOut ? { rules: [], fallback: [] } : undefined)
+})
+
+test.each([
+  ['only it is on the network', '192.168.2.0/24', {}, '192.168.1.240'],
+  ['another site has the same network', '192.168.1.0/24', {}, '192.168.1.2'],
+  ['it was there first', '192.168.1.0/24', { [boundSiteLabel]: 'north' }, '192.168.1.240'],
+])("a protected namespace's routes keep the proxy's pool address, or not, if %s", (_, ofSouth, labels, address) => {
+  const [north, south] = [site('north', '192.168.1.2'), site('south', '192.168.2.2')] as KubernetesObject[][]
+  north![1]!.metadata!.annotations!['skein.local/networks'] = '192.168.1.0/24'
+  south![1]!.metadata!.annotations!['skein.local/networks'] = ofSouth
+  const shared = {
+    kind: 'Service',
+    metadata: { namespace: 'kube-system', name: 'skein-ingress', labels },
+    status: { loadBalancer: { ingress: [{ ip: '192.168.1.240' }] } },
+  }
+  const objects = storedObjects([...north!, ...south!, shared])
+  expect(new Proxies(objects, 'north').addresses([80])).toEqual([address])
+  expect(new Proxies(objects, 'south').addresses([80])).toEqual(['192.168.2.2'])
 })

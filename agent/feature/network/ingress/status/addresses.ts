@@ -1,14 +1,14 @@
 import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
-import { nodes, services } from '../../../../../api/schema/generated/resources.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { type ProxyState, proxyStateOf } from '../../../../network/ownership/ingress-state.ts'
 import { isIpv4, reportOf } from '../../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
 import { ValidationError } from '../model/checks.ts'
 import type { Objects } from '../model/plan-input.ts'
-import { proxyServiceName } from '../model/site-view.ts'
+import { proxyService, siteOfSharedService } from './shared-service.ts'
 
 export const isReady = ({ status }: Node): boolean =>
   status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
@@ -35,7 +35,9 @@ export class Proxies {
         (node) => isReady(node) && (site ? siteOf(node) === site : !isEdgeNode(node)) && hasCapability(node, 'ingress'),
       )
       .map((node) => ({ node, ...proxyStateOf(node) }))
-    this.#ofPool = poolAddresses(objects.get(services, `kube-system/${proxyServiceName(site)}`))
+    this.#ofPool = poolAddresses(
+      proxyService(objects, site && site !== siteOfSharedService(objects) ? site : undefined),
+    )
   }
 
   serves(port: number): boolean {

@@ -9,13 +9,14 @@ import { serviceNameOf } from '../gateway/listeners.ts'
 import { controllerName, ownClassName } from '../model/classes.ts'
 import { type Gateway, gatewayclasses, gatewayGroup, gateways } from '../model/gateway-kinds.ts'
 import { sharedSite } from '../model/model.ts'
-import { proxyServiceName } from '../model/site-view.ts'
+import { proxyServiceName, sitesWithRoutes } from '../model/site-view.ts'
 import { clusterFamilies } from '../model/source-address.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { SitePlan } from '../plan/site-plans.ts'
 import type { WatchedObjects } from '../watch/watched-objects.ts'
 import type { Proxies } from './addresses.ts'
 import { servedPorts } from './conditions.ts'
+import { siteOfSharedService } from './shared-service.ts'
 
 export type Write = (client: Client) => Promise<unknown>
 
@@ -41,14 +42,14 @@ export function* classWrites(plan: Plan, objects: WatchedObjects): Generator<Wri
 }
 
 export function* serviceWrites(
-  { site, plan, covers }: SitePlan,
+  { site: ownSite, plan, covers }: SitePlan,
   objects: WatchedObjects,
   proxies: Proxies,
 ): Generator<Write> {
-  function* keep(name: string, wanted: number[], more: Service = {}): Generator<Write> {
+  function* keep(name: string, wanted: number[], more: Service = {}, site = ownSite): Generator<Write> {
     const service = objects.get(services, `${namespace}/${name}`)
     if (service && !service.metadata?.labels?.[servedByNodes]) return
-    // A Gateway's namespace was bound or unbound.
+    // A namespace was bound or unbound.
     if (service && service.metadata?.labels?.[boundSiteLabel] !== site) {
       const patch = { metadata: { labels: { [boundSiteLabel]: site ?? null } } }
       yield (client) => client.resource(services, namespace).patch(name, patch, { type: 'merge' })
@@ -76,10 +77,11 @@ export function* serviceWrites(
     else if (!Bun.deepEquals(service.spec, spec))
       yield (client) => client.resource(services, namespace).update({ ...service, spec })
   }
-  yield* keep(
-    proxyServiceName(site),
-    [...plan.ports].flatMap(([port, { sites }]) => (sites.has(sharedSite) ? port : [])),
-  )
+  const sharedPorts = [...plan.ports].flatMap(([port, { sites }]) => (sites.has(sharedSite) ? port : []))
+  const holder = siteOfSharedService(objects)
+  if (holder === undefined || (ownSite ?? holder) !== holder) yield* keep(proxyServiceName(ownSite), sharedPorts)
+  // The holder's plan includes the unprotected routes. It has no plan while it has no routes.
+  else if (ownSite || !sitesWithRoutes(objects).has(holder)) yield* keep(proxyServiceName(), sharedPorts, {}, holder)
   for (const planned of plan.gateways) {
     const { gateway, isShared, service } = planned
     if (!covers(gateway) || (isShared && !service)) continue

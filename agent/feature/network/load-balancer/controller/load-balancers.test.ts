@@ -8,6 +8,7 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import type { ServiceSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
+import { addNodes, fakeNode } from '../../../../control/test/fake-worker.ts'
 import { planName } from '../../../../network/ownership/announcement-plan.ts'
 import { crds as poolCrds } from './crds.ts'
 import { advertisementsRef, poolsRef } from './kinds.ts'
@@ -84,4 +85,26 @@ test('MetalLB itself, once installed, has the services with the addresses that t
   await pools().patch('shop', { spec: { addresses: ['192.168.1.240/30'] } }, { type: 'merge' })
   await installed.delete('controller')
   await becomes('second', '192.168.1.241 NotAnnounced')
+})
+
+test("the first pool adds to the nodes' addresses of a Service, until the Service names the pool", async () => {
+  const addressesAre = (name: string, text: string) =>
+    cluster.until(
+      `${name}: ${text}`,
+      async () => (await all().get(name)).status?.loadBalancer?.ingress?.map(({ ip }) => ip).join(' ') === text,
+    )
+  for (const name of ['second', 'outside']) await all().delete(name)
+  await pools().delete('shop')
+  const node = fakeNode('n1')
+  node.metadata!.annotations = { 'skein.local/host': JSON.stringify({ addresses: ['192.168.1.2'] }) }
+  await addNodes(cluster.client, [node])
+  await create('old')
+  await addressesAre('old', '192.168.1.2')
+  await pools().create({ metadata: { name: 'shop' }, spec: { addresses: ['192.168.1.240/30'] } })
+  await addressesAre('old', '192.168.1.240 192.168.1.2')
+  await create('new', { ports: [{ port: 81 }] })
+  await addressesAre('new', '192.168.1.241')
+  await addressesAre('old', '192.168.1.240 192.168.1.2')
+  await all().patch('old', { metadata: { annotations: { 'metallb.io/address-pool': 'shop' } } }, { type: 'merge' })
+  await addressesAre('old', '192.168.1.240')
 })

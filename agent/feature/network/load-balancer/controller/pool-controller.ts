@@ -22,12 +22,13 @@ import {
   readPlan,
 } from '../../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf } from '../../../../network/ownership/api-address.ts'
-import { mayUseNodeAddresses } from '../../../../network/ownership/claims.ts'
+import { mayUseNodeAddresses, waitsForNodes } from '../../../../network/ownership/claims.ts'
 import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
+import { askedAddresses } from './address-requests.ts'
 import { addressKey, planOf } from './advertisement.ts'
 import { type Allocation, allocate } from './allocation.ts'
 import { isConcerned } from './concerned-services.ts'
-import { advertisementsRef, bgpAdvertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.ts'
+import { advertisementsRef, annotationOf, bgpAdvertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.ts'
 import { outcomeAtNodes } from './node-addresses.ts'
 import { apiAddressKey, planKey, portOwners, watchOwnership } from './ownership.ts'
 import { type Pool, readPools, sizeOf } from './pool.ts'
@@ -41,6 +42,10 @@ const all = () => ['pools']
 const mayHavePool = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' &&
   (!spec.loadBalancerClass || spec.loadBalancerClass === poolClass || /^metallb\b/.test(spec.loadBalancerClass))
+
+/** A Service that names a pool or an address wants no other. One that only waits for the nodes has no clients there. */
+const mayStayAtNodes = (service: Service): boolean =>
+  annotationOf(service, 'address-pool') === '' && askedAddresses(service).length === 0 && !waitsForNodes(service)
 
 /**
  * Gives Services pool addresses, or the nodes' addresses if no pool applies, and writes the plan that the nodes
@@ -66,10 +71,18 @@ export function poolController({ informers, clock }: ControlContext, hasBgp: boo
       await writePlan(plan, informers, writer)
       const failures: unknown[] = []
       const note = (error: unknown) => isReason(error, 'NotFound') || failures.push(error)
-      const owners = portOwners(informers, (service) => !allocations.has(service))
+      // The status says whether a Service with a pool address is also at the nodes.
+      const owners = portOwners(informers, (service) =>
+        allocations.has(service) ? (mayStayAtNodes(service) ? undefined : false) : true,
+      )
       const outcomeOfAny = (service: Service) => {
         const allocation = allocations.get(service)
-        if (allocation) return outcomeOf(service, allocation, unheard)
+        if (allocation) {
+          const outcome = outcomeOf(service, allocation, unheard)
+          // Clients may use the nodes' addresses that the Service had before there was a pool.
+          const kept = owners.isAtNodes(service) ? outcomeAtNodes(service, owners).addresses : []
+          return { ...outcome, addresses: [...outcome.addresses, ...kept] }
+        }
         const isOurs = mayHavePool(service) || mayUseNodeAddresses(service) || isAddressed(service)
         return isOurs ? outcomeAtNodes(service, owners) : undefined
       }

@@ -89,7 +89,8 @@ test("sites have equal pools, and get no address of another site's network", asy
   await expect(addPool(client, { name: 'all', addresses })).rejects.toThrow('overlaps')
   await expect(addPool(client, { name: 'again', addresses, site: 'north' })).rejects.toThrow('overlaps')
   await expect(addPool(client, { name: 'typo', addresses, site: 'typo' })).rejects.toThrow('no node is in')
-  await have({ ...hosts, north: '192.168.1.240', south: '192.168.1.240', office: '10.0.0.240' })
+  const inShop = '192.168.1.240,192.168.1.2'
+  await have({ ...hosts, north: inShop, south: inShop, office: '10.0.0.240,10.0.0.2' })
   for (const name of ['north', 'south', 'west']) expect(await forwardedOn(name, '192.168.1.240')).toEqual([name])
   const plan = readPlan(await client.resource(configmaps, 'kube-system').get(planName))
   expect(plan.addresses).toHaveLength(3)

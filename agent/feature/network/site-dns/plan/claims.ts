@@ -10,6 +10,7 @@ import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { ingresses, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../../../api/schema/generated/types/networking-v1.ts'
+import { isIpv4 } from '../../../../network/ownership/node-report.ts'
 import {
   allowsNamespace,
   byAge,
@@ -95,11 +96,18 @@ function annotatedTargets(object: KubernetesObject): string[] | undefined {
 const statusTargets = ({ status }: Service | Ingress): string[] =>
   status?.loadBalancer?.ingress?.flatMap(({ ip, hostname }) => ip ?? hostname ?? []) ?? []
 
+/** A pool gives one address of each family. Any further ones are the nodes', which do not fail over. */
+function balancerTargets(service: Service): string[] {
+  const all = statusTargets(service)
+  const isFromPool = service.status?.conditions?.some(({ reason }) => reason === 'IPAllocated')
+  return isFromPool ? all.filter((one) => one === all.find((first) => isIpv4(first) === isIpv4(one))) : all
+}
+
 function serviceTargets(service: Service, site: SiteAddresses): string[] | undefined {
   const { type, externalName = '', externalIPs = [] } = service.spec ?? {}
   if (type === 'ExternalName') return [externalName]
   if (externalIPs.length > 0) return site.choose(externalIPs)
-  if (type === 'LoadBalancer') return site.choose(statusTargets(service))
+  if (type === 'LoadBalancer') return site.choose(balancerTargets(service))
   return type === 'NodePort' ? site.ofNodes(service.spec?.ipFamilies ?? ['IPv4']) : undefined
 }
 

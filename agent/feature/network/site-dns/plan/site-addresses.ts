@@ -1,5 +1,5 @@
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
-import { siteOf } from '../../../../../api/object/site.ts'
+import { boundSiteLabel, siteOf } from '../../../../../api/object/site.ts'
 import { configmaps, nodes, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../../../../network/address/address.ts'
@@ -59,7 +59,11 @@ export class SiteAddresses {
     const ready = peers.filter(isReady)
     this.#ofNodes = ready.flatMap(addressesOf)
     this.#ofProxies = ready.filter((node) => proxyStateOf(node).ports.length > 0).flatMap(addressesOf)
-    this.#ofProxyPool = statusAddresses(objects.get(services, `kube-system/${proxyServiceName(boundSite)}`) ?? {})
+    const [own, shared] = [boundSite, undefined].map((one) =>
+      objects.get(services, `kube-system/${proxyServiceName(one)}`),
+    )
+    const isTakenOver = shared?.metadata?.labels?.[boundSiteLabel] === boundSite
+    this.#ofProxyPool = statusAddresses(own ?? (isTakenOver ? shared : undefined) ?? {})
   }
 
   /** The site's own addresses. If there are none, all but the private addresses of other sites. */

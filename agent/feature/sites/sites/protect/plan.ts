@@ -1,6 +1,6 @@
 /** What `skein protect` has to change. It follows from the present state alone, so the command can be repeated. Pure. */
 
-import { bindingLabels, boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
+import { bindingLabels, boundSiteOf, classChosenAnnotation, siteOf } from '../../../../../api/object/site.ts'
 import { type CopyPolicy, modeOf, siteOwnerAnnotation, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, withMetadata } from '../../../../control/object/meta.ts'
@@ -55,6 +55,7 @@ export function siteFor(namespace: string, wanted: string | undefined, facts: Cl
 /**
  * Throws AdminRefusal with all obstacles.
  * @param levelObstacle what keeps the cluster from turning copies into mirrors
+ * @param keepsFolders leaves out the PVCs that chose the class local-path
  */
 export function planProtection(
   namespace: string,
@@ -62,6 +63,7 @@ export function planProtection(
   storageClass: StorageClass,
   facts: ClusterFacts,
   levelObstacle?: string,
+  keepsFolders = false,
 ): Plan {
   const servers = serversOf(site, facts)
   if (servers.length < 2)
@@ -95,6 +97,10 @@ export function planProtection(
   for (const one of lastingStorage(namespace, facts)) {
     const { claim, bound, volume } = one
     const [name, node] = [nameOf(claim), nodeOf(one, facts)]
+    if (keepsFolders && !volume && claim.metadata?.annotations?.[classChosenAnnotation]) {
+      plan.notes.push(`The PVC ${name} stays on its local disk, as it asks.`)
+      continue
+    }
     if (node === undefined) {
       if (bound) plan.unprotected.push(`PVC ${name}: Skein does not manage its storage`)
       else if (classOf(claim) === nameOf(storageClass))

@@ -20,9 +20,29 @@ export interface Protection {
   report: SiteReport
 }
 
-const request = { namespace: field.string, site: field.optional(field.string) }
+const request = {
+  namespace: field.string,
+  site: field.optional(field.string),
+  keepsFolders: field.optional(field.boolean),
+}
 
 export const planProtectionCall = adminCall('protect-plan', request).reads().returns<Protection>()
 
 /** Binds the namespace, changes the policies and starts the conversions. Release 0.4.0 leaves the conversions to the caller. */
 export const protectCall = adminCall('protect', request).logs('namespace', 'site').returns<Protection>()
+
+export interface AllProtection {
+  /** Absent with `off`. */
+  site?: string
+  steps: string[]
+  /** The namespaces to protect, including those that are protected already. */
+  namespaces: string[]
+  unprotected: string[]
+}
+
+const allRequest = { site: field.optional(field.string), off: field.optional(field.boolean) }
+
+export const planProtectAllCall = adminCall('protect-all-plan', allRequest).reads().returns<AllProtection>()
+
+/** Decides whether new namespaces are protected, and leaves the existing ones to the caller. */
+export const protectAllCall = adminCall('protect-all', allRequest).logs('site').returns<AllProtection>()

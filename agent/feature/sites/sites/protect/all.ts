@@ -1,0 +1,70 @@
+/** What `skein protect --all` does on the node. The command then protects each namespace as `skein protect` does. */
+import type { Client } from '../../../../../api/client/client.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import { boundSiteOf, declinesProtection, siteLabel, siteOf } from '../../../../../api/object/site.ts'
+import { sites } from '../../../../../api/object/site-kind.ts'
+import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { NodeDetails } from '../../../../cluster/rpc.ts'
+import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
+import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
+import { readSites, siteNamed, untilStored } from '../admin.ts'
+import { isSystemNamespace } from '../binding-rules.ts'
+import { serverCount } from '../check/readiness.ts'
+import type { AllProtection, protectAllCall } from './rpc.ts'
+
+const merge = { type: 'merge' } as const
+
+export async function protectAll(
+  client: Client,
+  details: readonly NodeDetails[],
+  { site: wanted, off }: RequestOf<typeof protectAllCall>,
+  dryRun: boolean,
+): Promise<AllProtection> {
+  const { nodes, summaries, stored } = await readSites(client, [], false)
+  const marked = [...stored].flatMap(([name, { spec }]) => (spec?.protectsNamespaces ? name : []))
+  const before = marked.find((name) => serverCount(name, nodes) > 0)
+  const site = off ? undefined : siteNamed(summaries, wanted ?? before ?? onlySite(nodes)).name
+  const plan: AllProtection = { site, steps: [], namespaces: [], unprotected: [] }
+  if (site !== undefined && serverCount(site, nodes) < 2)
+    throw new AdminRefusal(`a replica needs two full peers, and the site ${site} has fewer: add a server`)
+  if (site !== undefined && !marked.includes(site)) {
+    plan.steps.push(`protect each new namespace in the site ${site}`)
+    if (!dryRun) {
+      await untilStored(client, site)
+      const { spec } = await client.resource(sites).patch(site, { spec: { protectsNamespaces: true } }, merge)
+      // The API drops a field that the served CRD lacks.
+      if (!spec?.protectsNamespaces) throw new AdminRefusal('the Site kind is being updated: run this command again')
+    }
+  }
+  for (const name of marked.filter((name) => name !== site)) {
+    plan.steps.push(`stop protecting new namespaces in the site ${name}`)
+    if (!dryRun) await client.resource(sites).patch(name, { spec: { protectsNamespaces: null } }, merge)
+  }
+  if (site === undefined) return plan
+  // Listed after the change, so that no namespace is created between the two unnoticed.
+  plan.namespaces = (await client.resource(namespaces).list()).items
+    .filter((one) => !isDeleting(one) && !declinesProtection(one) && (boundSiteOf(one) ?? site) === site)
+    .map(nameOf)
+    .filter((name) => !isSystemNamespace(name))
+  const isServer = (name: string): boolean => nodes.some((node) => nameOf(node) === name && !isEdgeNode(node))
+  const old = details.filter(({ name, version = '' }) => isServer(name) && Bun.semver.satisfies(version, '<=0.5.0'))
+  if (old.length > 0)
+    plan.unprotected.push(
+      `namespaces that are created through ${old.map(({ name }) => name).join(', ')}: upgrade these nodes, and run this command again`,
+    )
+  return plan
+}
+
+/** The site of all full peers. An edge node elsewhere, such as a kiosk, leaves no doubt. */
+function onlySite(nodes: readonly Node[]): string {
+  const servers = nodes.filter((node) => !isEdgeNode(node))
+  const [site, ...others] = new Set(servers.flatMap((node) => siteOf(node) ?? []).sort())
+  if (site === undefined || servers.some((node) => !siteOf(node)))
+    throw new AdminRefusal('a server that has just joined has no site yet: try again in a minute')
+  if (others.length > 0)
+    throw new AdminRefusal(
+      `the servers are in the sites ${[site, ...others].join(', ')}: choose one with --site. If they share a network without multicast, run kubectl label node --all --overwrite ${siteLabel}=${site}`,
+    )
+  return site
+}
