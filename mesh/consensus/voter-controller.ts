@@ -288,11 +288,12 @@ export class VoterController {
         id === self ? 0 : heard < this.#leadership!.sinceMs ? never : Math.max(0, nowMs - heard - heartbeatGapMs)
       if (silentForMs > this.#rules.presentMs) this.#presentSinceMs.delete(id)
       else if (!this.#presentSinceMs.has(id)) this.#presentSinceMs.set(id, nowMs)
-      const { joinedMs = 0, site, isHome, isPublic, reach } = byId.get(id) ?? {}
+      const { joinedMs = 0, site, isHome, zone, isPublic, reach } = byId.get(id) ?? {}
       return {
         id,
         site,
         isHome,
+        zone,
         isPublic,
         reach,
         joinedForMs: wallMs - joinedMs,

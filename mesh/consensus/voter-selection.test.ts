@@ -4,7 +4,7 @@ import { chooseSuccessor, chooseVoters, type MemberFacts, type VoterRules, voter
 
 const minute = 60_000
 
-/** `a: new` names a member and what is not as it should be: new, lost, silent, back (a moment ago), behind, slow, untold, -x (no link), ~x (relayed), @site, public, random (NAT ports), ipv6, mapped. */
+/** `a: new` names a member and what is not as it should be: new, lost, silent, back (a moment ago), behind, slow, untold, -x (no link), ~x (relayed), @site, #zone, public, random (NAT ports), ipv6, mapped. */
 function members(text: string): MemberFacts[] {
   const named = text.split(',').map((one) => one.trim().split(/:\s*/))
   const ids = named.map(([id]) => id!)
@@ -16,6 +16,7 @@ function members(text: string): MemberFacts[] {
     return {
       id: id!,
       site: words.find((word) => word.startsWith('@')),
+      zone: words.find((word) => word.startsWith('#')),
       isHome: words.includes('@home'),
       isPublic: words.includes('public'),
       reach: words.includes('random')
@@ -158,6 +159,10 @@ test.each([
   ['unless the voter is new too', 'abc/d', 'a: @home, b: @x, c: @y new, d: @home new back', 'abd/c'],
   ['nor to a relayed node', 'abc/d', 'a: @home ~d, b: @x, c: @x, d: @y ~a', 'stays'],
   ['nor while a voter is silent', 'abc/d', 'a: @home, b: @x silent, c: @y, d: @home', 'stays'],
+  ['zones are filled first', 'a/bcde', 'a: @home #1, b: @home #1, c: @home #2, d: @home #2, e: @home #3', 'ace/bd'],
+  ['a vote leaves a crowded zone', 'abc/d', 'a: @x #1, b: @x #1, c: @x #2, d: @x #3', 'acd/b'],
+  ['and the home site for another zone', 'abc/d', 'a: @home #1, b: @home #1, c: @x #2, d: @y #3', 'acd/b'],
+  ['and does not return', 'acd/b', 'a: @home #1, b: @home, c: @x #2, d: @y #3', 'stays'],
   ['the older of two does not take the vote from home', 'a/b', 'a: @home new, b: @x', 'stays'],
 ])('sites: %s', (_, current, text, expected) => expect(choose(current, text).split(':')[0]).toBe(expected))
 

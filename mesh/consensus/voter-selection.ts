@@ -1,6 +1,13 @@
 import type { Configuration, ConfigurationTarget } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
-import { avoidsRelay, crowding, improvesPlacement, relayedTo, type SitePlace } from '../route/voter-placement.ts'
+import {
+  attractsVoters,
+  avoidsRelay,
+  crowding,
+  improvesPlacement,
+  relayedTo,
+  type SitePlace,
+} from '../route/voter-placement.ts'
 import type { WantedVoters } from './members.ts'
 
 /** What the leader knows of one member, itself included. */
@@ -120,8 +127,7 @@ function betterPlaced(
   const isFast = ({ writeP99Ms = 0 }: MemberFacts): boolean => writeP99Ms < rules.slowWriteMs
   const byPlace = (a: MemberFacts, b: MemberFacts): number =>
     crowding(a, voters) - crowding(b, voters) || Number(b.isPublic ?? false) - Number(a.isPublic ?? false)
-  // Without a home site, working voters do not move only to spread them.
-  const hasHome = [...voters, ...learners].some(({ isHome }) => isHome)
+  const isSteered = [...voters, ...learners].some(attractsVoters)
   const ready = learners.filter((learner) => ineligible(learner, false, rules) === undefined).sort(byPlace)
   // Release 0.4.0 lends the only vote to any site. The short wait outlasts the lender's stop.
   const waitMs = voters.length === 1 && learners.length > 1 ? 3 * rules.presentMs : rules.probationMs
@@ -132,10 +138,10 @@ function betterPlaced(
       isRelayed && avoidsRelay(learner, voter, voters) && staying.every((one) => linkBetween(learner, one, 'direct'))
     const successor = ready.find(
       (learner) =>
-        ((hasHome && improvesPlacement(learner, voter, voters)) || endsRelay(learner)) &&
+        ((isSteered && improvesPlacement(learner, voter, voters)) || endsRelay(learner)) &&
         (learner.presentForMs >= waitMs || voter.joinedForMs < rules.probationMs) &&
         (isFast(learner) || !isFast(voter)) &&
-        (learner.isHome || learner.isPublic || !voter.isPublic) &&
+        (attractsVoters(learner) || learner.isPublic || !voter.isPublic) &&
         linkBetween(learner, voter, 'any') &&
         staying.every((other) => linkBetween(learner, other, linkBetween(voter, other, 'direct') ? 'direct' : 'any')),
     )

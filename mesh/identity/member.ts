@@ -97,6 +97,8 @@ export interface MemberSites {
   format: 1
   sites: Record<PeerKey, string | undefined>
   home?: string
+  /** The failure domains over which the voters spread. Absent unless there are three; release 0.5.0 drops it. */
+  zones?: Record<PeerKey, string>
 }
 
 /** The leader has not seen this member for a while, and told so then; see `Absence`. */

@@ -172,15 +172,15 @@ export class Membership {
     return this.#record<DesiredVoters>(stateKeys.voters)?.wanted
   }
 
-  siteOf(key: PeerKey): { site?: string; isHome: boolean } {
+  siteOf(key: PeerKey): { site?: string; isHome: boolean; zone?: string } {
     const record = this.#record<MemberSites>(stateKeys.sites)
     const site = record?.sites[key]
-    return { site, isHome: site !== undefined && site === record?.home }
+    return { site, isHome: site !== undefined && site === record?.home, zone: record?.zones?.[key] }
   }
 
   /** Stores the members' sites, if they have changed. */
-  async setSites(sites: MemberSites['sites'], home: string | undefined): Promise<void> {
-    await this.#publish(stateKeys.sites, { format: 1, sites, home })
+  async setSites(sites: MemberSites['sites'], home: string | undefined, zones?: MemberSites['zones']): Promise<void> {
+    await this.#publish(stateKeys.sites, { format: 1, sites, home, zones })
   }
 
   /** Whether the node is kept from links, votes and keys after a break-in, until an administrator admits it. */

@@ -1,5 +1,5 @@
 import type { PeerKey } from '../link/links.ts'
-import { avoidsRelay, crowding, improvesPlacement, type SitePlace } from './voter-placement.ts'
+import { attractsVoters, avoidsRelay, crowding, improvesPlacement, type SitePlace } from './voter-placement.ts'
 
 /** What the replicated state says about a member's place in the network. */
 export interface PlacedMember extends SitePlace {
@@ -158,9 +158,9 @@ function voterLinks(self: PeerKey, { members, voters, wantedVoters }: TreeInput)
   const isShort = live.length - learners.length < wantedVoters
   const voting = live.filter(({ key }) => voters.includes(key))
   const ranked = learners.toSorted((a, b) => Number(b.isPublic) - Number(a.isPublic))
-  const hasHome = members.some(({ isHome }) => isHome)
+  const isSteered = members.some(attractsVoters)
   const isBetter = (learner: PlacedMember, voter: PlacedMember): boolean =>
-    (hasHome && improvesPlacement(learner, voter, voting)) || avoidsRelay(learner, voter, voting)
+    (isSteered && improvesPlacement(learner, voter, voting)) || avoidsRelay(learner, voter, voting)
   const wellPlaced = ranked
     .filter((learner) => isShort || voting.some((voter) => isBetter(learner, voter)))
     .sort((a, b) => crowding(a, voting) - crowding(b, voting))

@@ -6,12 +6,22 @@ export interface SitePlace {
   site?: string
   /** Its site should have as many voters as it can hold. */
   isHome?: boolean
+  /** A rack or power feed. Members that have one are preferred even to the home site, and spread evenly. */
+  zone?: string
   /** What it has announced about its network. */
   reach?: Reach
 }
 
-/** How badly a member fits beside these voters: -1 in the home site, and otherwise the number of them in its site. */
+/** Without a home site or zones, working voters do not move only to spread them. */
+export const attractsVoters = ({ isHome, zone }: SitePlace): boolean => isHome === true || zone !== undefined
+
+/** Keeps even a zone with all voters ahead of the home site. */
+const emptyZone = -100
+
+/** How badly a member fits beside these voters: by their number in its zone, then -1 in the home site, then by their number in its site. */
 export function crowding(member: SitePlace, voters: readonly SitePlace[]): number {
+  const { zone } = member
+  if (zone !== undefined) return emptyZone + voters.filter((voter) => voter !== member && voter.zone === zone).length
   if (member.isHome) return -1
   return voters.filter((voter) => voter !== member && voter.site !== undefined && voter.site === member.site).length
 }

@@ -14,6 +14,7 @@ export interface SiteLogOptions {
   arbiter(name?: string): Arbiter | undefined
   /** Without an arbiter, the server with the highest weight gets the only vote. */
   weightOf(node: string): number
+  zoneOf?(node: string): string | undefined
   /** Asked by the only voter directly before it gives another server a vote, and again at each check until it is true. */
   prepareToShareVote?(): boolean
   /** Whether this server would be of no use with the only vote now, so that its claim waits up to `deferClaimMs` for the partner. */

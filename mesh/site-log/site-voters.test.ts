@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { type Member, siteVoters } from './site-voters.ts'
 
 const silent = (silentForMs: number) => ({ silentForMs, isReady: false })
+const zones = (names: string) => Object.fromEntries([...names].map((zone, at) => ['abcde'[at], { zone }]))
 
 test.each<[string, string, Record<string, Partial<Member>>, string | undefined]>([
   ['a/b', 'ba', {}, undefined],
@@ -18,6 +19,11 @@ test.each<[string, string, Record<string, Partial<Member>>, string | undefined]>
   ['ab/', 'ab', { b: { isLeaving: true } }, 'a/b'],
   ['abc/d', 'dabc', {}, undefined],
   ['ab/', 'a', {}, 'a/'],
+  ['abc/d', 'abcd', zones('xxyz'), 'acd/b'],
+  ['abc/d', 'abcd', zones('xxxy'), undefined],
+  ['abc/d', 'abcd', zones('xyzz'), undefined],
+  ['abc/d', 'abcd', { ...zones('xxyz'), c: { zone: 'y', ...silent(5000) } }, undefined],
+  ['abc/de', 'abcde', { ...zones('xyzxz'), c: { zone: 'z', ...silent(60_000) } }, 'abe/cd'],
 ])('voters/learners %s, members %s, %j: %s', (current, names, changes, expected) => {
   const [voters = [], learners = []] = current.split('/').map((half) => [...half])
   const pairing = voters.length === 2 ? { id: 7, arbiter: 'witness' } : undefined

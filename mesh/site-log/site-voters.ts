@@ -10,6 +10,8 @@ export interface Member {
   isLeaving: boolean
   /** The member with the highest weight gets the only vote. */
   weight: number
+  /** Three voters are in three different zones if that is possible. */
+  zone?: string | undefined
 }
 
 /** One of three voters is replaced after this time, if the site has a further server. */
@@ -31,7 +33,13 @@ export function siteVoters(
   const choose = (): Omit<ConfigurationTarget, 'learners'> => {
     const kept = members.filter(votes)
     const working = idsOf(kept.filter(({ silentForMs }) => silentForMs < replaceAfterMs))
-    if (ready.length >= 3) return { voters: [...new Set([...working, ...ready])].slice(0, 3) }
+    if (ready.length >= 3) {
+      const ranked = [...new Set([...working, ...ready])]
+      const byZone = Map.groupBy(ranked, (id) => members.find((member) => member.id === id)?.zone)
+      // A working voter is replaced only while all three respond.
+      const isSpread = byZone.size >= 3 && (working.length < 3 || working.every((id) => ready.includes(id)))
+      return { voters: (isSpread ? [...byZone.values()].map(([first]) => first!) : ranked).slice(0, 3) }
+    }
     if (kept.length === 3) return { voters: configuration.voters }
     const isLeaving = (id: NodeId): boolean => members.find((member) => member.id === id)?.isLeaving ?? true
     return pairVoters({ configuration, ready, isLeaving, arbiter })

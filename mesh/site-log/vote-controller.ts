@@ -109,7 +109,7 @@ export class VoteController {
 
   /** This node comes first. */
   #members({ configuration, progress, commit }: RaftStatus, isLeaving: boolean): Member[] {
-    const { self, members, weightOf, clock } = this.#options
+    const { self, members, weightOf, zoneOf, clock } = this.#options
     const others = members().flatMap((name) => {
       const heard = this.#heard.get(name)
       const id = heard?.from ?? membersOf(configuration).find((one) => nameOf(one) === name)
@@ -121,9 +121,13 @@ export class VoteController {
         isReady: this.present(name) !== undefined && match > 0 && commit - match <= maxLag,
         isLeaving: heard?.isLeaving === true,
         weight: weightOf(name),
+        zone: zoneOf?.(name),
       }
     })
-    return [{ id: this.#id, silentForMs: 0, isReady: true, isLeaving, weight: weightOf(self) }, ...others]
+    return [
+      { id: this.#id, silentForMs: 0, isReady: true, isLeaving, weight: weightOf(self), zone: zoneOf?.(self) },
+      ...others,
+    ]
   }
 
   async #claim(claim: Claim): Promise<void> {

@@ -41,7 +41,15 @@ async function eachSiteServesItself(addressIn: (siteNumber: number) => RegExp): 
     ] as const) {
       const name = names[number - 1]!
       await shop.until(`the ${kind} responds in ${name}`, async () => {
-        const address = await shop.office.kubectl(['-n', name, 'get', kind, 'till', '-o', 'jsonpath={.status..ip}'])
+        const address = await shop.office.kubectl([
+          '-n',
+          name,
+          'get',
+          kind,
+          'till',
+          '-o',
+          'jsonpath={.status.loadBalancer.ingress[0].ip}',
+        ])
         expect(address).toMatch(addressIn(number))
         const curl = ['curl', '-fsS', '--noproxy', '*', '-m', '2', '-H', 'Host: till.test', `http://${address}:${port}`]
         return (await uplink.output(curl)).trim() === name

@@ -54,6 +54,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/cluster/ten-servers': scaled(25, { MINUTES: '15' }),
   'test/cluster/upgrade-alerts': 20,
   'test/cluster/upgrade-custom': 20,
+  'test/cluster/zones': 20,
   'test/conformance/conformance': byGroup(25, 'parallel', 'serial'),
   'test/conformance/devices': 45,
   'test/conformance/groups': byGroup(45, 'ordinary', 'node', 'node-serial', 'volumes'),

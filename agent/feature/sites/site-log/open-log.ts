@@ -10,7 +10,7 @@ import { arbitersOf } from './arbiters.ts'
 import type { Needs } from './needs.ts'
 import { defersTo, volumesOn } from './primary-vote.ts'
 import type { Registrations } from './registrations.ts'
-import { serversOf } from './site-facts.ts'
+import { serversOf, zoneOfNode } from './site-facts.ts'
 
 export interface LogDevices extends Pick<SiteLogOptions, 'disk' | 'transport'> {
   guard: GuardFiles
@@ -51,6 +51,7 @@ export async function openLog(
       (name) => hearsGuardOf(guard, name),
     ),
     weightOf: (name) => volumesOn(log.records, name).length,
+    zoneOf: (name) => zoneOfNode(node, name),
     defersTo: (partner) => defersTo(partner, node.assignment.nodeName, log.records, guard),
     prepareToShareVote: () => guard.prepareToShareVote(),
     changed,

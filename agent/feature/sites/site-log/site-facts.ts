@@ -1,6 +1,6 @@
 /** What the node's copy of the cluster says about a site. */
 import { isEdgeNode } from '../../../../api/object/edge-node.ts'
-import { boundSiteOf, siteOf } from '../../../../api/object/site.ts'
+import { boundSiteOf, explicitZoneOf, siteOf } from '../../../../api/object/site.ts'
 import { type Site, type SiteSpec, sites } from '../../../../api/object/site-kind.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Needs } from './needs.ts'
@@ -18,6 +18,10 @@ export function serversOf({ localApi }: Source, site: string): string[] {
 
 export function siteOfNode({ localApi }: Source, name: string): string | undefined {
   return siteOf(localApi.registry.view().get(nodes, '', name)?.object)
+}
+
+export function zoneOfNode({ localApi }: Source, name: string): string | undefined {
+  return explicitZoneOf(localApi.registry.view().get(nodes, '', name)?.object ?? {})
 }
 
 export function specOf({ localApi }: Source, site: string): SiteSpec {

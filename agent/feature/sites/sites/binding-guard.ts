@@ -15,7 +15,7 @@ import {
   hasAllNodes,
   isExposed,
   unbindingRefusal,
-} from './binding-rules.ts'
+} from './site-admission/binding-rules.ts'
 import { protectingSite } from './site-admission/new-namespaces.ts'
 import { bindingUse } from './state.ts'
 

@@ -17,6 +17,7 @@ import { crdNameOf, isEstablished } from '../../../control/controller-runtime/bu
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { bindingWarnings } from './bindings.ts'
+import { voterZones } from './check/voter-zones.ts'
 import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
@@ -116,7 +117,9 @@ export class SiteController {
     }
     if (stored !== undefined || this.#crd.list().length === 0) {
       const placed = membership.members.map(({ key, name }) => [key, validSiteOf(this.#nodes.get(name))])
-      writes.push(membership.setSites(Object.fromEntries(placed), this.summaries.find(({ home }) => home)?.name))
+      const home = this.summaries.find((site) => site.home)?.name
+      const servers = membership.members.map(({ key, name }) => [key, this.#nodes.get(name)] as const)
+      writes.push(membership.setSites(Object.fromEntries(placed), home, voterZones(servers, home)))
     }
     for (const result of await Promise.allSettled(writes)) {
       if (result.status === 'rejected' && !isStale(result.reason)) throw result.reason

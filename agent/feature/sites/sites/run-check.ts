@@ -4,6 +4,7 @@ import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import type { RiskFindings } from '../../../framework/warning.ts'
 import { siteNamed } from './admin.ts'
+import { serverRisks, zoneRisks } from './check/concentration.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import type { SiteReport, StandbyGap } from './check/finding.ts'
 import { isReady } from './check/readiness.ts'
@@ -29,15 +30,17 @@ export async function runCheck(
   return namespace === undefined ? check() : namespaceChecks.run(check)
 }
 
-/** The same check for `skein health`, limited to bound namespaces, because only those have asked for protection. */
+/** For `skein health`: the same check for bound namespaces, and for all others only what depends on one server or zone. */
 export async function findRisks(sources: Sources, hasQuorum: boolean): Promise<RiskFindings> {
   if (!hasQuorum) return { risks: [], unknown: ['the protection of sites cannot be checked without quorum'] }
   const { facts, summaries } = await readFacts(sources, {})
   const bound = new Set(facts.namespaces.values().map((namespace) => boundSiteOf(namespace)))
   const sites = summaries.filter(({ name, nodes }) => bound.has(name) && nodes.length > 0)
   const reachable = sites.filter(({ nodes }) => nodes.some(({ ready }) => ready))
-  const reports = await checkSites(sources, { ...facts, onlyBound: true }, reachable)
+  const siteLogs = new Map(facts.siteLogs)
+  const reports = await checkSites(sources, { ...facts, onlyBound: true }, reachable, siteLogs)
   const risks = reports.flatMap((report) => siteRisks(report, serversOf(report.site, facts).every(isReady)))
+  risks.push(...serverRisks(facts), ...zoneRisks({ ...facts, siteLogs }))
   const peers = facts.nodes.filter((node) => !isEdgeNode(node) && isReady(node))
   if (facts.voters.length === 1 && peers.length > 1) risks.push(singleVoter(facts.voters[0]!))
   const unchecked = sites
@@ -50,10 +53,17 @@ export async function findRisks(sources: Sources, hasQuorum: boolean): Promise<R
   }
 }
 
-function checkSites(sources: Sources, facts: ClusterFacts, sites: SiteSummary[]): Promise<SiteReport[]> {
+/** @param siteLogs receives the logs that the sites report */
+function checkSites(
+  sources: Sources,
+  facts: ClusterFacts,
+  sites: SiteSummary[],
+  siteLogs = new Map(facts.siteLogs),
+): Promise<SiteReport[]> {
   const [requests, cpu] = [new Semaphore(32), new Semaphore(1)]
   async function check(site: SiteSummary): Promise<SiteReport> {
     const complete = await withResponses(sources, facts, site.name)
+    for (const entry of complete.siteLogs) siteLogs.set(...entry)
     return cpu.run(async () => {
       // Many sites must not block the node's event loop.
       await new Promise((resolve) => setImmediate(resolve))

@@ -10,7 +10,6 @@ import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.
 import { announcedStores, volumeScheduleCall } from '../../data/backup/index.ts'
 import { modeChangesUse } from '../../data/volumes/index.ts'
 import { siteNamed } from './admin.ts'
-import { addressChange, hasAllNodes, isExposed } from './binding-rules.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import { checkSite } from './check/report.ts'
 import { convertAll } from './protect/conversions.ts'
@@ -18,6 +17,7 @@ import { remainderOf } from './protect/outcome.ts'
 import { planProtection, siteFor } from './protect/plan.ts'
 import type { Protection, protectCall } from './protect/rpc.ts'
 import { readFacts, type Sources, withResponses } from './read-facts.ts'
+import { addressChange, hasAllNodes, isExposed } from './site-admission/binding-rules.ts'
 
 type Admin = Pick<AdminRegistry, 'call'>
 

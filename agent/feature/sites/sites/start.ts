@@ -89,7 +89,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const admin = () => import('./admin.ts')
   const nodeDetails = () => node.running.admin.call(nodeDetailsCall)
   const protectAll = (dryRun: boolean) => async (request: RequestOf<typeof protectAllCall>) =>
-    (await import('./protect/all.ts')).protectAll(client, (await nodeDetails()) ?? [], request, dryRun)
+    (await import('./run-protect-all.ts')).protectAll(client, (await nodeDetails()) ?? [], request, dryRun)
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     gives: {

@@ -1,7 +1,7 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
 
 import { alwaysEncrypts, hasCapability } from '../../../../../api/object/capabilities.ts'
-import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
+import { explicitZoneOf, siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -22,6 +22,7 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
   return {
     name: nameOf(node),
     site: siteOf(node),
+    zone: explicitZoneOf(node),
     bootId: node.status?.nodeInfo?.bootID,
     network: networkOf(node),
     // A branch leaves the conditions of the nodes that it does not reach as they were.

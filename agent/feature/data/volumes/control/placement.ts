@@ -64,7 +64,7 @@ export async function reconcilePlacement(
     return undefined
   }
   const away = others.flatMap((name) => nodes.get(name) ?? []).filter(({ health }) => health !== 'ready')
-  const waits = away.map(({ forMs }) => replaceAfterMs - forMs).filter((ms) => ms > 0)
+  const waits = away.map((node) => replaceAfterMs(node) - node.forMs).filter((ms) => ms > 0)
   if (view.volumes.list().some((other) => other.status.provisioning && !other.status.trashedAt)) waits.push(roomCheckMs)
   return waits.length > 0 ? Math.min(...waits) : undefined
 }

@@ -3,10 +3,10 @@ import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { failOver, promoteSet } from './failover.ts'
 import { beginHandover, cancelHandover, completeHandover, markFlushed } from './handover.ts'
 import type { HolderReport } from './holder-report.ts'
-import { place, replaceAfterMs } from './placement.ts'
+import { place } from './placement.ts'
 import { possibleHolders } from './possible-holders.ts'
 import { confirmPrimary, promote, refilledState } from './promote.ts'
-import { alone, copied, nodesOf, report, specOf } from './test/samples.ts'
+import { alone, copied, mirrored, nodesOf, report, specOf } from './test/samples.ts'
 
 test.each([
   ['a1 b1 a2', 1, 'a2'],
@@ -20,14 +20,31 @@ test.each([
   expect(place(placed, specOf(count), nodesOf(names))).toEqual(placed)
 })
 
-test('a copy is replaced after an hour, if the primary is ready and another node has room', () => {
+const hourMs = 3_600_000
+
+test('a copy is replaced after an hour, or ten minutes after a death, if the primary is ready and another node has room', () => {
   const after = (forMs: number, more = {}) =>
     place(copied, specOf(1), nodesOf('a1 a2 a3', { a2: { health: 'away', forMs }, ...more }))
-  expect(after(replaceAfterMs - 1)).toEqual(copied)
-  expect(after(replaceAfterMs)).toMatchObject({ copies: ['a3'], retiring: ['a2'] })
-  expect(after(replaceAfterMs, { a3: { freeBytes: 1e9 } })).toEqual(copied)
-  expect(after(replaceAfterMs, { a1: { health: 'dead' } })).toEqual(copied)
-  expect(place(after(replaceAfterMs), specOf(1), nodesOf('a1 a2'))).toEqual(copied)
+  expect(after(hourMs - 1)).toEqual(copied)
+  expect(after(hourMs)).toMatchObject({ copies: ['a3'], retiring: ['a2'] })
+  expect(after(0, { a2: { health: 'dead', forMs: 599_999 } })).toEqual(copied)
+  expect(after(0, { a2: { health: 'dead', forMs: 600_000 } }).copies).toEqual(['a3'])
+  expect(after(hourMs, { a3: { freeBytes: 1e9 } })).toEqual(copied)
+  expect(after(hourMs, { a1: { health: 'dead' } })).toEqual(copied)
+  expect(place(after(hourMs), specOf(1), nodesOf('a1 a2'))).toEqual(copied)
+})
+
+test.each([
+  ['x x y', 'a3'],
+  ['x y z', 'a2'],
+  ['x x x', 'a2'],
+  ['x x -', 'a2'],
+  ['x - y', 'a2'],
+])('in the zones %s, the replica on a2 goes to %s', (zones, expected) => {
+  const labels = zones.split(' ').map((zone, at) => [`a${at + 1}`, { zone: zone === '-' ? undefined : zone }])
+  const nodes = nodesOf('a1 a2 a3', Object.fromEntries(labels))
+  expect(place(copied, specOf(1), nodes).copies).toEqual([expected])
+  expect(place(mirrored, specOf(0, 'mirrored'), nodes).mirror?.peer).toBe(expected)
 })
 
 test('a mirror needs the same network and DRBD, and the copies of one pod stay together', () => {

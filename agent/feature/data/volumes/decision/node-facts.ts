@@ -4,6 +4,8 @@ import type { VolumeMode } from '../../../../../api/object/volume-kind.ts'
 export interface NodeFacts {
   name: string
   site?: string | undefined
+  /** The failure domain that an administrator has labelled, such as a rack. */
+  zone?: string | undefined
   /** The local network, if it is known. A site may have several. */
   network?: string | undefined
   /** `away` includes a cut-off node, which may well be running. `out-of-service` is an administrator's word that it is off. */

@@ -10,7 +10,9 @@ import { encryptingNode, obstacleOn, withoutMirror } from './mode.ts'
 import { areNeighbours, bestBy, type NodeFacts, type Nodes, shareNetwork } from './node-facts.ts'
 import { withRetiring } from './primary-change.ts'
 
-export const replaceAfterMs = 3_600_000
+/** How long a holder may be absent before it is replaced. One that is only cut off gets longer, because a new copy may cross a metered line. */
+export const replaceAfterMs = ({ health }: Pick<NodeFacts, 'health'>): number =>
+  health === 'away' ? 3_600_000 : 600_000
 
 type Needs = Pick<VolumeSpec, 'mode' | 'sizeBytes'>
 
@@ -36,7 +38,7 @@ export function choosePrimary(needs: Needs, nodes: readonly NodeFacts[]): string
 }
 
 /**
- * Adds missing holders, and replaces those that have been away for an hour if another node has room. Nothing changes while the
+ * Adds missing holders, and replaces those that have been absent for too long if another node has room. Nothing changes while the
  * primary is away, because only the primary can fill a new copy.
  */
 export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, options: PlacementOptions = {}): VolumeState {
@@ -47,7 +49,7 @@ export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, option
   const held = holdersOf(state)
   const usable = [...nodes.values()].filter((node) => {
     if (node === primary) return false
-    if (held.includes(node.name)) return node.health === 'ready' || node.forMs < replaceAfterMs
+    if (held.includes(node.name)) return node.health === 'ready' || node.forMs < replaceAfterMs(node)
     if (state.retiring?.includes(node.name)) return node.health === 'ready' && !node.isCordoned
     return !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
   })
@@ -67,17 +69,23 @@ interface Choice extends PlacementOptions {
   nodes: Nodes
 }
 
+/** A holder moves only from a zone that it is known to share to one that is known to differ, so labelling nodes one by one moves nothing twice. */
+function isBadlySpread({ zone }: NodeFacts, isHolder: boolean, others: (NodeFacts | undefined)[]): boolean {
+  return zone === undefined ? !isHolder : others.some((other) => other?.zone === zone)
+}
+
 function withMirror(state: VolumeState, { primary, usable, together, freeSlot, peer: wanted }: Choice): VolumeState {
   const { mirror } = state
   const able = usable.filter(
     (node) => shareNetwork(primary, node) && (node.name === mirror?.peer || node.modes.includes('mirrored')),
   )
-  const peer = bestBy(able, ({ name, freeBytes }) => [
-    name !== wanted,
-    !together?.includes(name),
-    name !== mirror?.peer,
-    state.copies.includes(name),
-    -freeBytes,
+  const peer = bestBy(able, (node) => [
+    node.name !== wanted,
+    !together?.includes(node.name),
+    isBadlySpread(node, node.name === mirror?.peer, [primary]),
+    node.name !== mirror?.peer,
+    state.copies.includes(node.name),
+    -node.freeBytes,
   ])?.name
   const slot = mirror?.slot ?? freeSlot
   if (peer === undefined || peer === mirror?.peer || slot === undefined) return state
@@ -118,6 +126,7 @@ function chooseCopies(state: VolumeState, { spec, primary, usable, nodes, togeth
       [primary, ...chosen].some((other) => areNeighbours(other, node)),
       areNeighbours(primary, node),
       !together?.includes(node.name),
+      isBadlySpread(node, state.copies.includes(node.name), [primary, nodes.get(peer ?? ''), ...chosen]),
       !state.copies.includes(node.name),
       node.health !== 'ready',
       node.isCordoned,

@@ -1,6 +1,7 @@
 /** Turns the problems that `skein site check` finds into risks. Pure. */
 import { defineRisk, type RiskFindings } from '../../../../framework/warning.ts'
 import type { Finding, SiteReport, StandbyGap } from './finding.ts'
+import { subjectOf, type Workload } from './prediction.ts'
 
 const findingsText = ([first, ...others]: Finding[]): string =>
   `${first!.subject}: ${first!.text}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
@@ -46,6 +47,51 @@ export const singleVoter = defineRisk(
   (node: string) => ({ text: `if ${node} fails, the cluster has no quorum, because that node is the only voter` }),
 )
 
+const aboutWorkload = ({ kind, namespace, name }: Workload) => ({
+  subject: `${namespace}/${kind.toLowerCase()}/${name}`,
+  object: `${namespace}/${name}`,
+})
+
+export const dataOnOneServer = defineRisk(
+  {
+    code: 'data-on-one-server',
+    summary: "A workload's volume does not fail over, although its site has a second server.",
+    remedy: 'Run skein protect --all, or skein protect NAMESPACE.',
+  },
+  (workload: Workload, node: string, pvc: string, isOneSite: boolean) => ({
+    ...aboutWorkload(workload),
+    text: `if ${node} dies, the ${subjectOf(workload)} stops, because its PVC ${pvc} does not fail over`,
+    remedy: `run skein protect ${isOneSite ? '--all' : workload.namespace}`,
+  }),
+)
+
+export const replicasOnOneServer = defineRisk(
+  {
+    code: 'replicas-on-one-server',
+    summary: 'All replicas of a workload run on one server, although its site has a second one.',
+    remedy:
+      'Delete one of the pods, so that it is scheduled again. If it returns to the same server, check its topologySpreadConstraints, affinity and volumes.',
+  },
+  (workload: Workload, node: string, count: number) => ({
+    ...aboutWorkload(workload),
+    text: `if ${node} dies, the ${subjectOf(workload)} is down, because all its ${count} pods run there`,
+  }),
+)
+
+export const zoneLoss = defineRisk(
+  {
+    code: 'zone-loss',
+    summary:
+      'The loss of one zone would stop API writes, the failover of volumes, or a workload whose data is only there.',
+    remedy: 'Put servers into three zones, with at most half of them in each, and protect the namespaces.',
+  },
+  (zone: string, what: string, consequence: string, remedy: string) => ({
+    subject: `${zone}/${what}`,
+    text: `if the zone ${zone} fails, ${consequence}`,
+    remedy,
+  }),
+)
+
 /** @param isComplete whether all servers are ready. Otherwise the findings would advise changes that the server's return makes needless. */
 export function siteRisks(report: SiteReport, isComplete: boolean): RiskFindings['risks'] {
   const { site, cut, nodeFailure, nodeFailureDuringCut = [], standby = [] } = report
@@ -63,9 +109,9 @@ export function siteRisks(report: SiteReport, isComplete: boolean): RiskFindings
     ...nodeFailureDuringCut.map((one) => ({ ...one, failure: `a server dies while ${site} is cut off` })),
   ].filter((one) => one.severity === 'problem' && one.code !== 'not-ready' && !isListed(one))
   // Accepting one workload's unreplicated data must not hide another's.
-  const subjectOf = ({ code, subject }: Finding): string =>
+  const groupOf = ({ code, subject }: Finding): string =>
     [site, code, ...(code === 'pvc' ? subject.split(' ') : [])].join('/')
-  const unmet = [...Map.groupBy(problems, subjectOf)].map(([subject, own]) => {
+  const unmet = [...Map.groupBy(problems, groupOf)].map(([subject, own]) => {
     const risk = protectionUnmet(subject, own[0]!.failure, own)
     return own[0]!.code === 'pvc'
       ? { ...risk, repeats: { code: 'pvc-unprotected', subject: risk.namespace ?? '' } }

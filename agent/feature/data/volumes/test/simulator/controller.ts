@@ -38,7 +38,7 @@ export class Controller {
       const isReady = isHealed || random.chance(hasAgent && hasQuorum ? 0.99 : 0.3)
       const health = isReady ? 'ready' : random.pick(['away', 'dead', 'out-of-service'] as const)
       // A node may have been cut off for a while before the verdict.
-      const awayMs = random.chance(0.05) ? replaceAfterMs : random.pick([30_000, 45_000, 90_000])
+      const awayMs = random.chance(0.05) ? replaceAfterMs({ health: 'away' }) : random.pick([30_000, 45_000, 90_000])
       const forMs = isReady ? nowMs - readySinceMs : awayMs
       return { name, health, forMs, deadForMs, isCordoned: false, modes: ['copied', 'mirrored'], freeBytes: 2 ** 40 }
     })

@@ -1,16 +1,16 @@
 /** When a namespace may be bound to a site, and unbound. Pure. */
-import { isEdgeNode } from '../../../../api/object/edge-node.ts'
-import type { KubernetesObject } from '../../../../api/object/object.ts'
-import { siteLabel, siteNamePattern, siteNameRule, siteOf, verdictOf } from '../../../../api/object/site.ts'
-import { type Site, sites } from '../../../../api/object/site-kind.ts'
-import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
-import type { ClusterView } from '../../../../api/resource/definition.ts'
-import { nodes, persistentvolumes, pods } from '../../../../api/schema/generated/resources.ts'
-import type { Node, PersistentVolume, Pod, Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import { nameOf } from '../../../control/object/meta.ts'
-import { matchesNodeSelector } from '../../../control/object/node-selector.ts'
-import { phaseOf } from '../../../control/object/pod.ts'
-import { reportAnnotation, reportOf } from '../../../network/ownership/node-report.ts'
+import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { siteLabel, siteNamePattern, siteNameRule, siteOf, verdictOf } from '../../../../../api/object/site.ts'
+import { type Site, sites } from '../../../../../api/object/site-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import { nodes, persistentvolumes, pods } from '../../../../../api/schema/generated/resources.ts'
+import type { Node, PersistentVolume, Pod, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { matchesNodeSelector } from '../../../../control/object/node-selector.ts'
+import { phaseOf } from '../../../../control/object/pod.ts'
+import { reportAnnotation, reportOf } from '../../../../network/ownership/node-report.ts'
 
 type View = Pick<ClusterView, 'get' | 'list'>
 

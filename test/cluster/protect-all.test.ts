@@ -1,0 +1,79 @@
+import '../lab/needs-root.ts'
+import { afterAll, expect, test } from 'bun:test'
+import { claim, claimed, manifest } from '../lab/script-pod.ts'
+import { Shop } from '../lab/sites/shop.ts'
+import { tellingService } from '../lab/telling-pods.ts'
+
+let shop: Shop
+afterAll(() => shop?.close(), 120_000)
+
+const container = {
+  name: 'main',
+  image: 'skein.local/busybox:1',
+  command: ['sh', '-c', 'cd /data; test -s index.html || { echo $$$RANDOM >index.html; sync; }; exec httpd -f -p 8080'],
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
+}
+const labels = { app: 'db' }
+const template = {
+  metadata: { labels },
+  spec: { containers: [container], volumes: [claimed('data')], terminationGracePeriodSeconds: 1 },
+}
+const metadata = { name: 'db' }
+const small = { resources: { requests: { storage: '64Mi' } } }
+const application = manifest(
+  claim('data', small),
+  { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { selector: { matchLabels: labels }, template } },
+  tellingService('db', 'db', { type: 'LoadBalancer', ports: [{ port: 8080 }] }),
+  {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata,
+    spec: { defaultBackend: { service: { name: 'db', port: { number: 8080 } } } },
+  },
+)
+
+test('protect --all replicates an application at the addresses that it had, and covers a new namespace', async () => {
+  shop = await Shop.open('protect-all', { nodes: 3, perSite: 3, siteNames: [] })
+  const { cluster, office: first } = shop
+  const kubectl = (line: string, stdin?: string) => first.kubectl(line.split(' '), { stdin })
+  const addressOf = (kind: string) => kubectl(`get ${kind} db -o jsonpath={.status.loadBalancer.ingress[0].ip}`)
+  const get = (host: string) =>
+    cluster.sites[0]!.uplink.output(['curl', '-fsS', '--noproxy', '*', '-m', '2', `http://${host}/`])
+  const health = async () => (await first.skein(['health', '--data-dir', first.dataDirectory])).stdout
+  try {
+    await cluster.start()
+    await kubectl('create --validate=false -f -', application)
+    const atNode = `${shop.addressOf(first)}:8080`
+    const data = await cluster.eventually('it responds', () => get(atNode))
+    await shop.until('health lists it', async () =>
+      /statefulset default\/db stops.*\n.*skein protect --all/.test(await health()),
+    )
+
+    await first.ask('pool', 'add', 'lan', '192.168.1.240/30')
+    const addresses = () => Promise.all(['service', 'ingress'].map(addressOf))
+    await shop.until('it has pool addresses', async () =>
+      (await addresses()).every((one) => one.startsWith('192.168.1.24')),
+    )
+    const before = await addresses()
+    expect(await first.ask('protect', '--all', '--yes')).toContain('All namespaces are protected')
+    for (const host of [atNode, `${before[0]}:8080`, before[1]!])
+      await shop.until(`${host} responds`, async () => (await get(host)) === data)
+    expect(await addresses()).toEqual(before)
+    expect(await health()).not.toContain('statefulset default/db stops')
+
+    await kubectl('create namespace later')
+    await kubectl('-n later create --validate=false -f -', manifest(claim('data', small)))
+    expect(await kubectl('-n later get pvc data -o jsonpath={.spec.storageClassName}')).toBe('skein-protected')
+    expect(await first.ask('export')).toContain('protectsNamespaces: true')
+
+    await kubectl('label namespace default later skein.local/protect=false')
+    await shop.until(
+      'the proxy is for all sites again',
+      async () => !(await kubectl('-n kube-system get services --show-labels')).includes('bound-site'),
+    )
+    expect(await addresses()).toEqual(before)
+  } catch (error) {
+    console.error(await shop.describe())
+    throw error
+  }
+}, 900_000)
