@@ -1,5 +1,5 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
-import { bindingLabels, boundSiteOf } from '../../../../api/object/site.ts'
+import { bindingLabels, boundSiteOf, protectLabel } from '../../../../api/object/site.ts'
 import { protectedClassName, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { ingresses, namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -54,7 +54,7 @@ export async function protect(
     const { items } = await client.resource(ingresses, namespace).list({ resourceVersion: '0' })
     if (isExposed(items, facts.services) && !hasAllNodes(site, facts.nodes))
       plan.notes.push(`Once the namespace is protected, ${addressChange(site)}.`)
-    const labels = bindingLabels(site)
+    const labels = { ...bindingLabels(site), [protectLabel]: null }
     await client
       .resource(namespaces)
       .patch(namespace, { metadata: { labels } }, { type: 'merge', dryRun })

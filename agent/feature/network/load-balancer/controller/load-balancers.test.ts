@@ -100,6 +100,8 @@ test("the first pool adds to the nodes' addresses of a Service, until the Servic
   await addNodes(cluster.client, [node])
   await create('old')
   await addressesAre('old', '192.168.1.2')
+  // Creation times have whole seconds.
+  await Bun.sleep(1000)
   await pools().create({ metadata: { name: 'shop' }, spec: { addresses: ['192.168.1.240/30'] } })
   await addressesAre('old', '192.168.1.240 192.168.1.2')
   await create('new', { ports: [{ port: 81 }] })

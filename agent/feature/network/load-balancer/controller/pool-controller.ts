@@ -43,9 +43,16 @@ const mayHavePool = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' &&
   (!spec.loadBalancerClass || spec.loadBalancerClass === poolClass || /^metallb\b/.test(spec.loadBalancerClass))
 
-/** A Service that names a pool or an address wants no other. One that only waits for the nodes has no clients there. */
-const mayStayAtNodes = (service: Service): boolean =>
-  annotationOf(service, 'address-pool') === '' && askedAddresses(service).length === 0 && !waitsForNodes(service)
+/**
+ * A Service that names a pool or an address wants no other. One that waits for the nodes has no clients there, and neither has one
+ * that is as new as its pool, and got node addresses only because this controller was starting.
+ */
+const mayStayAtNodes = (service: Service, allocation: Allocation): boolean =>
+  annotationOf(service, 'address-pool') === '' &&
+  askedAddresses(service).length === 0 &&
+  !waitsForNodes(service) &&
+  ('refusal' in allocation ||
+    service.metadata!.creationTimestamp! < allocation.pool.object.metadata!.creationTimestamp!)
 
 /**
  * Gives Services pool addresses, or the nodes' addresses if no pool applies, and writes the plan that the nodes
@@ -71,10 +78,11 @@ export function poolController({ informers, clock }: ControlContext, hasBgp: boo
       await writePlan(plan, informers, writer)
       const failures: unknown[] = []
       const note = (error: unknown) => isReason(error, 'NotFound') || failures.push(error)
-      // The status says whether a Service with a pool address is also at the nodes.
-      const owners = portOwners(informers, (service) =>
-        allocations.has(service) ? (mayStayAtNodes(service) ? undefined : false) : true,
-      )
+      const owners = portOwners(informers, (service) => {
+        const allocation = allocations.get(service)
+        // Undefined leaves it to the Service's status.
+        return allocation && mayStayAtNodes(service, allocation) ? undefined : !allocation
+      })
       const outcomeOfAny = (service: Service) => {
         const allocation = allocations.get(service)
         if (allocation) {

@@ -84,6 +84,8 @@ test('sites use the same port at the same node address, but a port has one owner
 test("sites have equal pools, and get no address of another site's network", async () => {
   const { client } = cluster
   const addresses = ['192.168.1.240/30']
+  // Creation times have whole seconds.
+  await Bun.sleep(1000)
   await addPool(client, { name: 'office', addresses: ['10.0.0.240/30'] })
   for (const site of ['north', 'south']) await addPool(client, { name: site, addresses, site })
   await expect(addPool(client, { name: 'all', addresses })).rejects.toThrow('overlaps')

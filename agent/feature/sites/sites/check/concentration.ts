@@ -52,12 +52,11 @@ export function serverRisks(facts: ClusterFacts): Risks {
     const site = siteOf(node)
     if (others.length > 0 || !site || !isReady(node) || serversOf(site, facts).filter(isReady).length < 2) return []
     const namespace = facts.namespaces.get(workload.namespace)
-    const tied = storage.find((one) =>
-      one.volume ? one.volume.spec.policy.failover !== 'auto' : nodesWith(one, facts)?.length === 1,
-    )
+    const isTied = (one: Storage): boolean =>
+      one.volume ? one.volume.spec.policy.failover !== 'auto' : nodesWith(one, facts)?.length === 1
     // The site's check reports the data of a protected namespace.
-    if (tied && !boundSiteOf(namespace) && !declinesProtection(namespace))
-      return dataOnOneServer(workload, host, nameOf(tied.claim), isOneSite)
+    const tied = !boundSiteOf(namespace) && !declinesProtection(namespace) && storage.find(isTied)
+    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), isOneSite)
     // Pods that share a volume of one node cannot be spread, and a rollout has two pods of one replica.
     const sharesVolume = storage.some((one, at) => storage.indexOf(one) !== at && nodesWith(one, facts))
     const revisions = new Set(pods.map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid))
