@@ -33,6 +33,12 @@ export function writableOf(tunnel: Tunnel): WritableStream<Uint8Array> {
   })
 }
 
+/** Also calls `listener` for a tunnel that closed earlier, for example while its command was starting. */
+export function whenClosed(tunnel: Tunnel, listener: () => void): void {
+  if (tunnel.destroying) listener()
+  else tunnel.once('close', listener)
+}
+
 /** Passes each chunk of the source to `take`, in order. Cancels the source when the tunnel closes. */
 export async function drainFor(
   tunnel: Tunnel,
@@ -41,16 +47,11 @@ export async function drainFor(
 ): Promise<void> {
   const reader = source.getReader()
   // Cancelling fails only if the source has already failed, which the read below reports.
-  const cancel = () => void reader.cancel().catch(() => {})
-  tunnel.on('close', cancel)
-  try {
-    for (;;) {
-      const { done, value } = await reader.read()
-      if (done) break
-      await take(value)
-    }
-  } finally {
-    tunnel.off('close', cancel)
+  whenClosed(tunnel, () => void reader.cancel().catch(() => {}))
+  for (;;) {
+    const { done, value } = await reader.read()
+    if (done) break
+    await take(value)
   }
 }
 
@@ -68,7 +69,7 @@ export async function joinToTunnel(bytes: ByteStream, tunnel: Tunnel, reader: Fr
   const writer = bytes.writable.getWriter()
   // Aborts before the source is cancelled, which would look like a normal end. The abort fails, harmlessly, if the
   // connection has already ended.
-  tunnel.on('close', () => void writer.abort(new Error('the other side has disconnected')).catch(() => {}))
+  whenClosed(tunnel, () => void writer.abort(new Error('the other side has disconnected')).catch(() => {}))
   const inward = async () => {
     let isTaken = true
     try {

@@ -259,6 +259,21 @@ describe('exec', () => {
     await until('both are closed', () => machine.closed === 2 && machine.running === 0)
   })
 
+  test('a command or log that starts after its link was cut is ended', async () => {
+    let requests = 0
+    const cutFirst =
+      <A extends unknown[], R>(start: (...args: A) => Promise<R>) =>
+      async (...args: A) => {
+        if (++requests === 2) network.cut('b')
+        await until('the tunnels are closed', () => tunnels.every(({ destroyed }) => destroyed))
+        return start(...args)
+      }
+    machine.exec = cutFirst(machine.exec.bind(machine))
+    machine.logs = cutFirst(machine.logs.bind(machine))
+    await Promise.all([refused(streams.exec(pod, command('sleep', '60'))), refused(streams.logs(pod, log))])
+    await until('both are ended', () => machine.closed === 1 && machine.cancelledLogs === 1)
+  })
+
   test('without input; attach', async () => {
     const session = await streams.exec(pod, { ...command('echo', 'hi'), stdin: false, stderr: false })
     expect([session.stdin, session.stderr]).toEqual([undefined, undefined])

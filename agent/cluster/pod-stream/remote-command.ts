@@ -28,6 +28,8 @@ export function remoteCommand(tunnel: Tunnel, reader: FrameReader, streams: Comm
       for (;;) {
         const frame = await reader.next()
         if (frame === undefined) throw new Error('the node that runs the command closed the stream')
+        // Closing ends the outputs, so an exit code that was already received would hide the loss.
+        if (tunnel.destroyed) throw new Error('the connection to the node that runs the command was lost')
         if (await take(frame)) break
       }
       input.close(new Error('the command has ended'))

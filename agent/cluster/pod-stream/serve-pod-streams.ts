@@ -1,6 +1,5 @@
 import type { AttachOptions, PodStreams } from '../../../api/server/pod/pod-streams.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { copyToTunnel, joinToTunnel } from './byte-stream.ts'
 import { encodeJson, FrameReader, kinds } from './frame.ts'
@@ -35,11 +34,12 @@ async function serve(tunnel: Tunnel, local: PodStreams): Promise<void> {
 /** Throws when the request is refused, before anything was started. */
 async function begin(request: PodStreamRequest, local: PodStreams, tunnel: Tunnel, reader: FrameReader) {
   const { pod } = request
-  const answer = () => send(tunnel, encodeJson(kinds.answer, {}))
+  // It does not fail on a closed tunnel, so the copy always gets the stream, and releases it.
+  const answer = () => tunnel.destroying || tunnel.write(encodeJson(kinds.answer, {}))
   const source = await readOnly(request, local)
   if (source) {
     return async () => {
-      await answer()
+      answer()
       await copyToTunnel(source, tunnel)
       // The tunnel closes when both ends were read.
       await reader.chunk()
@@ -47,7 +47,10 @@ async function begin(request: PodStreamRequest, local: PodStreams, tunnel: Tunne
   }
   if (request.verb === 'portForward') {
     const bytes = await local.portForward(pod, request.port, request.byAddress)
-    return () => answer().then(() => joinToTunnel(bytes, tunnel, reader))
+    return () => {
+      answer()
+      return joinToTunnel(bytes, tunnel, reader)
+    }
   }
   const session = await (request.verb === 'exec'
     ? local.exec(pod, request.options)

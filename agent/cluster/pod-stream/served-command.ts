@@ -1,7 +1,7 @@
 import type { ExecSession } from '../../../api/server/pod/pod-streams.ts'
 import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
-import { drainFor } from './byte-stream.ts'
+import { drainFor, whenClosed } from './byte-stream.ts'
 import {
   encodeFrame,
   encodeJson,
@@ -22,7 +22,7 @@ export async function serveCommand(session: ExecSession, tunnel: Tunnel, reader:
     if (!isOver) session.close()
     isOver = true
   }
-  tunnel.on('close', gone)
+  whenClosed(tunnel, gone)
   // It may reject before it is awaited below, where the error is sent to the client.
   exit.catch(() => {})
   void takeInput(session, tunnel, reader)
