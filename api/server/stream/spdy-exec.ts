@@ -53,6 +53,9 @@ export class SpdyExec {
       return
     }
     this.#streams.set(type, stream)
+    // client-go takes a lost connection for the end of its streams, and an empty status for success. With the status
+    // begun, it reports incomplete JSON instead.
+    if (type === 'error' && this.#protocol.hasStatus) void stream.write(Buffer.from(' '))
     if (this.#streams.size < this.#expected.size) return
     clearTimeout(this.#timer)
     void this.#run()
