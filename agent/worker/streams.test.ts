@@ -86,6 +86,31 @@ testOnNode(
       expect(await session.exit).toEqual({ exitCode: 0 })
     })
 
+    test('attached with an open input: the end of stderr does not cut off stdout', async () => {
+      const script = 'read -r line; exec 2>&-; seq 300000'
+      const pod = await node.createPod('exits', {
+        restartPolicy: 'Never',
+        containers: [shell(script, { stdin: true })],
+      })
+      await node.podWhen('exits', isReady)
+      const streams = { stdin: true, stdout: true, stderr: true, tty: false }
+      const session = await node.worker.podStreams.attach(node.ref(pod), { container: 'main', ...streams })
+      await session.stdin!.getWriter().write(Buffer.from('go\n'))
+      expect((await new Response(session.stdout).text()).slice(-8)).toBe('\n300000\n')
+      expect(await session.exit).toEqual({ exitCode: 0 })
+    })
+
+    test('a command that leaves a silent child behind succeeds, and the child keeps running', async () => {
+      const pod = await node.createPod('parent', { containers: [shell(forever)] })
+      await node.podWhen('parent', isReady)
+      const command = ['sh', '-c', '(sleep 1; echo late; exec sleep 4322) & echo early']
+      const streams = { stdin: false, stdout: true, stderr: false, tty: false }
+      const session = await node.worker.podStreams.exec(node.ref(pod), { container: 'main', command, ...streams })
+      expect(await new Response(session.stdout).text()).toBe('early\nlate\n')
+      expect(await session.exit).toEqual({ exitCode: 0 })
+      expect(await node.inside(pod, 'ps | grep -c "sleep [4]322"')).toBe('1')
+    })
+
     test("all of an upload comes to a slow reader on the pod's loopback, with its end; what breaks off comes as a reset", async () => {
       // Each connection is read late, and answered when it has ended.
       const script = `

@@ -7,9 +7,49 @@ import { connectToRuntime } from './runtime-connection.ts'
 
 /**
  * Attaches to a running container through the runtime's streaming server. The runtime also handles the end of input:
- * with `stdinOnce` it closes the container's stdin.
+ * with `stdinOnce` it closes the container's stdin, and otherwise it detaches.
+ *
+ * containerd 2.3 also detaches a session with input when one of its outputs ends, and drops the rest of the other. A
+ * container that exits ends both, so each output gets its own session.
  */
 export async function attachToContainer(
+  connection: RuntimeConnection,
+  containerId: string,
+  options: AttachOptions,
+  stdinOnce: boolean,
+): Promise<ExecSession> {
+  const { stdin, stdout, stderr, tty } = options
+  if (!stdin || !stdout || !stderr || tty || stdinOnce) return openSession(connection, containerId, options)
+  const errors = await openSession(connection, containerId, { ...options, stdout: false })
+  const main = await openSession(connection, containerId, { ...options, stderr: false }).catch((error) => {
+    errors.close()
+    throw error
+  })
+  // If the container has exited, the rest of its stderr is still to come.
+  let hasInputEnded = false
+  const writer = main.stdin!.getWriter()
+  const endInput = () => {
+    hasInputEnded = true
+    return writer.close()
+  }
+  const exit = main.exit.then(async () => {
+    if (hasInputEnded) await errors.stdin!.close()
+    return errors.exit
+  })
+  exit.catch(() => errors.close())
+  return {
+    ...main,
+    stdin: new WritableStream<Uint8Array>({ write: (chunk) => writer.write(chunk), close: endInput, abort: endInput }),
+    stderr: errors.stderr,
+    exit,
+    close() {
+      main.close()
+      errors.close()
+    },
+  }
+}
+
+async function openSession(
   { runtime }: RuntimeConnection,
   containerId: string,
   options: AttachOptions,

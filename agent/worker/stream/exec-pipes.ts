@@ -5,8 +5,8 @@ import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import { createFifo } from '../host/mount.ts'
 
-/** Output that background children of the command hold open is not waited for longer than this. */
-const drainMs = 5000
+/** How long output that the command's background children hold open must be silent before the session ends. */
+const [silentChecks, silenceCheckMs] = [5, 1000]
 const chunkBytes = 64 << 10
 /** Output that nobody asked for. */
 const nowhere = '/dev/null'
@@ -68,17 +68,19 @@ export class ExecPipes {
     return { stdin: this.#openInput(closeInput), stdout: this.#stdout?.stream, stderr: this.#stderr?.stream }
   }
 
-  /** Resolves when all output was read, or only children of the ended command keep it open and write nothing. */
-  async drain(): Promise<void> {
-    await Promise.all(
-      this.#outputs.map(async (output) => {
-        let ended = false
-        void output.ended.then(() => {
-          ended = true
-        })
-        while (!ended && !output.isIdle(drainMs)) await Promise.race([output.ended, Bun.sleep(100)])
-      }),
-    )
+  /**
+   * Call it when the command has exited. Resolves when all output was read, or only the command's children keep it open
+   * and write nothing. The shim does not say which is the case, so each check of the silence awaits `askShim`.
+   * Time in which the shim or the agent did not run therefore does not count.
+   */
+  async drain(askShim: () => Promise<unknown>): Promise<void> {
+    const ended = Promise.all(this.#outputs.map((output) => output.ended)).then(() => true)
+    for (let checks = 0; checks < silentChecks; ) {
+      const reads = this.#outputs.map((output) => output.pendingRead)
+      if (await Promise.race([ended, Bun.sleep(silenceCheckMs)])) return
+      if (await Promise.race([ended, askShim().then(() => false)])) return
+      checks = this.#outputs.every((output, index) => output.isSilentSince(reads[index])) ? checks + 1 : 0
+    }
   }
 
   #openInput(closeInput: () => Promise<void>): WritableStream<Uint8Array> | undefined {
@@ -143,7 +145,8 @@ class OutputPipe {
   #writer: number | undefined
   readonly stream: ReadableStream<Uint8Array>
   readonly #source: { read(): Promise<{ done: boolean; value?: Uint8Array }>; cancel(): Promise<void> }
-  #waitsSinceMs: number | undefined
+  /** Undefined while the stream's reader holds it back. */
+  pendingRead: Promise<{ done: boolean; value?: Uint8Array }> | undefined
   readonly #end = Promise.withResolvers<void>()
   #open = true
 
@@ -154,9 +157,9 @@ class OutputPipe {
     this.stream = new ReadableStream<Uint8Array>(
       {
         pull: async (controller) => {
-          this.#waitsSinceMs = performance.now()
-          const { done, value } = await this.#source.read()
-          this.#waitsSinceMs = undefined
+          this.pendingRead = this.#source.read()
+          const { done, value } = await this.pendingRead
+          this.pendingRead = undefined
           if (!done && value) return controller.enqueue(value)
           controller.close()
           this.#close()
@@ -172,9 +175,9 @@ class OutputPipe {
     return this.#end.promise
   }
 
-  /** Whether it is read, and nothing has come for `ms`; one that is held back by its reader is never idle. */
-  isIdle(ms: number): boolean {
-    return this.#waitsSinceMs !== undefined && performance.now() - this.#waitsSinceMs > ms
+  /** Whether it has ended, or `read` is still pending. Output that its reader holds back is never silent. */
+  isSilentSince(read: OutputPipe['pendingRead']): boolean {
+    return !this.#open || (read !== undefined && read === this.pendingRead)
   }
 
   /** Lets the stream end when the shim closes its side. */

@@ -1,28 +1,12 @@
-import {
-  closeSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import {
-  containerdHeaders,
-  isNotFound,
-  type RuntimeConnection,
-  runtimeMessage,
-  sigkill,
-} from '../runtime/connection.ts'
+import { isNotFound, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
+import { discardOutput, execCallOptions, killCommand } from './exec-kill.ts'
 
-/** Upstream's runtimeRequestTimeout. */
-export const execCallOptions = { headers: containerdHeaders, timeoutMs: 120_000 }
 const cleanupBackoff = { firstMs: 500, maxMs: 60_000 }
 /** In a command's folder, beside its FIFOs: the container's ID. */
 const containerFile = 'container'
@@ -35,7 +19,7 @@ export interface ExecRecord {
   /** Triggered when the session must end before the command has: its client has left, or the agent stops. */
   interruption: StopSignal
   /**
-   * Kills the command unless it has exited, and deletes it. Resolves after the first attempt; a failed attempt is
+   * Kills the command and its process group unless it has exited, and deletes it. Resolves after the first attempt; a failed attempt is
    * repeated in the background.
    */
   remove(options?: { hasExited: boolean }): Promise<void>
@@ -105,29 +89,17 @@ export class ExecRecords {
   }
 
   async #deleteProcess(execId: string, folder: string, hasExited: boolean): Promise<void> {
-    const names = existsSync(folder) ? readdirSync(folder) : []
-    const containerId = names.includes(containerFile) ? readFileSync(join(folder, containerFile), 'utf8') : ''
+    const file = join(folder, containerFile)
+    const containerId = existsSync(file) ? readFileSync(file, 'utf8') : ''
     // The record was never completed, so no command was created.
     if (containerId === '') return
-    const { tasks } = this.#connection
     const ids = { containerId, execId }
-    const opened: number[] = []
+    using _ = discardOutput(folder)
     try {
-      // A shim that is blocked on a FIFO without a reader cannot even report its container's exit.
-      for (const name of names.filter((name) => name !== containerFile))
-        opened.push(openSync(join(folder, name), constants.O_RDWR | constants.O_NONBLOCK))
-      if (!hasExited) {
-        // The kill fails if the command is not running. If it does run, the deletion fails too.
-        await tasks
-          .kill({ ...ids, signal: sigkill }, execCallOptions)
-          .then(() => tasks.wait(ids, execCallOptions))
-          .catch(() => {})
-      }
-      await tasks.deleteProcess(ids, execCallOptions)
+      if (!hasExited) await killCommand(this.#connection, ids)
+      await this.#connection.tasks.deleteProcess(ids, execCallOptions)
     } catch (error) {
       if (!isNotFound(error)) throw error
-    } finally {
-      for (const fd of opened) closeSync(fd)
     }
   }
 }

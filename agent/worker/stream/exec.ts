@@ -8,8 +8,9 @@ import {
   runtimeMessage,
 } from '../runtime/connection.ts'
 import { Status } from '../runtime/generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
+import { execCallOptions } from './exec-kill.ts'
 import { ExecPipes } from './exec-pipes.ts'
-import { type ExecRecord, type ExecRecords, execCallOptions } from './exec-records.ts'
+import type { ExecRecord, ExecRecords } from './exec-records.ts'
 
 const processType = 'types.containerd.io/opencontainers/runtime-spec/1/Process'
 /** Together as long as containerd may take to come back. */
@@ -77,7 +78,9 @@ function openSession(
     await connection.tasks.closeIO({ ...ids, stdin: true }, execCallOptions).catch(() => {})
   }
   const { stdin, stdout, stderr } = pipes.open(closeInput)
-  const exit = superviseCommand(record, pipes, exited)
+  // An error is a response too.
+  const askShim = () => connection.tasks.get(ids, execCallOptions).catch(() => {})
+  const exit = superviseCommand(record, pipes, exited, askShim)
   // Avoids an unhandled rejection. A caller that awaits `exit` still gets the error.
   exit.catch(() => {})
   return {
@@ -98,12 +101,13 @@ async function superviseCommand(
   { interruption, remove }: ExecRecord,
   pipes: ExecPipes,
   exited: Promise<number>,
+  askShim: () => Promise<unknown>,
 ): Promise<{ exitCode: number }> {
   let exitCode: number | undefined
   const finished = exited.then((code) => {
     exitCode = code
     pipes.endInput()
-    return pipes.drain()
+    return pipes.drain(askShim)
   })
   try {
     if (!(await interruption.race(finished)))
@@ -111,7 +115,8 @@ async function superviseCommand(
     return { exitCode: exitCode! }
   } finally {
     pipes.close()
-    await remove({ hasExited: exitCode !== undefined })
+    // The client does not wait for it: the shim takes 10 s if children hold the output open.
+    void remove({ hasExited: exitCode !== undefined })
   }
 }
 

@@ -77,7 +77,8 @@ export function localPodStreams(
     },
     async attach(pod, attachOptions) {
       const { id } = await running(pod, attachOptions.container)
-      return attachToContainer(connection, id, attachOptions)
+      const container = allContainers(actorOf(pod).pod).find(({ name }) => name === attachOptions.container)
+      return attachToContainer(connection, id, attachOptions, container?.stdinOnce ?? false)
     },
     async portForward(pod, port, byAddress) {
       const podWorker = actorOf(pod)

@@ -13,7 +13,8 @@ const nothing = () => {}
 
 /**
  * Older kubectl releases discard what arrives before they have set up their streams, and take a missing status for success.
- * Starting a process takes long enough for them, but a refusal could come at once.
+ * Starting a process takes long enough for them, but a refusal could come at once. Nothing that they send shows when
+ * they are ready: they answer pings before that.
  */
 const refusalDelayMs = 500
 
