@@ -8,6 +8,7 @@ import type { NetworkAccess } from '../../../../network/network-access.ts'
 import { parseApiAddress } from '../../../../network/ownership/api-address.ts'
 import { type Echo, echo, source, udpClient } from '../../../../network/test/echo.ts'
 import { join, Namespace } from '../../../../network/test/namespace.ts'
+import { signal } from '../../../../payload/processes.ts'
 import { bidFrames, readBidFrame, readUnverifiedBidFrame } from '../responder/bid-frames.ts'
 import { ResponderFiles } from '../responder/files.ts'
 import { Responder } from '../responder/responder.ts'
@@ -101,11 +102,22 @@ test("the router's address is not announced, and one that another device has is 
   expect(linesOf(announcer.warnings)[1]).toMatch(/^the device (..:){5}.. uses 192.168.9.2 too/)
 })
 
+test('a responder that keeps crashing is reported', async () => {
+  const isReported = () => announcer.warnings.some(({ code }) => code === 'address-responder-failing')
+  expect(isReported()).toBe(false)
+  await until('it is reported', () => {
+    const pid = files.runningPid()
+    if (pid && !isReported()) signal([pid], 'SIGKILL')
+    return isReported() && pid !== undefined && announcer.holders.size > 0
+  })
+}, 120_000)
+
 test('nothing stays of addresses that are given up', async () => {
   announcer.set({ addresses: [], groups: [] }, [])
   await until('lo is as before', () => !node.sh('ip addr show lo').includes('fd09'))
   await until('no socket is left', () => node.sh('ss -H0') === '')
   await until('no file is left', () => !existsSync(files.directory))
+  expect(announcer.warnings).toEqual([])
 })
 
 test('edge nodes elect one announcer, which yields to a full peer and takes over when that is silent', async () => {

@@ -24,6 +24,7 @@ import {
   announcementFailed,
   apiAddressUnreachable,
   handoverFailed,
+  responderFailing,
 } from './warnings.ts'
 
 export interface AnnouncerOptions {
@@ -101,6 +102,7 @@ export class Announcer {
       ...this.#faults(report).map(([, warning]) => warning),
       ...(report?.faults ?? []).map(([device, reason]) => announcementFailed(device, reason)),
       ...(report?.handoverProblem ? [handoverFailed(report.handoverProblem)] : []),
+      ...(this.#responder.isFailing ? [responderFailing()] : []),
       ...this.#unreachedApi,
     ]
   }

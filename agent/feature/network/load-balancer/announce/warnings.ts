@@ -62,6 +62,21 @@ export const announcementFailed = defineWarning(
   }),
 )
 
+export const responderFailing = defineWarning(
+  {
+    code: 'address-responder-failing',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: ['cpu'],
+    summary: 'The process that announces load balancer and API addresses does not start, or keeps failing.',
+    remedy: "Free memory, and space in /run. The agent's log has the responder's errors.",
+  },
+  () => ({
+    text: 'this node cannot announce addresses, because skein-responder does not start or keeps failing',
+    remedy: "free memory, and space in /run; the agent's log has the responder's errors",
+  }),
+)
+
 export const handoverFailed = defineWarning(
   {
     code: 'connection-handover-failed',

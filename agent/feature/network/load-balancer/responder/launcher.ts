@@ -11,6 +11,8 @@ import { stopResponder } from './stop.ts'
 /** A responder that has not touched its report during this many checks, at least 2 s apart, hangs. Its successor must start before other nodes reset its clients. */
 const maxSilentChecks = 2
 const checkIntervalMs = 2000
+/** A start or a single crash fails at most three checks, even on a busy server. */
+const [maxFailedChecks, failureWindowMs] = [4, 60_000]
 
 /** Keeps a responder of this release running, and passes the agent's orders to it. */
 export class ResponderLauncher {
@@ -18,6 +20,8 @@ export class ResponderLauncher {
   #child: Subprocess | undefined
   #startedMs = Number.NEGATIVE_INFINITY
   #seen = { stamp: '', atMs: 0, silentChecks: 0 }
+  /** When the latest checks found no working responder of this release. */
+  #failedChecksMs: number[] = []
 
   constructor(
     private readonly files: ResponderFiles,
@@ -30,6 +34,11 @@ export class ResponderLauncher {
     return this.files.runningPid(report) === undefined ? undefined : report
   }
 
+  /** Whether the responder does not start, or keeps crashing or hanging. This ends within a minute of the repair. */
+  get isFailing(): boolean {
+    return this.#failedChecksMs.filter((atMs) => performance.now() - atMs < failureWindowMs).length > maxFailedChecks
+  }
+
   /** The interfaces of the last order, which may be the previous agent's. */
   get wires(): ResponderOrder['wires'] {
     return (this.#ordered ?? this.files.order)?.wires ?? []
@@ -37,13 +46,18 @@ export class ResponderLauncher {
 
   /** Call this every few seconds, also with the same order: the responder takes it as a sign of life. */
   order(order: ResponderOrder): void {
+    const { report } = this
+    const isHung = report !== undefined && this.#isHung()
+    const isWorking = !isHung && report?.executable === statSync('/proc/self/exe').ino
+    // First, because a full /run makes the write throw.
+    if (!isWorking) this.#noteFailedCheck()
     if (!Bun.deepEquals(order, this.#ordered) || !this.files.touch('order')) this.files.write('order', order)
     this.#ordered = order
-    const { report } = this
-    if (report && this.#isHung()) {
+    if (isWorking) return
+    if (isHung) {
       this.log.warn('the address responder hangs; restarting it')
       signal([report.pid], 'SIGKILL')
-    } else if (report?.executable === statSync('/proc/self/exe').ino) return
+    }
     const isStarting = this.#child?.killed === false && this.#child.pid !== report?.pid
     if (!isStarting && performance.now() - this.#startedMs >= checkIntervalMs) this.#start()
   }
@@ -56,7 +70,14 @@ export class ResponderLauncher {
   async stop(): Promise<void> {
     this.detach()
     this.#ordered = undefined
+    this.#failedChecksMs = []
     await stopResponder(this.files)
+  }
+
+  #noteFailedCheck(): void {
+    const [atMs, earlier] = [performance.now(), this.#failedChecksMs]
+    if (atMs - (earlier.at(-1) ?? Number.NEGATIVE_INFINITY) >= checkIntervalMs)
+      this.#failedChecksMs = [...earlier.slice(-maxFailedChecks), atMs]
   }
 
   #isHung(): boolean {
