@@ -15,6 +15,17 @@ test(
   7_200_000,
 )
 
+test.each([
+  [12, Math.ceil(Number(SEEDS) / 100)],
+  [50, Math.ceil(Number(SEEDS) / 2000)],
+])(
+  'the same with %d servers and %d seeds',
+  async (size, count) => {
+    for (let seed = 1; seed <= count; seed++) await simulate(seed, undefined, size)
+  },
+  7_200_000,
+)
+
 test('the simulation notices a takeover by a server that was giving up its vote', async () => {
   const spy = spyOn(configuration, 'claimablePairing').mockImplementation((current, id) =>
     configuration.isVoter(current, id) ? current.pairing : undefined,

@@ -13,6 +13,8 @@ const violation = /read \d+ after|incremented twice/
 
 test('the log is linearizable and recovers under random faults', () => runSeeds(40))
 
+test('the same with twelve servers', () => simulate(1, undefined, 12))
+
 test('the simulation notices a witness that grants a pairing to both servers', async () => {
   const decide: ToySite['decide'] = (_last, wanted) => wanted
   const failure = String(await failureOf(runSeeds(100, (site) => Object.assign(site, { decide }))))

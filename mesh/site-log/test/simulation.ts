@@ -6,14 +6,15 @@ import { sleep } from '../../branch/test/sleep.ts'
 import { StoreError } from '../../store/store.ts'
 import { type ToyNode, ToySite } from './toy-site.ts'
 
-export async function simulate(seed: number, mutate?: (site: ToySite) => void) {
-  await inFakeTime(seed, () => run(new Random(seed), mutate)).catch((error: Error) => {
+/** @param size by default, the seed chooses one to four servers */
+export async function simulate(seed: number, mutate?: (site: ToySite) => void, size?: number) {
+  await inFakeTime(seed, () => run(new Random(seed), mutate, size)).catch((error: Error) => {
     throw new Error(`seed ${seed}: ${error.message}`, { cause: error })
   })
 }
 
-async function run(random: Random, mutate?: (site: ToySite) => void) {
-  const site = new ToySite(random.pick([1, 2, 2, 2, 2, 3, 4]))
+async function run(random: Random, mutate?: (site: ToySite) => void, size?: number) {
+  const site = new ToySite(size ?? random.pick([1, 2, 2, 2, 2, 3, 4]))
   const { nodes } = site
   mutate?.(site)
   await site.found()
@@ -82,7 +83,9 @@ async function repair(site: ToySite) {
 }
 
 function fault(site: ToySite, random: Random) {
-  const node = random.pick(site.nodes)
+  // Most servers of a large site have no vote, and their faults change little.
+  const voters = site.nodes.filter(({ name, log }) => !log || log.status.voters.includes(name))
+  const node = random.pick(site.nodes.length > 4 && voters.length > 0 && random.chance(0.7) ? voters : site.nodes)
   const split = (reaches: ToySite['reaches']) => () => Object.assign(site, { reaches })
   const reboot = () => {
     site.powerOff(node)

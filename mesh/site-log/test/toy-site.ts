@@ -26,7 +26,10 @@ export class ToySite {
   #cutMs: number | undefined
 
   constructor(size: number) {
-    this.nodes = [...'abcd'.slice(0, size)].map((name) => ({ name, disk: new MemoryDisk() }))
+    this.nodes = Array.from({ length: size }, (_, index) => ({
+      name: 'abcd'[index] ?? `n${index}`,
+      disk: new MemoryDisk(),
+    }))
     const site = this
     this.arbiter = {
       name: 'witness',

@@ -112,6 +112,11 @@ export class OwnServer implements GuardedServer {
     this.#write({ pods: [], confirmedMs: expiredLease.confirmedMs, ...this.order, peers })
   }
 
+  /** See `Order.idleMs`. */
+  noteIdle(): void {
+    if (this.order?.peers?.mayBeQuiet) this.#write({ ...this.order, idleMs: this.uptimeMs() })
+  }
+
   get needsGuard(): boolean {
     return this.guarded.length > 0 || this.order?.peers !== undefined
   }

@@ -21,7 +21,7 @@ import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
-import { type FencingLog, fenceWaitsOf, type GuardedPod, isReplaced } from './protocol/records.ts'
+import { type FencingLog, fenceWaitsOf, type GuardedPod, hasOpenFence, isReplaced } from './protocol/records.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
@@ -85,9 +85,12 @@ export async function start(
     async reconcile() {
       const current = fencingLog()
       const isReliedOn = current !== undefined && fenceWaitsOf(current.own.records) !== undefined
-      server.setPeers(siteLogs.of(site()) && paths.peersOf({ ...server.order?.hosts, ...addresses() }, isReliedOn))
+      const isLearner = current?.own.status.voters.includes(nodeName) === false
+      const hosts = { ...server.order?.hosts, ...addresses() }
+      server.setPeers(siteLogs.of(site()) && paths.peersOf(hosts, isReliedOn, isLearner))
       if (current) {
         if (needsConfirmation(server, current)) await confirm(server, current)
+        else if (current.own.status.leader) server.noteIdle()
       } else if (siteLogs.of(site())) throw new StoreError('NoQuorum', 'this node has not received the site log')
       else if (server.order?.pods.length) server.instruct({ ...server.order, pods: [] })
       failure = undefined
@@ -137,7 +140,9 @@ export async function start(
       if (!current) return undefined
       if (hasChanged) return 0
       const peers = server.order?.peers
-      return peers ? msUntilSuspicion(files, Object.keys(peers.others)) : confirmEveryMs
+      return peers
+        ? msUntilSuspicion(files, Object.keys(peers.others), hasOpenFence(current.own.records))
+        : confirmEveryMs
     },
     failed({ message }) {
       log.debug('a fence was not recorded', { error: message })

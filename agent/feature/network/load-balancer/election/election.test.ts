@@ -43,9 +43,9 @@ function wire(count: number, wishesOf: (index: number) => Candidacy[] = () => wi
 }
 
 test('one of many answers and two speak; the next takes over, down to the last', () => {
-  const { pass, holder } = wire(12)
+  const { pass, holder } = wire(50)
   expect(pass(1000)).toBe(2)
-  for (let left = 12; left > 1; left--) {
+  for (let left = 50; left > 1; left--) {
     holder().isPlugged = false
     pass(700)
   }

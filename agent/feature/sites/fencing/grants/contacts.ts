@@ -12,9 +12,11 @@ export function unchallengedMs(report: GuardReport | undefined, node: string): n
 }
 
 /** The time until the guard's report can next show that one of these nodes must be fenced. */
-export function msUntilSuspicion(files: GuardFiles, nodes: string[]): number {
-  const grantedMs = files.report?.contacts?.grantedMs
-  const oldestMs = Math.min(...nodes.map((node) => grantedMs?.[node] ?? -Infinity))
+export function msUntilSuspicion(files: GuardFiles, nodes: string[], hasOpenFence = false): number {
+  const contacts = files.report?.contacts
+  // A quiet guard's server begins no fence, but it reports to those that others have begun.
+  const quietMs = (hasOpenFence ? undefined : contacts?.quietMs) ?? -Infinity
+  const oldestMs = Math.max(quietMs, Math.min(...nodes.map((node) => contacts?.grantedMs[node] ?? -Infinity)))
   return Math.max(challengeEveryMs, Math.min(suspectAfterMs, oldestMs + suspectAfterMs - files.nowMs()))
 }
 
@@ -32,6 +34,7 @@ export function grantEvidence(files: GuardFiles, hasLevel: boolean): GrantEviden
   const offsetMs = performance.now() - files.nowMs()
   return {
     hasLevel,
+    quietMs: contacts?.quietMs && contacts.quietMs + offsetMs,
     silenceOf: (node) =>
       contacts && { fromMs: (contacts.grantedMs[node] ?? contacts.sinceMs) + offsetMs, toMs: report.atMs + offsetMs },
   }

@@ -3,14 +3,14 @@ import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring
 import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { routerArbiter } from '../../../../../mesh/pair/arbiter.ts'
 import type { LevelGate } from '../../../../cluster/level-gate.ts'
-import { challengeEveryMs, grantedLeaseMs, suspectAfterMs } from '../../../../control/object/failover-timing.ts'
+import { challengeEveryMs, grantedLeaseMs } from '../../../../control/object/failover-timing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { AllowRule } from '../../../../network/host-firewall/chain.ts'
 import { guardPort } from '../../../../network/ownership/agent-ports.ts'
 import type { NeighbourMonitor } from '../../failover/index.ts'
 import type { GuardFiles, GuardReport } from '../guard/files.ts'
 import type { GuardedServer } from '../protocol/confirmation.ts'
-import type { Peers } from '../protocol/exchange.ts'
+import { answeredWithinMs, isLargeSite, type Peers } from '../protocol/exchange.ts'
 import type { Hosts } from '../protocol/lease.ts'
 import { unchallengedMs } from './contacts.ts'
 import { guardUnreachable } from './warnings.ts'
@@ -33,6 +33,8 @@ const warnOfProvenPathAfterMs = 40_000
 /** The agent's care for the paths between its guard and the others. */
 export class GuardPaths {
   readonly #listeners = new Set<(rules: AllowRule[]) => void>()
+  /** The keys for each peer, by the keyring from which they were derived. */
+  readonly #keys = new WeakMap<object, Map<string, string[]>>()
   #rules: AllowRule[] = []
   /** For each linked neighbour that grants nothing, since when. */
   #blockedMs = new Map<string, number>()
@@ -46,29 +48,36 @@ export class GuardPaths {
     return this.node.cluster.levels.has(guardGrantsLevel)
   }
 
-  /** @param isReliedOn a lease in the site still needs grants, which outlasts a restore to a lower level */
-  peersOf(hosts: Hosts, isReliedOn: boolean): Peers | undefined {
+  /**
+   * @param isReliedOn a lease in the site still needs grants, which outlasts a restore to a lower level
+   * @param isLearner this server has the site log, but no vote in it
+   */
+  peersOf(hosts: Hosts, isReliedOn: boolean, isLearner = false): Peers | undefined {
     const { order } = this.files
     if (!(this.hasLevel || isReliedOn || order?.usesGrants) || Object.keys(hosts).length === 0) return undefined
     // A guard gets new keys only from its agent.
-    const keptFor = (name: string): string[] =>
-      this.#linked.includes(name) ? [] : (order?.peers?.others[name]?.keys ?? [])
+    const linked = new Set(this.#linked)
+    const keptFor = (name: string): string[] => (linked.has(name) ? [] : (order?.peers?.others[name]?.keys ?? []))
     const [self, keyring] = [this.node.assignment.nodeName, this.node.liveKeyring.current]
+    const derived = this.#keys.getOrInsertComputed(keyring, () => new Map())
     const keysFor = (name: string): string[] =>
-      [keyring, ...acceptedKeySets(keyring)].map((set) =>
-        deriveKey(set, `skein guards ${[self, name].sort().join(' ')}`).toString('hex'),
+      derived.getOrInsertComputed(name, () =>
+        [keyring, ...acceptedKeySets(keyring)].map((set) =>
+          deriveKey(set, `skein guards ${[self, name].sort().join(' ')}`).toString('hex'),
+        ),
       )
     const others = Object.entries(hosts).map(([name, address]) => [
       name,
       { address, keys: [...new Set([...keptFor(name), ...keysFor(name)])] },
     ])
-    return { self, others: Object.fromEntries(others) }
+    const peers: Peers = { self, others: Object.fromEntries(others) }
+    return isLearner && isLargeSite(hosts) ? { ...peers, mayBeQuiet: true } : peers
   }
 
   readonly grants: GuardedServer['grants'] = (hosts) => {
     if (!this.hasLevel) return undefined
     const [{ report }, names] = [this.files, Object.keys(hosts)]
-    const isPathProven = names.length > 0 && names.every((name) => this.#isGranting(report, name))
+    const isPathProven = names.length > 0 && names.every(this.#isGranting(report, undefined))
     return { isPathProven, waitMs: report?.fenceWaitMs }
   }
 
@@ -86,7 +95,8 @@ export class GuardPaths {
     this.#rules = rules
     const [{ report }, { neighbours }] = [this.files, this.node]
     const linked = this.#linked.filter((name) => peers?.others[name])
-    const blocked = linked.filter((name) => !report?.frozen.length && !report?.fault && !this.#isGranting(report, name))
+    const isGranting = this.#isGranting(report, peers)
+    const blocked = linked.filter((name) => !report?.frozen.length && !report?.fault && !isGranting(name))
     this.#blockedMs = new Map(blocked.map((name) => [name, this.#blockedMs.get(name) ?? performance.now()]))
     // The router's vote would otherwise come after the lease. A link that outlasts the lease shows that only the port is blocked.
     const isMissed = (name: string): boolean => {
@@ -115,7 +125,9 @@ export class GuardPaths {
     return [...this.#blockedMs].flatMap(([name, sinceMs]) => (performance.now() - sinceMs > ms ? name : []))
   }
 
-  #isGranting(report: GuardReport | undefined, name: string): boolean {
-    return this.files.nowMs() - (report?.contacts?.answeredMs[name] ?? -Infinity) < suspectAfterMs
+  /** @param peers allows for the turns of a quiet guard */
+  #isGranting(report: GuardReport | undefined, peers: Peers | undefined): (name: string) => boolean {
+    const sinceMs = this.files.nowMs() - answeredWithinMs(peers)
+    return (name) => (report?.contacts?.answeredMs[name] ?? -Infinity) > sinceMs
   }
 }

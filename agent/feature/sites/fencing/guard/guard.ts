@@ -91,7 +91,9 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
     state = next.state
     if (next.probes) probes.ask(order!, atMs)
     else probes.close()
-    if (next.challenges) exchange?.challenge()
+    // Peers learn of a fault from the grants for their own challenges.
+    if (next.challenges) exchange?.challenge(next.isQuiet && !exchange.fault)
+    else exchange?.pause()
     next.kill.forEach(killPod)
     // The watchdog is armed before a pod may run, but gets more time only after the freeze.
     const freezes = state.frozen.length > 0

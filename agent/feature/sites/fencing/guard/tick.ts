@@ -5,6 +5,7 @@ import {
   grantedWatchdogMs,
   probeAfterMs,
   stayArmedMs,
+  suspectAfterMs,
   watchdogMs,
 } from '../../../../control/object/failover-timing.ts'
 import type { Order } from '../protocol/confirmation.ts'
@@ -42,6 +43,8 @@ export interface Tick {
   thaw: string[]
   probes: boolean
   challenges: boolean
+  /** The agent is in touch with the site log, so the guard needs no majority of grants yet. */
+  isQuiet: boolean
   /** Without another tick, the host must be reset within this time. Undefined disarms the watchdog. */
   resetWithinMs: number | undefined
   exits: boolean
@@ -66,6 +69,7 @@ export function tick(
   const armedUntilMs = isIdle && order?.peers ? 0 : promisedMs
   // A hardware watchdog's timeout counts twice. Without the rest of the lease, the agent would have no time to replace a guard.
   const spareMs = [12_000, 8000, 4000].find((forMs) => stopped.length > 0 || lasts(forMs)) ?? 0
+  const checkedMs = (isIdle ? order?.idleMs : undefined) ?? lease.confirmedMs
   return {
     state: { lease, frozen, armedUntilMs },
     guarded,
@@ -74,6 +78,7 @@ export function tick(
     probes: !usesGrants && order?.hosts !== undefined && atMs - lease.confirmedMs >= probeAfterMs && lasts(0),
     // Each grant delays this server's fence, but none can thaw its pods.
     challenges: stopped.length === 0,
+    isQuiet: order?.peers?.mayBeQuiet === true && usesGrants && nowMs - checkedMs < suspectAfterMs,
     resetWithinMs: isIdle || atMs >= armedUntilMs ? undefined : resetMs + spareMs,
     exits: isLeaving || (isIdle && !order?.peers),
   }

@@ -17,6 +17,8 @@ import {
 export interface Order {
   pods: GuardedPod[]
   confirmedMs: number
+  /** When the agent last had a leader of the site log, and nothing to confirm. It keeps the guard quiet, but extends no lease. */
+  idleMs?: number
   hosts?: Hosts | undefined
   /** The address at which each host listens for this server. Without it, a host that replies can still report silence. */
   ownAddresses?: Hosts | undefined

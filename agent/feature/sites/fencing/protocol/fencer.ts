@@ -7,6 +7,7 @@ import {
 import { fencePrefix } from '../../../../control/object/fencing.ts'
 import type { OwnSiteLog, RecordChange } from '../../../../framework/state/site-logs.ts'
 import type { Silence } from '../../failover/index.ts'
+import { isLargeSite } from './exchange.ts'
 import { reportsNeeded } from './lease.ts'
 import { type FenceRecord, type GuardRecord, guardPrefix, isSoleVoter } from './records.ts'
 
@@ -18,13 +19,20 @@ export interface GrantEvidence {
   hasLevel: boolean
   /** The latest period in which the guard certainly granted that node nothing. */
   silenceOf: SilenceOf
+  /** See `Contacts.quietMs`. */
+  quietMs?: number | undefined
 }
+
+/** How long a report waits for each server whose turn comes earlier. */
+const turnMs = 250
 
 /** Decides when this server begins and completes the fence of a silent neighbour. Pure. */
 export class Fencer {
   readonly #self: string
   /** By node: its last fence, when this server first saw it, and the latest time at which the node can have been confirmed. */
   readonly #seen = new Map<string, { id: string; atMs: number; confirmedMs: number }>()
+  /** By node: since when this server has had a report for this version of its fence. */
+  readonly #waiting = new Map<string, { version: number; sinceMs: number }>()
 
   constructor(self: string) {
     this.#self = self
@@ -47,7 +55,7 @@ export class Fencer {
       const write = (value: FenceRecord): RecordChange[] => [{ key, version: fence?.version ?? 0, value }]
       if (!fence) {
         const heardMs = Math.max(silence.fromMs, waitMs ? (own.heardAtMs?.(node) ?? nowMs) : -Infinity)
-        if (waitMs && silence.toMs - heardMs < suspectAfterMs) return []
+        if (waitMs && silence.toMs - Math.max(heardMs, grants?.quietMs ?? heardMs) < suspectAfterMs) return []
         // A server that only this one cannot hear lifts each fence at once, and each write wears the disks.
         if (seen && seen.atMs >= heardMs && nowMs - seen.atMs < fencedAfterMs) return []
         return write({ id: `${self}/${version}/${nowMs}`, reporters: [], isComplete: false })
@@ -69,8 +77,17 @@ export class Fencer {
         next.reporters = [...new Set([...reporters, self])]
         next.isComplete = next.reporters.length >= needed
       }
-      return Bun.deepEquals(next, fence.value) ? [] : write(next)
+      if (Bun.deepEquals(next, fence.value)) return []
+      if (!isLargeSite(hosts)) return write(next)
+      const unfenced = Object.keys(hosts).filter((name) => !records.get(fencePrefix + name))
+      const place = placeOf(self, unfenced, next.reporters.length > reporters.length ? reporters : leaseReporters)
+      return this.#waitedMs(node, fence.version, nowMs) >= place * turnMs ? write(next) : []
     })
+  }
+
+  #waitedMs(node: string, version: number, nowMs: number): number {
+    if (this.#waiting.get(node)?.version !== version) this.#waiting.set(node, { version, sinceMs: nowMs })
+    return nowMs - this.#waiting.get(node)!.sinceMs
   }
 
   /**
@@ -81,6 +98,16 @@ export class Fencer {
     const heardMs = own.heardAtMs?.() ?? nowMs
     return isSoleVoter(own.status, this.#self) && nowMs - heardMs < leaseEndedAfterMs ? heardMs : nowMs
   }
+}
+
+/**
+ * How many servers report before this one. They take turns by name, from the last reporter on. Of concurrent reports only one is
+ * accepted, so without turns a fence would take a number of writes that grows with the square of the site.
+ */
+function placeOf(self: string, hosts: string[], reporters: string[]): number {
+  const last = reporters.at(-1) ?? ''
+  const waiting = hosts.filter((name) => !reporters.includes(name)).sort()
+  return [...waiting.filter((name) => name > last), ...waiting.filter((name) => name < last)].indexOf(self)
 }
 
 const always: Silence = { fromMs: -Infinity, toMs: Infinity }

@@ -80,6 +80,9 @@ export function removalsOf({ records, status }: OwnSiteLog, isRemoved: (node: st
     .map((key) => ({ key, version: records.get(key)?.version ?? 0, value: null }))
 }
 
+export const hasOpenFence = (records: OwnSiteLog['records']): boolean =>
+  records.list<Fence>(fencePrefix).some(({ value }) => !value.isComplete)
+
 export const isSoleVoter = ({ voters }: SiteLogStatus, node: string): boolean =>
   voters.length === 1 && voters[0] === node
 

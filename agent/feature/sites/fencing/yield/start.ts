@@ -83,7 +83,7 @@ export async function start(
       }
       const peers = own && files.order?.peers
       const refused: Warning[] = []
-      for (const name of Object.keys(peers?.others ?? {})) {
+      for (const name of Object.keys((peers && files.report?.contacts?.faults) ?? {})) {
         const fault = reportedFault(files.report?.contacts, name, files.nowMs())
         if (!fault || !canYield(name, own!.records)) continue
         const obstacle = await accept(own!, name, fault).catch(({ message }: Error) => message)

@@ -31,6 +31,7 @@ const rare = new Set(
     'mode-class-mirrored',
   ]),
 )
+rare.add('large-pulled-cable').add('large-two-voters-die')
 const quick = scenes.keys().filter((name) => !rare.has(name.split('/')[0]!))
 
 /** Each of these scenes in one mode. chain.long.ts runs all scenes in all modes. */

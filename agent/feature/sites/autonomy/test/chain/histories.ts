@@ -4,6 +4,7 @@ import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
+import { largeSiteScenes, randomLargeSite } from './scenes/large-site.ts'
 import { modeChanges } from './scenes/mode-changes.ts'
 import { stopRaces } from './scenes/planned-stops.ts'
 import { races } from './scenes/races.ts'
@@ -19,6 +20,7 @@ export const scenes = new Map(
     ...grantScenes,
     ...fencedWorkloads,
     ...arpScenes,
+    ...largeSiteScenes,
   }).flatMap(([name, scene]) =>
     Object.keys(resultsOf(scene)).map((mode): [string, History] => [
       `${name}/${mode}`,
@@ -34,4 +36,5 @@ export const histories = new Map<string, History>([
   ['random', randomHistory],
   ['random-level-9', { ...randomHistory, lease: 'arp' }],
   ['random-switch', randomSwitch],
+  ['random-large', randomLargeSite],
 ])

@@ -26,6 +26,10 @@ class MemoryFiles extends GuardFiles {
     guard?: Process
   } = {}
 
+  constructor(private readonly server: Server) {
+    super('/nonexistent', () => server.uptimeMs())
+  }
+
   override get order() {
     return this.stored.order
   }
@@ -46,15 +50,20 @@ class MemoryFiles extends GuardFiles {
     return this.stored.guard?.isAlive ? 0 : undefined
   }
 
-  override writeOrder = (order: Order) => void Object.assign(this.stored, { order })
+  override writeOrder = (order: Order) => {
+    const isUnknown = this.server.isOldRelease && order.peers?.mayBeQuiet
+    this.stored.order = isUnknown ? { ...order, peers: { ...order.peers!, mayBeQuiet: undefined } } : order
+  }
   override writeYieldOrder = (yieldOrder: YieldOrder) => void Object.assign(this.stored, { yieldOrder })
-  override writeReport = (report: GuardReport) =>
-    void Object.assign(this.stored, { report: JSON.parse(JSON.stringify(report)) })
+  override writeReport = (report: GuardReport) => {
+    this.stored.report = JSON.parse(JSON.stringify(report))
+    if (this.server.isOldRelease) delete this.stored.report!.contacts?.quietMs
+  }
   override setExempt = (isExempt: boolean) => void Object.assign(this.stored, { isExempt })
 }
 
 export class SimulatedMachine {
-  readonly files = new MemoryFiles('/nonexistent', () => this.server.uptimeMs())
+  readonly files: MemoryFiles
   readonly port: GuardPort
   #canStartGuard = true
   #isStarting = false
@@ -81,6 +90,7 @@ export class SimulatedMachine {
   }
 
   constructor(private readonly server: Server) {
+    this.files = new MemoryFiles(server)
     this.port = new GuardPort(server)
   }
 

@@ -63,6 +63,7 @@ export class Links implements Transport {
   }
 
   send(to: string, envelope: Envelope): void {
+    this.server.sent.siteLogMessages++
     this.#carry(to, (links) => links.#receive?.(envelope))
   }
 
@@ -174,6 +175,7 @@ export class GuardPort {
 
   #send(datagram: Buffer, to: Server): void {
     const [{ server }, { port }] = [this, to.guard]
+    server.sent.guardDatagrams++
     if (!server.sendsPacketsTo(to) || !port.isAdmitted || [server.guardPath, to.guardPath].includes('blocked')) return
     const arrive = () => port.#receive?.(datagram, server.name)
     if (server.guardPath === 'held') this.#held.push(arrive)

@@ -56,7 +56,7 @@ export const randomSwitch: History = {
   },
 }
 
-function anyFault(shop: Shop, server: Server): unknown {
+export function anyFault(shop: Shop, server: Server): unknown {
   const { random } = shop.world
   if (random.chance(0.6)) {
     if (!server.agent) return server.start()

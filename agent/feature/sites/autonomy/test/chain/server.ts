@@ -40,6 +40,10 @@ export class Server extends Host {
   answersArpWhenOff = false
   /** A bridge between this server and its cable answers ARP for all other devices. */
   hasArpProxy = false
+  /** Its agent and guard know nothing of quiet guards, as in release 0.5.0. Change it only while the agent is down. */
+  isOldRelease = false
+  /** What it has sent, since the simulation began. */
+  readonly sent = { guardDatagrams: 0, siteLogMessages: 0 }
   /** Its agent gets `systemctl stop`, and not a restart. */
   isServiceStopped = false
   guard = new SimulatedMachine(this)

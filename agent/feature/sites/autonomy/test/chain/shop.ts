@@ -37,6 +37,8 @@ export interface Shape {
   hasClockErrors?: boolean
   /** The cluster starts below the feature level for grants. */
   lease?: 'arp' | undefined
+  /** The number of servers, if it is more than `thirdVote` needs. */
+  size?: number | undefined
 }
 
 const sizes = { none: 1, cluster: 2, witness: 2, router: 2, 'third server': 3 }
@@ -55,7 +57,7 @@ export class Shop {
   ) {
     const { random } = world
     this.office = world.addSite('office', 1, 0, Server).hosts[0] as Server
-    this.site = world.addSite('shop', sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
+    this.site = world.addSite('shop', shape.size ?? sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
     if (shape.lease === 'arp') for (const server of [this.office, ...this.servers]) server.featureLevel = siteLogLevel
     for (const { images } of this.servers) images.hasDrbd = shape.mode === 'mirrored'
@@ -229,7 +231,8 @@ export class Shop {
     if (!hasReplica || volume.status.handover) return 'the volume has no replica'
     if (
       servers.some(
-        ({ siteLogs }) => !siteLogs?.own?.status.leader || siteLogs.own.status.voters.length < servers.length,
+        ({ siteLogs }) =>
+          !siteLogs?.own?.status.leader || siteLogs.own.status.voters.length < Math.min(3, servers.length),
       )
     )
       return 'a server has no vote'

@@ -32,6 +32,7 @@ export async function simulate(
     thirdVote: random.pick(shapes?.thirdVote ?? ['cluster', 'witness', 'router', 'third server']),
     hasClockErrors: random.pick(shapes?.hasClockErrors ?? [false, true]),
     lease,
+    size: shapes?.size && random.pick(shapes.size),
   }
   const shop = new Shop(world, shape)
   enableProcesses(time)
