@@ -100,6 +100,18 @@ testOnNode(
       expect(await session.exit).toEqual({ exitCode: 0 })
     })
 
+    test('clients that detach at once leave no connection in containerd, and the pod can be deleted', async () => {
+      const pod = await node.createPod('silent', { containers: [shell(forever)] })
+      await node.podWhen('silent', isReady)
+      const descriptors = () => readdirSync(`/proc/${node.worker.status().runtimePid}/fd`).length
+      const before = descriptors()
+      const streams = { stdin: false, stdout: true, stderr: true, tty: false }
+      for (let count = 0; count < 20; count++)
+        (await node.worker.podStreams.attach(node.ref(pod), { container: 'main', ...streams })).close()
+      await until('the connections are closed', () => descriptors() < before + 10)
+      await node.remove('silent')
+    })
+
     test('a command that leaves a silent child behind succeeds, and the child keeps running', async () => {
       const pod = await node.createPod('parent', { containers: [shell(forever)] })
       await node.podWhen('parent', isReady)

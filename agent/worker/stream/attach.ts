@@ -63,13 +63,15 @@ async function openSession(
     const { url } = await runtime.attach({ containerId, tty, ...wants }, { timeoutMs: 15_000 })
     const connection = await connectToRuntime(url)
     const open = (type: string) => connection.open(new Map([['streamtype', type]]))
-    const told = await open('error')
     const [input, output, errors] = [
       wants.stdin ? await open('stdin') : undefined,
       wants.stdout ? await open('stdout') : undefined,
       wants.stderr ? await open('stderr') : undefined,
     ]
     const sizes = tty ? await open('resize') : undefined
+    // Last, because containerd attaches as soon as it has all streams. If the connection closed before its reply to an
+    // output stream, the container's output would block permanently, and the container could not be stopped.
+    const told = await open('error')
     void exitOf(told).then(exit.resolve, exit.reject)
     return {
       stdin: input && inputOf(input),

@@ -1,5 +1,6 @@
 import { connect } from 'node:net'
 import { SpdyConnection } from '../../../api/server/stream/spdy/connection.ts'
+import { controlFrame, controlType } from '../../../api/server/stream/spdy/frame.ts'
 import { SocketTransport } from '../../../api/server/stream/spdy/socket-transport.ts'
 
 const openTimeoutMs = 15_000
@@ -21,7 +22,8 @@ export async function connectToRuntime(url: string): Promise<SpdyConnection> {
       socket.write(bytes)
       return bytes.length
     },
-    end: () => socket.end(),
+    // Without GOAWAY, containerd keeps its socket until the container has written to each attached output.
+    end: () => socket.writable && socket.end(controlFrame(controlType.goAway, 0, Buffer.alloc(8))),
   })
   const connection = new SpdyConnection(transport, (stream) => stream.reset(), true)
   let head: Buffer | undefined = Buffer.alloc(0)

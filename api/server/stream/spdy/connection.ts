@@ -49,6 +49,7 @@ export class SpdyConnection {
   #work: Promise<void> = Promise.resolve()
   #waitingBytes = 0
   #isClosed = false
+  #awaitedReply: { id: number; resolve(): void } | undefined
 
   /**
    * `onStream`: the other side has opened one. `endsByReset`: it ends its streams so, as Kubernetes' servers do when they
@@ -60,16 +61,24 @@ export class SpdyConnection {
     this.#endsByReset = endsByReset
   }
 
-  /** Opens a stream: for the client's end. One after the other, since header blocks are one zlib stream. */
+  /**
+   * Opens a stream: for the client's end. One after the other, since header blocks are one zlib stream. Resolves when
+   * the other side has replied, or the stream is over.
+   */
   async open(headers: Map<string, string>): Promise<SpdyStream> {
+    if (this.#isClosed) throw new Error('the connection is closed')
     const id = this.#nextId
     this.#nextId += 2
     const stream = this.#open(id, headers)
     this.#streams.set(id, stream)
+    const replied = new Promise<void>((resolve) => {
+      this.#awaitedReply = { id, resolve }
+    })
     // Not associated with another, of the highest priority, without a slot.
     const head = Buffer.alloc(6)
     const block = await this.#codec.encode(headers)
     await this.#transport.send(controlFrame(controlType.synStream, 0, withStreamId(id, Buffer.concat([head, block]))))
+    await replied
     return stream
   }
 
@@ -124,6 +133,7 @@ export class SpdyConnection {
     const { type, payload, flags } = frame
     if (type === controlType.rstStream) this.#over(payload.readUInt32BE(0))
     else if (type === controlType.synStream) await this.#accept(payload, (flags & flagFin) !== 0)
+    else if (type === controlType.synReply) this.#awaitedReply?.resolve()
     else if (type === controlType.ping) await this.#transport.send(controlFrame(controlType.ping, 0, payload))
     else if (type === controlType.goAway && this.#streams.size === 0) this.close()
     // Nobody asks for the headers of a server, whose replies are not read either.
@@ -150,6 +160,7 @@ export class SpdyConnection {
   #over(id: number): void {
     const stream = this.#streams.get(id)
     this.#streams.delete(id)
+    if (id === this.#awaitedReply?.id) this.#awaitedReply.resolve()
     if (this.#endsByReset) void stream?.push(Buffer.alloc(0), true)
     else stream?.break()
   }
