@@ -116,7 +116,7 @@ async function costsOf({ host, pid }: Server): Promise<Costs> {
     'guard CPU %': cpuPercentSeconds(named('skein-guard')),
     'responder CPU %': cpuPercentSeconds(named('skein-responder')),
     'guard packets': guards,
-    'link packets': all - guards,
+    'other IP packets': all - guards,
     'bids and ARP': sent - all,
     'all received': received,
   }

@@ -26,7 +26,7 @@ export function rowsOf(site: string, { costs, roles, primary }: RoomResult): Rec
     const servers = groups.get(role)?.map(([, own]) => own)
     if (!servers) return []
     const mean = (name: string): string =>
-      (servers.reduce((sum, own) => sum + own[name]!, 0) / servers.length).toFixed(1)
+      (servers.reduce((sum, own) => sum + own[name]!, 0) / servers.length).toFixed(name.includes('CPU') ? 2 : 1)
     const means = Object.keys(servers[0]!).map((name) => [name, mean(name)])
     return { site, role: `${role} (${servers.length})`, ...Object.fromEntries(means) }
   })
