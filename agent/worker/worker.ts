@@ -33,6 +33,7 @@ import { defaultProviderDirectory } from './runtime/flags.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { type OpenRuntime, openRuntime } from './runtime/open-runtime.ts'
+import { SharedShims } from './runtime/shared-shims.ts'
 import { runtimeSocketOf, stateDirectoryOf } from './runtime/state-directory.ts'
 import { ServiceAccountTokens } from './volume/driver/service-account-token.ts'
 import { ensureLocalPathClass } from './volume/local-path/provisioner.ts'
@@ -195,6 +196,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     containerCrashed: options.containerCrashed,
     policiesStand: options.policiesStand ?? (async () => {}),
     creation: new CreationQueue(parallelCreations),
+    shims: runtime.containerd && new SharedShims(connection),
   }
   const listImages = cachedImages(parts.connection, async () => nodeImages(await images.list()))
   const readiness = readinessCheck(parts, runtime)

@@ -55,16 +55,18 @@ export class PodExecutor {
 
   /** Resolves when the action is done or under way. Rejects when the runtime cannot be asked. */
   async execute(action: Action): Promise<void> {
-    const { connection } = this.#context.parts
+    const { connection, shims } = this.#context.parts
     switch (action.type) {
       case 'prepareVolumes':
         return this.#prepareVolumes()
       case 'createSandbox':
         return this.#createSandbox(action.attempt)
       case 'stopSandbox':
+        await shims?.beforeStop(action.id)
         await connection.runtime.stopPodSandbox({ podSandboxId: action.id }, { timeoutMs: stopMarginMs })
         return stopNetworkUsers(connection, this.#context.pod, action.id)
       case 'removeSandbox':
+        await shims?.beforeStop(action.id)
         await stopNetworkUsers(connection, this.#context.pod, action.id)
         return removeWithTask(connection, () =>
           connection.runtime.removePodSandbox({ podSandboxId: action.id }, { timeoutMs: stopMarginMs }),
@@ -156,13 +158,18 @@ export class PodExecutor {
       const runtimeHandler = await runtimeHandlerOf(parts.client, pod)
       // The pod's root, who is nobody outside, has to get to the runtime's files of it by their names.
       if (pod.spec!.hostUsers === false) chmodSync(dirname(parts.connection.socketPath), 0o711)
+      // containerd reports the containers of a dead shim as exited, but leaves them running.
+      if (attempt > 0) await parts.cgroups.kill(pod.metadata!.uid!)
       await parts.hardware.admit(pod)
       await parts.cgroups.apply(pod)
       const config = generateSandboxConfig(parts, pod, attempt)
       countPodStart(pod)
-      await parts.creation.run(pod, this.#volumes, 'sandbox', () =>
-        runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }),
-      )
+      const create = async (group = {}) => {
+        const annotations = { ...config.annotations, ...group }
+        return runtime.runPodSandbox({ config: { ...config, annotations }, runtimeHandler }, { timeoutMs: 240_000 })
+      }
+      const createInShim = async () => void (await (parts.shims?.createSandbox(pod, create) ?? create()))
+      await parts.creation.run(pod, this.#volumes, 'sandbox', createInShim)
       parts.cgroups.limitHugePages(pod)
       if (parts.lacksSelinux && requestsSelinux(pod)) {
         const message = "seLinuxOptions are not applied: Skein's container runtime does not support SELinux"
@@ -282,6 +289,7 @@ export class PodExecutor {
   async #release(): Promise<void> {
     const { parts, pod, memory } = this.#context
     const uid = pod.metadata!.uid!
+    await parts.cgroups.kill(uid)
     await parts.hardware.release(uid).catch((error: unknown) => {
       this.#context.event('Warning', 'FailedUnprepareDynamicResources', runtimeMessage(error))
       throw error

@@ -1,6 +1,7 @@
 import type { RegistryDirectories } from '../oci/registry.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
+import { shimGroupAnnotation } from './shared-shims.ts'
 
 export interface ContainerdPaths {
   /** Images, snapshots and metadata: kept over reboots. */
@@ -39,6 +40,8 @@ const disabledPlugins = [
  * - `imports` defaults to /etc/containerd/conf.d, which belongs to the host's own containerd.
  * - At its start, containerd kills the containers of a shim that does not respond in time. A busy node can exceed the
  *   default of 5 s.
+ * - The socket's path has a redundant `./`. Release 0.5.0 kills a shim whose first pod is gone, but only if the shim's
+ *   command line has the plain path. Shared shims therefore survive a rollback.
  * - Pulled images are synced to disk, because a power failure would otherwise leave images with empty files.
  * - Pulls bypass the transfer service, which cannot discard unpacked layers.
  * - containerd would sample every container's CPU usage each second. With a period that never ends, it computes rates
@@ -63,7 +66,7 @@ disabled_plugins = ${JSON.stringify(disabledPlugins)}
 [timeouts]
   "io.containerd.timeout.shim.load" = "30s"
 [grpc]
-  address = ${quote(paths.socket)}
+  address = ${quote(paths.socket.replace(/[^/]+$/, './$&'))}
 [ttrpc]
   address = ${quote(`${paths.socket}.ttrpc`)}
 [debug]
@@ -125,6 +128,7 @@ function handlerSection(
   if (shimType) return `[${table}]\n  runtime_type = ${quote(shimType)}\n  runtime_path = ${quote(program)}\n`
   return `[${table}]
   runtime_type = "io.containerd.runc.v2"
+  pod_annotations = [${quote(shimGroupAnnotation)}]
   container_annotations = ["org.systemd.property.TimeoutStopUSec"]
 [${table}.options]
   BinaryName = ${quote(program)}

@@ -25,6 +25,7 @@ import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
 import { pacedEnvironment, pacingProxyOf, pullEnvironment, pullSettingsHash } from './registry-settings.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
+import { maxTasksOfShim } from './shared-shims.ts'
 
 /** Called while containerd is not running. An error fails the launch. */
 export interface LaunchChecks {
@@ -231,6 +232,8 @@ export class Containerd {
         env: {
           PATH: `${payload.path('bin')}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
           LD_LIBRARY_PATH: payload.path('lib'),
+          // containerd reconnects to this many tasks at once. A stalled shim then delays its start by two timeouts at most.
+          GOMAXPROCS: String(Math.max(navigator.hardwareConcurrency, maxTasksOfShim / 2)),
           ...(this.#proxyUrl ? pacedEnvironment(this.#proxyUrl) : pullEnvironment()),
         },
         onExit: () => this.#wake?.(),

@@ -1,10 +1,11 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
+import { normalize } from 'node:path'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { Status } from './generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
 import { endTask } from './orphaned-task.ts'
-import { runtimeProcesses } from './runtime-processes.ts'
+import { killIfUnstarted, runtimeProcesses } from './runtime-processes.ts'
 
 const firstCheckMs = 2000
 const secondCheckMs = 8000
@@ -21,7 +22,8 @@ const call = { headers: containerdHeaders, timeoutMs: 15_000 }
 export class OrphanedShims {
   readonly #connection: RuntimeConnection
   readonly #log: Logger
-  #suspects = new Set<number>()
+  /** PIDs of processes, and IDs of sandboxes. */
+  #suspects = new Set<number | string>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #running: Promise<void> | undefined
   #stopped = false
@@ -37,7 +39,7 @@ export class OrphanedShims {
       if (this.#stopped) return
       this.#timer = setTimeout(
         () => {
-          this.#running = this.#check().finally(next)
+          this.#running = this.check().finally(next)
         },
         waits.shift() ?? (this.#suspects.size > 0 ? confirmationMs : msUntilNextTick(intervalMs)),
       )
@@ -51,22 +53,19 @@ export class OrphanedShims {
     await this.#running
   }
 
-  async #check(): Promise<void> {
+  /** Removes what this check and the previous one both found. */
+  async check(): Promise<void> {
     try {
       const shims = shimsOf(this.#connection.socketPath)
       const { containers } = await this.#connection.containers.list({}, call)
-      const known = new Set(containers.map(({ id }) => id))
-      // Containers of a pod share the shim of its sandbox.
-      const strays = [...shims].filter(([, id]) => !known.has(id)).map(([pid]) => pid)
-      for (const pid of strays) if (this.#suspects.has(pid)) this.#end(pid)
+      const strays = strayProcesses(shims, new Set(containers.map(({ id }) => id)))
+      for (const [pid, kill] of strays) if (this.#suspects.has(pid)) kill(this.#log)
       // An administrator's own containers are unknown to the CRI too, and must stay.
-      const sandboxes = new Set(
-        containers.filter(({ labels }) => labels['io.cri-containerd.kind'] === 'sandbox').map(({ id }) => id),
-      )
-      const forgotten = await this.#forgottenSandboxes([...shims].filter(([, id]) => sandboxes.has(id)))
-      const confirmed = forgotten.filter(([pid]) => this.#suspects.has(pid))
-      this.#suspects = new Set([...strays, ...forgotten.map(([pid]) => pid)])
-      for (const [, id] of confirmed) {
+      const sandboxes = containers.filter(({ labels }) => labels['io.cri-containerd.kind'] === 'sandbox')
+      const forgotten = await this.#forgottenSandboxes(sandboxes.map(({ id }) => id))
+      const confirmed = forgotten.filter((id) => this.#suspects.has(id))
+      this.#suspects = new Set([...strays.keys(), ...forgotten])
+      for (const id of confirmed) {
         this.#log.warn('removing a sandbox that the runtime has forgotten', { id })
         await endTask(this.#connection, id)
         await this.#connection.containers.delete({ id }, call)
@@ -77,27 +76,46 @@ export class OrphanedShims {
   }
 
   /** containerd 2.3.8 drops a sandbox from the CRI, but keeps its container, if a call is cancelled just after the task is created. */
-  async #forgottenSandboxes(shims: [number, string][]): Promise<[number, string][]> {
+  async #forgottenSandboxes(ids: string[]): Promise<string[]> {
     const { runtime, tasks } = this.#connection
     const listed = new Set((await runtime.listPodSandbox({}, call)).items.map(({ id }) => id))
-    const found: [number, string][] = []
-    for (const [pid, id] of shims) {
-      // A shim without a task is still starting.
+    const found: string[] = []
+    for (const id of ids) {
+      // A sandbox without a task is still starting.
       const task = listed.has(id) ? undefined : await tasks.get({ containerId: id }, call).catch(() => undefined)
       const status = task?.process?.status
-      if (status === Status.CREATED || status === Status.STOPPED) found.push([pid, id])
+      if (status === Status.CREATED || status === Status.STOPPED) found.push(id)
     }
     return found
   }
+}
 
-  #end(pid: number): void {
-    this.#log.warn('terminating an orphaned shim', { pid })
-    for (const process_ of [...childrenOf(pid), pid]) {
-      try {
-        process.kill(process_, 'SIGKILL')
-      } catch {
-        // It has already exited.
-      }
+/** The shims that serve no known container, and the other shims' children that belong to none. Each comes with its removal. */
+function strayProcesses(shims: Map<number, string>, known: Set<string>): Map<number, (log: Logger) => void> {
+  const strays = new Map<number, (log: Logger) => void>()
+  const pids = readdirSync('/proc').map(Number).filter(Boolean)
+  const byParent = Map.groupBy(pids, (pid) => Number(/.*\) \S (\d+)/s.exec(read(`/proc/${pid}/stat`))?.[1]))
+  // A container's cgroup is named after its ID.
+  const isKnown = (pid: number) =>
+    (read(`/proc/${pid}/cgroup`).match(/[0-9a-f]{64}/g) ?? []).some((id) => known.has(id))
+  for (const [shim, firstId] of shims) {
+    const children = byParent.get(shim) ?? []
+    const unknown = children.filter((pid) => !isKnown(pid))
+    // A shared shim outlives the sandbox that it was started for.
+    if (!known.has(firstId) && unknown.length === children.length)
+      strays.set(shim, (log) => killShim(shim, children, log))
+    else for (const pid of unknown) strays.set(pid, () => killIfUnstarted(pid))
+  }
+  return strays
+}
+
+function killShim(shim: number, children: number[], log: Logger): void {
+  log.warn('terminating an orphaned shim', { pid: shim })
+  for (const pid of [...children, shim]) {
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // It has already exited.
     }
   }
 }
@@ -107,13 +125,9 @@ export function shimsOf(socketPath: string): Map<number, string> {
   const shims = [...runtimeProcesses('containerd-shim-runc-v2')]
   return new Map(
     shims
-      .filter(([, words]) => words[words.indexOf('-address') + 1] === socketPath)
+      .filter(([, words]) => normalize(words[words.indexOf('-address') + 1] ?? '') === socketPath)
       .map(([pid, words]) => [pid, words[words.indexOf('-id') + 1] ?? '']),
   )
-}
-
-function childrenOf(pid: number): number[] {
-  return read(`/proc/${pid}/task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number)
 }
 
 function read(file: string): string {

@@ -16,6 +16,7 @@ import type { PluginRegistry } from '../../plugin/plugin-registry.ts'
 import type { Prober } from '../../probe/prober.ts'
 import type { PodCgroups } from '../../runtime/cgroup.ts'
 import type { RuntimeConnection } from '../../runtime/connection.ts'
+import type { SharedShims } from '../../runtime/shared-shims.ts'
 import type { PodVolumes } from '../../volume/pod-volumes.ts'
 import type { HostPorts } from '../admission/host-ports.ts'
 import type { CreationQueue } from './creation-queue.ts'
@@ -81,4 +82,6 @@ export interface WorkerContext {
   policiesStand(pod: Pod): Promise<void>
   /** Limits how many sandboxes and containers are created concurrently. */
   creation: CreationQueue
+  /** Absent with an external runtime. */
+  shims?: SharedShims
 }
