@@ -91,7 +91,7 @@ type PreparedOptions = NetworkOptions & { ports: AgentPorts }
 class NodeNetwork implements Network {
   readonly podStatus: PodStatusListener = (pod, status) => {
     this.#policies?.podChanged(pod, status)
-    this.#dns.names.networks.podChanged(pod, status)
+    this.#dns.podChanged(pod, status)
     if (this.#endpoints.podChanged(pod, status))
       this.#sync.podChanged(`${pod.metadata!.namespace}/${pod.metadata!.name}`)
   }
@@ -134,7 +134,7 @@ class NodeNetwork implements Network {
       node: () => this.#node,
     })
     this.#endpoints = new SiteEndpoints(options.links?.podReports, (key) => this.#sync.serviceChanged(key))
-    const targets = { names: this.#dns.names, endpoints: this.#endpoints, healthChecks: this.#healthChecks }
+    const targets = { names: this.#dns, endpoints: this.#endpoints, healthChecks: this.#healthChecks }
     this.#sync = new ServiceSync({ facts: this.#facts, ...targets, node: options })
     const holdsEndpoints = (name: string) => this.#view?.holdsEndpoints(name) ?? false
     const services = { apiServiceAddress, dnsAddress, dns: this.#dns, ports: options.ports }
@@ -176,8 +176,8 @@ class NodeNetwork implements Network {
         this.#resets.nodeChanged(previous, node)
         this.#nodesChanged()
       },
-      namespaceChanged: (namespace: Namespace) => this.#dns.names.setNamespace(namespace),
-      namespaceRemoved: (name: string) => this.#dns.names.removeNamespace(name),
+      namespaceChanged: (namespace: Namespace) => this.#dns.setNamespace(namespace),
+      namespaceRemoved: (name: string) => this.#dns.removeNamespace(name),
       grantsChanged: () => this.#sync.ownership.changed(),
     }
     this.#view = new ClusterView(client, nodeName, handlers, log)
@@ -301,12 +301,12 @@ class NodeNetwork implements Network {
     this.#sync.stop()
     this.#endpoints.stop()
     this.#view?.stop()
-    this.#dns.stop()
     this.#healthChecks.stop()
     this.#cleaning?.stop()
     clearTimeout(this.#peersTimer)
     this.#delays.stop()
     this.#resets.stop()
+    await this.#dns.stop()
     await this.#peers.stop()
     await this.#firewall?.stop()
     await this.#policies?.stop()

@@ -1,21 +1,20 @@
 import type { Client } from '../../../api/client/client.ts'
 import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
-import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Namespace, Node, Pod, PodStatus, Service } from '../../../api/schema/generated/types/core-v1.ts'
+import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { ThreadCalls } from '../../../mesh/thread/calls.ts'
+import { startThread } from '../../../mesh/thread/thread.ts'
 import type { Warning } from '../../framework/warning.ts'
-import { type Address, addressOf, type Cidr, contains, parseCidr } from '../address/address.ts'
 import { watchSystemConfigMap } from '../cluster-state/system-config-map.ts'
-import type { Forwarder } from './forwarder.ts'
-import { Resolver, type ResolverCounters } from './resolver.ts'
-import { DnsServer, type Resolve } from './server.ts'
+import { createCounterBuffer, type DnsCounters, readCounters, sharedCounters } from './counters.ts'
+import type { DnsCalls, LogMessage } from './dns.worker.ts'
 import { stubDomainsConfigMapName } from './settings.ts'
 import { readStubDomains, type StubDomains } from './stub-domains.ts'
 import type { Server } from './upstream.ts'
-import { ServiceNameView } from './view.ts'
+import { exceedsSrvLimit } from './view.ts'
 import { dnsSettingsInvalid } from './warnings.ts'
-import { Zone } from './zone.ts'
-import { ZoneForwarding } from './zone-forwarding.ts'
 
 export interface ClusterDnsOptions {
   /** The service address that pods ask. */
@@ -28,34 +27,34 @@ export interface ClusterDnsOptions {
   log: Logger
 }
 
-/** This node's DNS: the cluster's names from memory, all others by the site's name servers or the host's. */
+/** This node's DNS: the cluster's names from memory, all others by the site's name servers or the host's. It feeds dns.worker.ts. */
 export class ClusterDns {
-  readonly names = new ServiceNameView()
+  /** Keys of the headless Services that exceed `maxSrvRecords`. */
+  readonly withoutSrv = new Set<string>()
   readonly #options: ClusterDnsOptions
-  readonly #forwarder: ZoneForwarding
-  readonly #resolver: Resolver
-  readonly #ranges: Cidr[] = []
-  #server: DnsServer | undefined
+  readonly #thread: Worker = startThread('agent/network/dns/dns.worker.ts')
+  readonly #calls: ThreadCalls
+  readonly #counters: DnsCounters
   #site: StubDomains = { zones: new Map(), faults: [] }
   #following: { stop(): void } | undefined
+  #nodes: Node[] = []
+  #isStopped = false
 
   constructor(options: ClusterDnsOptions) {
     this.#options = options
-    const { dnsAddress, clusterDomain, clusterCidr, serviceCidr, resolvConf, clock, log } = options
-    const address = addressOf(dnsAddress)
-    this.#forwarder = new ZoneForwarding({
-      resolvConf: resolvConf ?? '/etc/resolv.conf',
-      ownAddresses: [address],
-      clock,
-      log,
+    const { dnsAddress, clusterDomain, clusterCidr, serviceCidr, resolvConf = '/etc/resolv.conf', log } = options
+    this.#calls = new ThreadCalls(this.#thread, 'dns', log)
+    this.#thread.addEventListener('message', ({ data }: MessageEvent<LogMessage>) => {
+      if (data.log) log[data.log[0]](data.log[1], data.log[2])
     })
+    // As on the main thread, an uncaught error restarts the agent.
+    this.#thread.addEventListener('error', ({ message }) => {
+      throw new Error(`the DNS thread failed: ${message}`)
+    })
+    const counters = createCounterBuffer()
+    this.#counters = sharedCounters(counters)
+    this.#send('open', { dnsAddress, clusterDomain, resolvConf, counters })
     this.addRanges([clusterCidr, serviceCidr])
-    const isClusterAddress = (one: Address) => this.#ranges.some((range) => contains(range, one))
-    this.#resolver = new Resolver(
-      new Zone({ clusterDomain, dnsAddress: address, isClusterAddress }),
-      this.names,
-      this.#forwarder,
-    )
   }
 
   /** Resolves once the site's zones are known: before it listens, so that none of their names is asked for outside. */
@@ -64,8 +63,7 @@ export class ClusterDns {
     const events = new EventRecorder(client, clock, log)
     const informer = watchSystemConfigMap({ client, log }, stubDomainsConfigMapName, (object) => {
       this.#site = readStubDomains(object?.data, this.#options, this.#site.zones)
-      this.#forwarder.setZones(this.#site.zones)
-      if (this.#site.hosts) this.#resolver.hostNames.hosts = this.#site.hosts
+      this.#send('setSite', this.#site)
       const [message] = this.#site.faults
       if (object && message)
         events.record({ object, type: 'Warning', reason: 'InvalidZones', message, component: 'skein-dns', host })
@@ -76,11 +74,38 @@ export class ClusterDns {
 
   /** Reverse lookups in these ranges are never forwarded. */
   addRanges(cidrs: string[]): void {
-    this.#ranges.push(...cidrs.map(parseCidr))
+    this.#send('addRanges', cidrs)
   }
 
-  setNodes(nodes: readonly Node[]): void {
-    this.#resolver.hostNames.setNodes(nodes)
+  setNodes(all: readonly Node[]): void {
+    const nodes = all.map(({ metadata, status }) => ({
+      metadata: { name: metadata?.name },
+      status: { addresses: status?.addresses },
+    }))
+    if (!Bun.deepEquals(nodes, this.#nodes)) this.#send('setNodes', nodes)
+    this.#nodes = nodes
+  }
+
+  /** Sets a Service and its EndpointSlices; without the Service, forgets it. `key` is `namespace/name`. */
+  set(key: string, service: Service | undefined, slices: EndpointSlice[]): void {
+    if (exceedsSrvLimit(service, slices)) this.withoutSrv.add(key)
+    else this.withoutSrv.delete(key)
+    this.#send('setService', key, service, slices)
+  }
+
+  setNamespace(namespace: Namespace): void {
+    this.#send('setNamespace', namespace)
+  }
+
+  removeNamespace(name: string): void {
+    this.#send('removeNamespace', name)
+  }
+
+  /** Takes a status from this node's worker; undefined once the pod is gone. Copies only the fields that DNS reads. */
+  podChanged({ metadata, spec }: Pod, status: PodStatus | undefined): void {
+    const { uid, namespace, labels } = metadata ?? {}
+    const pod = { metadata: { uid, namespace, labels }, spec: { hostNetwork: spec?.hostNetwork, containers: [] } }
+    this.#send('podChanged', pod, status && { phase: status.phase, podIP: status.podIP, podIPs: status.podIPs })
   }
 
   /** The site's `upstreamNameservers`, which are asked in place of the host's. */
@@ -94,20 +119,24 @@ export class ClusterDns {
       .map((fault) => dnsSettingsInvalid(`kube-system/${stubDomainsConfigMapName}`, fault))
   }
 
-  /** From here on it answers. */
-  async listen(address: string, port: number): Promise<void> {
-    const resolve: Resolve = (bytes, isTcp, client) => this.#resolver.resolve(bytes, isTcp, client)
-    this.#server = await DnsServer.listen({ address, port, resolve, log: this.#options.log })
-    void this.#forwarder.ofHost.refresh()
+  /** From here on it answers, with all that was set before. */
+  listen(address: string, port: number): Promise<void> {
+    return this.#calls.call('listen', address, port)
   }
 
-  get counters(): { dns: ResolverCounters; forwarder: Forwarder['counters'] } {
-    return { dns: this.#resolver.counters, forwarder: this.#forwarder.ofHost.counters }
+  get counters(): DnsCounters {
+    return readCounters(this.#counters)
   }
 
-  stop(): void {
+  /** Resolves when the ports are free. */
+  async stop(): Promise<void> {
+    if (this.#isStopped) return
+    this.#isStopped = true
     this.#following?.stop()
-    this.#server?.stop()
-    this.#forwarder.close()
+    await this.#calls.call('close').finally(() => this.#calls.terminate())
+  }
+
+  #send<Call extends keyof DnsCalls>(call: Call, ...args: Parameters<DnsCalls[Call]>): void {
+    if (!this.#isStopped) this.#thread.postMessage({ call, args })
   }
 }

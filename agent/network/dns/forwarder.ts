@@ -75,6 +75,10 @@ export class Forwarder {
     return answer && addressed(new Uint8Array(answer), query)
   }
 
+  asks(address: string): boolean {
+    return this.#upstreams.some(({ server }) => server.address === address)
+  }
+
   /** True for a question this very forwarder sent out to see whether it comes back. The server that sent it is dropped. */
   takeProbe(labels: string[]): boolean {
     const upstream = this.#probes.get(labels.join('.'))

@@ -35,21 +35,20 @@ const maxAliases = 8
 
 /** From a query's bytes to the answer's: the cluster's zones from memory, all else by forwarding. */
 export class Resolver {
-  readonly counters: ResolverCounters = {
-    udpQueries: 0,
-    tcpQueries: 0,
-    local: 0,
-    malformed: 0,
-    truncated: 0,
-    byRcode: {},
-  }
+  readonly counters: ResolverCounters
   readonly hostNames = new HostNames()
   readonly #zone: Zone
   readonly #view: NameView
   readonly #forwarding: Forwarding
   #turn = 0
 
-  constructor(zone: Zone, view: NameView, forwarding: Forwarding) {
+  constructor(
+    zone: Zone,
+    view: NameView,
+    forwarding: Forwarding,
+    counters: ResolverCounters = { udpQueries: 0, tcpQueries: 0, local: 0, malformed: 0, truncated: 0, byRcode: {} },
+  ) {
+    this.counters = counters
     this.#zone = zone
     this.#view = view
     this.#forwarding = forwarding

@@ -19,17 +19,12 @@ export class ServiceNameView implements NameView {
   readonly #aliases = new ServiceAliases()
   readonly #namespaces = new Set<string>()
   readonly networks = new SharedNetworks()
-  /** Keys of the headless services that exceed `maxSrvRecords`. */
-  readonly withoutSrv = new Set<string>()
 
   /** Sets a service and its EndpointSlices; without the service, forgets it. `key` is `namespace/name`. */
   set(key: string, service: Service | undefined, slices: EndpointSlice[]): void {
     this.#aliases.set(key, service)
     const before = this.#services.get(key)
-    const isHeadless = (service?.spec?.clusterIPs?.[0] ?? service?.spec?.clusterIP) === 'None'
-    if (isHeadless && srvCount(slices) > maxSrvRecords) this.withoutSrv.add(key)
-    else this.withoutSrv.delete(key)
-    const names = service && serviceNames(service, slices, isHeadless && !this.withoutSrv.has(key))
+    const names = service && serviceNames(service, slices, isHeadless(service) && !exceedsSrvLimit(service, slices))
     if (names === undefined) this.#services.delete(key)
     else this.#services.set(key, names)
     const [old, current] = [pointersOf(key, before), pointersOf(key, names)]
@@ -118,6 +113,12 @@ function pointersOf(key: string, names: ServiceNames | undefined): [Pointer[], P
   if (names.kind === 'headless') return [[], endpoints, []]
   return [names.addresses.map((address) => [formatAddress(address), base]), [], endpoints]
 }
+
+const isHeadless = (service: Service | undefined): boolean =>
+  (service?.spec?.clusterIPs?.[0] ?? service?.spec?.clusterIP) === 'None'
+
+export const exceedsSrvLimit = (service: Service | undefined, slices: EndpointSlice[]): boolean =>
+  isHeadless(service) && srvCount(slices) > maxSrvRecords
 
 function srvCount(slices: EndpointSlice[]): number {
   const addressesOf = ({ endpoints }: EndpointSlice) =>

@@ -4,7 +4,8 @@ import { slicesForDns } from '../address/endpoint-selection.ts'
 import type { NodeFacts } from '../address/frontend.ts'
 import type { ClusterView } from '../cluster-state/cluster-view.ts'
 import type { SiteEndpoints } from '../cluster-state/site-endpoints.ts'
-import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
+import type { ClusterDns } from '../dns/cluster-dns.ts'
+import { maxSrvRecords } from '../dns/view.ts'
 import { type AgentPorts, guardPort, kubeletPort } from '../ownership/agent-ports.ts'
 import type { HostSettings } from '../ownership/host-facts.ts'
 import { NodeOwnership, type NodeOwnershipOptions } from '../ownership/node-ownership.ts'
@@ -21,7 +22,7 @@ import { serviceNotServed, serviceWithoutSrv } from './warnings.ts'
 
 export interface ServiceSyncOptions {
   facts: NodeFacts
-  names: ServiceNameView
+  names: Pick<ClusterDns, 'set' | 'withoutSrv'>
   endpoints: SiteEndpoints
   healthChecks: HealthChecks
   node: Pick<NodeOwnershipOptions, 'client' | 'nodeAddress' | 'clock' | 'log'> & {
