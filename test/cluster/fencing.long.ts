@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { GuardFiles } from '../../agent/feature/sites/fencing/index.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
+import { runtimeProcesses } from '../../agent/worker/runtime/runtime-processes.ts'
 import type { Server } from '../lab/server.ts'
 import { Shop } from '../lab/sites/shop.ts'
 
@@ -33,6 +34,10 @@ function database(path: string) {
 const reportOf = ({ dataDirectory }: Server) => GuardFiles.of(dataDirectoryAt(dataDirectory)).report
 const untilStatus = (server: Server, text: string) =>
   shop.until(`${server.name} shows ${text}`, async () => JSON.stringify(await server.status()).includes(text))
+function signalShims({ dataDirectory }: Server, signal: NodeJS.Signals): void {
+  for (const [pid, [path]] of runtimeProcesses('containerd-shim-runc-v2'))
+    if (path!.startsWith(`${dataDirectory}/`)) process.kill(pid, signal)
+}
 async function untilPaired() {
   for (const server of shop.servers) await untilStatus(server, '"arbiter":"router"')
 }
@@ -60,8 +65,10 @@ test('a StatefulSet pod survives its agent and a short isolation, is fenced befo
     await first.up()
     await untilPaired()
 
+    // A fence needs no shim.
+    signalShims(first, 'SIGSTOP')
     await shop.cluster.unplug(first)
-    await untilStatus(first, 'pods-fenced')
+    await untilStatus(first, 'pods-fenced').finally(() => signalShims(first, 'SIGCONT'))
     await shop.cluster.plugIn(first)
     await untilWrites(25)
     await untilPaired()
