@@ -61,12 +61,19 @@ export async function prepareConformance(): Promise<boolean> {
   return !process.env.SKEIN_OFFLINE && addAlpineImage(built.images)
 }
 
-export type ProgramName = 'kubelet' | 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler' | 'kube-proxy'
+const otherPackages: Record<string, string> = { etcd: 'go.etcd.io/etcd/server/v3', coredns: './coredns' }
 
-/** A Kubernetes program to compare with. The first build needs Go, and takes up to a quarter of an hour on two cores. */
+export type ProgramName =
+  | 'kubelet'
+  | `kube-${'apiserver' | 'controller-manager' | 'scheduler' | 'proxy'}`
+  | 'etcd'
+  | 'coredns'
+
+/** A program of a stock cluster, to compare with. The first build needs Go, and takes up to a quarter of an hour on two cores. */
 export async function optimisedProgram(name: ProgramName): Promise<string> {
   const program = join(folder, name)
-  if (!existsSync(program)) await go('build', '-ldflags', linking, '-o', program, `k8s.io/kubernetes/cmd/${name}`)
+  const path = otherPackages[name] ?? `k8s.io/kubernetes/cmd/${name}`
+  if (!existsSync(program)) await go('build', '-ldflags', linking, '-o', program, path)
   return program
 }
 

@@ -12,7 +12,7 @@ import { output } from '../lab/command.ts'
 import { Program } from './program.ts'
 
 /** What a kubelet would set for the whole machine: it finds it set, and writes into files of this namespace. */
-const kernelSettings = {
+export const kernelSettings = {
   'vm/overcommit_memory': 1,
   'vm/panic_on_oom': 0,
   'kernel/panic': 10,
