@@ -21,6 +21,7 @@ import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
 import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { HostPorts } from './pod/admission/host-ports.ts'
 import { CreationQueue } from './pod/context/creation-queue.ts'
+import { SharedShims } from './pod/context/shared-shims.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { isFrozen } from './pod-freeze.ts'
@@ -33,7 +34,6 @@ import { defaultProviderDirectory } from './runtime/flags.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { type OpenRuntime, openRuntime } from './runtime/open-runtime.ts'
-import { SharedShims } from './runtime/shared-shims.ts'
 import { runtimeSocketOf, stateDirectoryOf } from './runtime/state-directory.ts'
 import { ServiceAccountTokens } from './volume/driver/service-account-token.ts'
 import { ensureLocalPathClass } from './volume/local-path/provisioner.ts'
@@ -196,7 +196,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     containerCrashed: options.containerCrashed,
     policiesStand: options.policiesStand ?? (async () => {}),
     creation: new CreationQueue(parallelCreations),
-    shims: runtime.containerd && new SharedShims(connection),
+    shims: new SharedShims(connection, runtime.containerd !== undefined),
   }
   const listImages = cachedImages(parts.connection, async () => nodeImages(await images.list()))
   const readiness = readinessCheck(parts, runtime)

@@ -62,11 +62,11 @@ export class PodExecutor {
       case 'createSandbox':
         return this.#createSandbox(action.attempt)
       case 'stopSandbox':
-        await shims?.beforeStop(action.id)
+        await shims.beforeStop(action.id)
         await connection.runtime.stopPodSandbox({ podSandboxId: action.id }, { timeoutMs: stopMarginMs })
         return stopNetworkUsers(connection, this.#context.pod, action.id)
       case 'removeSandbox':
-        await shims?.beforeStop(action.id)
+        await shims.beforeStop(action.id)
         await stopNetworkUsers(connection, this.#context.pod, action.id)
         return removeWithTask(connection, () =>
           connection.runtime.removePodSandbox({ podSandboxId: action.id }, { timeoutMs: stopMarginMs }),
@@ -164,12 +164,9 @@ export class PodExecutor {
       await parts.cgroups.apply(pod)
       const config = generateSandboxConfig(parts, pod, attempt)
       countPodStart(pod)
-      const create = async (group = {}) => {
-        const annotations = { ...config.annotations, ...group }
-        return runtime.runPodSandbox({ config: { ...config, annotations }, runtimeHandler }, { timeoutMs: 240_000 })
-      }
-      const createInShim = async () => void (await (parts.shims?.createSandbox(pod, create) ?? create()))
-      await parts.creation.run(pod, this.#volumes, 'sandbox', createInShim)
+      await parts.creation.run(pod, this.#volumes, 'sandbox', () =>
+        parts.shims.createSandbox(pod, config, runtimeHandler),
+      )
       parts.cgroups.limitHugePages(pod)
       if (parts.lacksSelinux && requestsSelinux(pod)) {
         const message = "seLinuxOptions are not applied: Skein's container runtime does not support SELinux"

@@ -1,7 +1,6 @@
 import type { RegistryDirectories } from '../oci/registry.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
-import { shimGroupAnnotation } from './shared-shims.ts'
 
 export interface ContainerdPaths {
   /** Images, snapshots and metadata: kept over reboots. */
@@ -25,6 +24,11 @@ export interface ContainerdPaths {
  * it downloads the layer, and nothing listens on the socket of this handler's snapshotter.
  */
 export const metadataOnlyHandler = 'skein_metadata_only'
+
+/** containerd runs the sandboxes that have the same value in one shim. */
+export const shimGroupAnnotation = 'io.containerd.runc.v2.group'
+/** Sandboxes and containers of one shim. This limits what its failure takes, and how long it can delay containerd's start. */
+export const maxTasksOfShim = 32
 
 const quote = (value: string) => JSON.stringify(value)
 

@@ -20,12 +20,11 @@ import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import { removeBrokenCniResults } from './cni-results.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
-import { containerdConfiguration } from './containerd-configuration.ts'
+import { containerdConfiguration, maxTasksOfShim } from './containerd-configuration.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
 import { pacedEnvironment, pacingProxyOf, pullEnvironment, pullSettingsHash } from './registry-settings.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
-import { maxTasksOfShim } from './shared-shims.ts'
 
 /** Called while containerd is not running. An error fails the launch. */
 export interface LaunchChecks {

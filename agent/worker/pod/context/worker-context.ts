@@ -16,10 +16,10 @@ import type { PluginRegistry } from '../../plugin/plugin-registry.ts'
 import type { Prober } from '../../probe/prober.ts'
 import type { PodCgroups } from '../../runtime/cgroup.ts'
 import type { RuntimeConnection } from '../../runtime/connection.ts'
-import type { SharedShims } from '../../runtime/shared-shims.ts'
 import type { PodVolumes } from '../../volume/pod-volumes.ts'
 import type { HostPorts } from '../admission/host-ports.ts'
 import type { CreationQueue } from './creation-queue.ts'
+import type { SharedShims } from './shared-shims.ts'
 
 /** The services and node settings shared by all pods of a worker. */
 export interface WorkerContext {
@@ -82,6 +82,5 @@ export interface WorkerContext {
   policiesStand(pod: Pod): Promise<void>
   /** Limits how many sandboxes and containers are created concurrently. */
   creation: CreationQueue
-  /** Absent with an external runtime. */
-  shims?: SharedShims
+  shims: SharedShims
 }

@@ -2,15 +2,13 @@ import { createHash, randomUUID } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { containerdHeaders, type RuntimeConnection } from './connection.ts'
-import { Status } from './generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { SandboxConfig } from '../../container-config/configuration.ts'
+import { containerdHeaders, type RuntimeConnection } from '../../runtime/connection.ts'
+import { maxTasksOfShim, shimGroupAnnotation } from '../../runtime/containerd-configuration.ts'
+import { Status } from '../../runtime/generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
 
-/** containerd runs the sandboxes that have the same value in one shim. */
-export const shimGroupAnnotation = 'io.containerd.runc.v2.group'
-/** Sandboxes and containers of one shim. This limits what its failure takes, and how long it can delay containerd's start. */
-export const maxTasksOfShim = 32
-
+const createTimeoutMs = 240_000
 const responseTimeoutMs = 2000
 const maxStopDelayMs = 10_000
 const localVolumeTypes = ['configMap', 'secret', 'projected', 'downwardAPI', 'emptyDir', 'image'] as const
@@ -33,7 +31,7 @@ interface Group {
  * One blocked runc call can block a whole shim. Pods that may be frozen (by a fence or for a snapshot), or whose storage
  * may hang, therefore keep their own shims.
  */
-export function mayShareShim({ metadata, spec }: Pod): boolean {
+function mayShareShim({ metadata, spec }: Pod): boolean {
   if (spec!.runtimeClassName) return false
   if (metadata!.ownerReferences?.some(({ kind }) => kind === 'StatefulSet' || kind === 'Job')) return false
   return (spec!.volumes ?? []).every((volume) => localVolumeTypes.some((type) => volume[type]))
@@ -47,16 +45,20 @@ export class SharedShims {
   readonly #connection: RuntimeConnection
   readonly #groups = new Set<Group>()
 
-  constructor(connection: RuntimeConnection) {
+  /** @param isEnabled false with an external runtime */
+  constructor(
+    connection: RuntimeConnection,
+    readonly isEnabled: boolean,
+  ) {
     this.#connection = connection
   }
 
-  /** Calls `create` with the annotations that choose the sandbox's shim. */
-  async createSandbox(
-    pod: Pod,
-    create: (annotations: Record<string, string>) => Promise<{ podSandboxId: string }>,
-  ): Promise<void> {
-    if (!mayShareShim(pod)) return void (await create({}))
+  async createSandbox(pod: Pod, config: SandboxConfig, runtimeHandler: string | undefined): Promise<void> {
+    const create = (shim: Record<string, string>) => {
+      const request = { config: { ...config, annotations: { ...config.annotations, ...shim } }, runtimeHandler }
+      return this.#connection.runtime.runPodSandbox(request, { timeoutMs: createTimeoutMs })
+    }
+    if (!this.isEnabled || !mayShareShim(pod)) return void (await create({}))
     const { containers, initContainers = [] } = pod.spec!
     const taskCount = 1 + containers.length + initContainers.filter(({ restartPolicy }) => restartPolicy).length
     const { promise: created, resolve } = Promise.withResolvers<void>()

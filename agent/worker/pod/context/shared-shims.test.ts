@@ -1,14 +1,14 @@
 import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { events, pods } from '../../../api/schema/generated/resources.ts'
-import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { until } from '../../../test/lab/until.ts'
-import { testOnNode } from '../test/namespace.ts'
-import { stateDirectoryOf } from '../test/node.ts'
-import { isReady, shell, statusOf } from '../test/pod.ts'
-import { connectRuntime } from './connection.ts'
-import { OrphanedShims, shimsOf } from './orphaned-shims.ts'
+import { events, pods } from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { until } from '../../../../test/lab/until.ts'
+import { connectRuntime } from '../../runtime/connection.ts'
+import { OrphanedShims, shimsOf } from '../../runtime/orphaned-shims.ts'
+import { testOnNode } from '../../test/namespace.ts'
+import { stateDirectoryOf } from '../../test/node.ts'
+import { isReady, shell, statusOf } from '../../test/pod.ts'
 
 const containers = [shell('trap exit TERM; sleep 86400 & wait')]
 const statFields = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
