@@ -3,9 +3,9 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { SandboxConfig } from '../../container-config/configuration.ts'
 import { containerdHeaders, type RuntimeConnection } from '../../runtime/connection.ts'
 import { maxTasksOfShim, shimGroupAnnotation } from '../../runtime/containerd-configuration.ts'
+import type { SandboxConfig } from '../../runtime/cri-types.ts'
 import { Status } from '../../runtime/generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
 
 const createTimeoutMs = 240_000
