@@ -43,7 +43,10 @@ export interface NetworkAccess {
   setProxyServing(isServing: boolean): void
   /** Undefined until this run of the agent has observed the proxy. */
   isProxyServing(): boolean | undefined
-  /** Calls the listener whenever `isProxyServing` changes. */
+  /** From now on, new connections from outside should go to other nodes. */
+  setShuttingDown(isShuttingDown: boolean): void
+  isShuttingDown(): boolean
+  /** Calls the listener whenever `isProxyServing` or `isShuttingDown` changes. */
   followProxy(changed: () => void): void
 }
 
@@ -53,7 +56,7 @@ interface NetworkParts {
   sync: ServiceSync
   rules: ServiceRules
   firewall: HostFirewall
-  healthChecks: Pick<HealthChecks, 'isHealthy'>
+  healthChecks: Pick<HealthChecks, 'isHealthy' | 'isShuttingDown'>
 }
 
 export function networkAccess({ view, endpoints, sync, rules, firewall, healthChecks }: NetworkParts): NetworkAccess {
@@ -78,6 +81,11 @@ export function networkAccess({ view, endpoints, sync, rules, firewall, healthCh
       for (const changed of proxyListeners) changed()
     },
     isProxyServing: () => isProxyServing,
+    setShuttingDown(isShuttingDown) {
+      healthChecks.isShuttingDown = isShuttingDown
+      for (const changed of proxyListeners) changed()
+    },
+    isShuttingDown: () => healthChecks.isShuttingDown,
     followProxy: (changed) => void proxyListeners.push(changed),
     async leadHere(owner, frontends) {
       if (Bun.deepEquals(frontends, led.get(owner) ?? [])) return

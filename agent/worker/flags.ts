@@ -38,9 +38,9 @@ const evictionFlags = flagGroup(
 const shutdownFlags = flagGroup(
   {
     total: flag('--shutdown-grace-period <duration>', {
-      help: 'how long a shutdown of the server waits for pods to terminate',
+      help: 'how long a shutdown of the server waits for pods, which then fail as with a kubelet; 0s leaves them to systemd',
       isRemote: true,
-      default: '0s',
+      defaultHelp: 'their own period up to 90s, without failing',
       parse(text, flag) {
         const ms = flagDurationMs(text)
         return ms !== undefined && ms <= 3600_000 ? { text, ms } : refuse(flag, text, 'from 0s to 1h, such as 45s')
@@ -54,15 +54,15 @@ const shutdownFlags = flagGroup(
     }),
   },
   ({ total, critical }): ShutdownGrace | undefined => {
-    const criticalMs = critical === undefined ? Math.floor(total.ms / 3) : flagDurationMs(critical)
-    if (criticalMs === undefined || criticalMs > total.ms) {
+    const criticalMs = critical === undefined ? Math.floor((total?.ms ?? 0) / 3) : flagDurationMs(critical)
+    if (criticalMs === undefined || criticalMs > (total?.ms ?? 0)) {
       refuse(
         '--shutdown-grace-period-critical-pods',
         `${critical}`,
-        `a part of --shutdown-grace-period (${total.text})`,
+        `a part of --shutdown-grace-period (${total?.text ?? 'not set'})`,
       )
     }
-    return total.ms > 0 ? { totalMs: total.ms, criticalMs } : undefined
+    return total && { totalMs: total.ms, criticalMs }
   },
 )
 

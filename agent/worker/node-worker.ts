@@ -73,15 +73,9 @@ export class NodeWorker implements Worker {
     this.imageParts = parts
     this.#podWorkers = new PodWorkers(parts, podInformer)
     this.volumeUsers = volumeUsers(parts, () => this.pods)
-    this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, () =>
-      given.registration.refresh(),
-    )
-    this.replicatedUsers = replicatedUsers(
-      parts,
-      () => this.pods,
-      thresholdsOf(options),
-      () => this.#shutdown.includeVolumes(),
-    )
+    const refresh = (): void => given.registration.refresh()
+    this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, refresh, options.departure)
+    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options))
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())

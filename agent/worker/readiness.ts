@@ -21,7 +21,7 @@ export function readinessCheck(
     if (state.ready && probe.error !== undefined)
       state = { ready: false, message: `container runtime cannot create a sandbox: ${probe.error}` }
     parts.runtimeFailure = state.ready ? undefined : { message: state.message, sinceMs, seenMs: clock.monotonicMs() }
-    return state
+    return parts.isLeaving ? { ...state, isLeaving: true } : state
   }
 }
 

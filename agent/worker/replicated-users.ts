@@ -24,14 +24,13 @@ export function replicatedUsers(
   parts: WorkerContext,
   all: () => PodWorker[],
   evictionThresholds: readonly Threshold[],
-  delayShutdown: () => void,
 ): ReplicatedUsers {
   const { volumes, clock } = parts
   const mounts = volumes.drivers.replicated
   const workersOf = (uids: string[]) => all().filter(({ uid }) => uids.includes(uid))
   return {
     evictionThresholds,
-    shutdown: new PodSuspension(parts, all, delayShutdown),
+    shutdown: new PodSuspension(parts, all),
     provide(provider) {
       mounts.provider = provider
     },

@@ -26,6 +26,7 @@ import type { RegistryDirectories } from './oci/registry.ts'
 import type { ReplicatedUsers } from './replicated-users.ts'
 import type { RuntimeHandler } from './runtime/flags.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
+import type { Departure } from './shutdown/leave.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import type { NodeTrash } from './volume/local-path/node-trash.ts'
 import type { VolumeUsers } from './volume-users.ts'
@@ -99,8 +100,10 @@ export interface WorkerOptions extends LabelsAndTaints {
   evictionThresholds?: readonly Threshold[]
   /** Default: as without flags. */
   hardware?: HardwareSettings
-  /** Absent: pods end with the server, and start again with it. */
+  /** Absent: pods are stopped before a shutdown without failing, and start again with the server. */
   shutdownGrace?: ShutdownGrace
+  /** Loaded when the server shuts down. */
+  departure?: () => Promise<Departure>
   /** Shows the logs of containers in `pods` and `containers`; default /var/log. */
   hostLogDirectory?: string
   clock: Clock

@@ -48,10 +48,19 @@ export function lackText(node: KubernetesObject, capability: Capability): string
 /** The reason of the Ready condition, which is False, while a node runs with `--disable-worker`. */
 export const workerDisabledReason = 'WorkerDisabled'
 
-export function isWorkerDisabled({ status }: { status?: unknown }): boolean {
-  const { conditions } = (status ?? {}) as { conditions?: { type: string; reason?: string }[] }
-  return conditions?.some(({ type, reason }) => type === 'Ready' && reason === workerDisabledReason) ?? false
+/** Its reason while a server prepares its shutdown. The node is still ready, but gets no new pods. */
+export const shuttingDownReason = 'NodeShuttingDown'
+
+type WithStatus = { status?: unknown }
+
+function readyOf({ status }: WithStatus): { status?: string; reason?: string } | undefined {
+  const { conditions } = (status ?? {}) as { conditions?: { type: string; status?: string; reason?: string }[] }
+  return conditions?.find(({ type }) => type === 'Ready')
 }
+
+export const isWorkerDisabled = (node: WithStatus): boolean => readyOf(node)?.reason === workerDisabledReason
+export const isShuttingDown = (node: WithStatus): boolean => readyOf(node)?.reason === shuttingDownReason
+export const staysOn = (node: WithStatus): boolean => readyOf(node)?.status === 'True' && !isShuttingDown(node)
 
 /** After a rollback, release 0.3.0 leaves the annotation behind, but rewrites its host report without this field. */
 function publishedText({ metadata }: KubernetesObject): string {

@@ -31,6 +31,7 @@ test('a volume is copied, and a drain takes it along with its last write', async
   await until('s2 has a copy', () => hasCopyOf(s2, 'words'))
 
   await s1.kubectl(['drain', 's1', '--force'])
+  expect(await volumesOf(s1)).toMatchObject([{ status: { primary: 's2' } }])
   await create(s1, pod('reader', 'echo read $(cat /data/words)'))
   expect((await logged(s1, 'reader', /read (.*)/, 100_000))[1]).toBe('first last')
   expect(await volumesOf(s1)).toMatchObject([{ status: { primary: 's2', copies: ['s1'] } }])

@@ -1,5 +1,6 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import { isReason } from '../../../api/object/api-error.ts'
+import { isShuttingDown } from '../../../api/object/capabilities.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { verdictOf } from '../../../api/object/site.ts'
 import {
@@ -322,6 +323,7 @@ function isOtherPlace(previous: Node, node: Node): boolean {
     isEqualJson(previous.metadata?.labels, node.metadata?.labels) &&
     isEqualJson(volumeSupportOf(previous), volumeSupportOf(node)) &&
     isEqualJson(previous.spec?.taints, node.spec?.taints) &&
+    isShuttingDown(previous) === isShuttingDown(node) &&
     (previous.spec?.unschedulable ?? false) === (node.spec?.unschedulable ?? false)
   )
 }

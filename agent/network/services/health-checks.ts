@@ -37,6 +37,7 @@ interface ServiceCheck {
  * whether it has a pod of them (their `healthCheckNodePort`).
  */
 export class HealthChecks {
+  isShuttingDown = false
   readonly #options: HealthChecksOptions
   /** By `namespace/name`. */
   readonly #services = new Map<string, ServiceCheck>()
@@ -138,7 +139,7 @@ export class HealthChecks {
     const status = Object.fromEntries(this.#families.map((family) => [family, { lastUpdated: time, healthy }]))
     const body = { lastUpdated: time, currentTime: time, healthy, status }
     if (path === '/livez') return answer(healthy, body)
-    const nodeEligible = isEligible(this.#options.node())
+    const nodeEligible = !this.isShuttingDown && isEligible(this.#options.node())
     return answer(healthy && nodeEligible, { ...body, nodeEligible })
   }
 }

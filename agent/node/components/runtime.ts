@@ -12,6 +12,7 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { PodGates } from '../../framework/state/pod-gates.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
+import type { NetworkAccess } from '../../network/network-access.ts'
 import { lanAddress } from '../../network/ownership/host-facts.ts'
 import type { SecondaryState } from '../../network/pod-network/secondary-family.ts'
 import type { ReplicatedUsers } from '../../worker/replicated-users.ts'
@@ -36,6 +37,7 @@ interface Needs extends ComponentSources {
   offerImages?: WorkerOptions['offerImages']
   preparePull: WorkerOptions['preparePull']
   serveImages?: (worker: Worker) => void
+  networkAccess?: NetworkAccess
   secondaryFamily: SecondaryState
   podStatus?: WorkerOptions['podStatus']
   containerCrashed?: WorkerOptions['containerCrashed']
@@ -81,6 +83,7 @@ export async function start(
     imagePeers: node.imagePeers,
     secondary: () => node.secondaryFamily.active,
     podStatus: node.podStatus,
+    departure: async () => (await import('../shutdown/departure.ts')).departureOf(node),
     containerCrashed: node.containerCrashed,
     policiesStand: node.policiesStand,
   })

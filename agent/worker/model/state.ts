@@ -113,6 +113,8 @@ export interface PodWorkerState {
   }
   /** Why the pod is terminated permanently or was rejected, for its status. */
   podFailure?: PodFailure
+  /** The steps before a shutdown's `suspension`. In both, the containers keep running even if the pod is deleted. */
+  departure?: 'serving' | 'unready'
   /** The containers must stop by this time for a shutdown, but the pod does not fail. */
   suspension?: { deadlineMs: number }
   /** Why a gate keeps the pod from starting. */

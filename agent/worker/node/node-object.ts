@@ -1,3 +1,4 @@
+import { shuttingDownReason } from '../../../api/object/capabilities.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import type {
   ContainerImage,
@@ -88,6 +89,8 @@ export interface Readiness {
   ready: boolean
   /** Why not. */
   message?: string
+  /** The server prepares its shutdown. */
+  isLeaving?: boolean
 }
 
 /**
@@ -138,7 +141,7 @@ export function nodeConditions(
     ...pressureStates(pressure),
     ['ClockSkew', clock.isSkewed, clock.isSkewed ? 'ClockIsWrong' : 'ClockIsRight', clock.message],
     readiness.ready
-      ? ['Ready', true, 'KubeletReady', 'kubelet is posting ready status']
+      ? ['Ready', true, readiness.isLeaving ? shuttingDownReason : 'KubeletReady', 'kubelet is posting ready status']
       : ['Ready', false, 'KubeletNotReady', readiness.message ?? 'container runtime not ready'],
   ]
   return states.map(([type, isTrue, reason, message]) => {

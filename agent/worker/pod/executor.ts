@@ -305,6 +305,7 @@ export class PodExecutor {
     const { namespace, name, uid, deletionTimestamp } = pod.metadata!
     await parts.logs.remove(uid!)
     if (deletionTimestamp && !isStatic(pod)) {
+      await parts.volumes.drivers.replicated.provider?.untilDrained(pod)
       const preconditions = { uid }
       try {
         await parts.client.resource(pods, namespace).delete(name!, { gracePeriodSeconds: 0, preconditions })

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { msUntilNextSweep } from '../../../mesh/clock/interval-boundary.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { isCritical } from '../model/critical-pod.ts'
 import { isAlive } from '../model/state.ts'
@@ -7,7 +8,8 @@ import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { ensureInhibitDelay, inhibitShutdown, isService, isShuttingDown } from './inhibitor-lock.ts'
-import { shutdownFailure } from './pod-suspension.ts'
+import { type Departure, leave, leaveMs, waitUntil, writeMs } from './leave.ts'
+import { shutdownFailure, stopContainers } from './pod-suspension.ts'
 import { gracefulShutdownUnavailable } from './warnings.ts'
 
 /**
@@ -19,15 +21,14 @@ export interface ShutdownGrace {
 }
 
 const retryMs = 10_000
-const checkMs = 100
 /**
  * Extra time after each group's grace period for the kill, the final status and the volumes. Without quorum it is
  * waited out in full.
  */
 const settleMs = 5000
 
-/** For the pods of replicated volumes, unless a grace period is set. */
-const defaultPodsMs = 30_000
+/** Without a grace period, pods get their own within these limits. systemd would not wait longer for them either. */
+const [defaultPodsMs, defaultCriticalMs] = [90_000, 30_000]
 /** For copying and handing over those volumes. */
 const volumesMs = 30_000
 /** Servers that are switched off within this time of each other stop together. */
@@ -39,29 +40,25 @@ export async function terminatePods(
   { totalMs, criticalMs }: ShutdownGrace,
   clock: WorkerContext['clock'],
 ): Promise<void> {
-  const until = async (isDone: () => boolean, ms: number) => {
-    for (const endMs = clock.monotonicMs() + ms; !isDone() && clock.monotonicMs() < endMs; ) await sleep(checkMs)
-  }
   for (const areCritical of [false, true]) {
     const group = workers.filter(({ pod, claim }) => claim && isCritical(pod) === areCritical)
     const ms = areCritical ? criticalMs : totalMs - criticalMs
     for (const podWorker of group) {
       const ownMs = (podWorker.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000
       podWorker.memory.podFailure ??= { ...shutdownFailure, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
+      podWorker.memory.departure = undefined
       podWorker.wake()
     }
-    await until(() => !group.some(({ runtime }) => runtime.containers.some(isAlive)), ms)
-    await until(() => group.every(({ memory }) => memory.released), settleMs)
+    await waitUntil(() => !group.some(({ runtime }) => runtime.containers.some(isAlive)), ms)
+    await waitUntil(() => group.every(({ memory }) => memory.released), settleMs)
   }
 }
 
-/** Delays a poweroff or reboot, to hand over replicated volumes and, with a grace period, to terminate all pods. */
+/** Delays a poweroff or reboot, to take the server out of service, stop its pods and hand over its volumes. */
 export class GracefulShutdown {
   /** Problems that prevent graceful shutdown. */
   warnings: Warning[] = []
   readonly #stopping = new AbortController()
-  #watching: Promise<void> | undefined
-  #isPrepared = false
 
   /** @param tell triggers a node status update */
   constructor(
@@ -69,19 +66,20 @@ export class GracefulShutdown {
     readonly podWorkers: PodWorkers,
     readonly grace: ShutdownGrace | undefined,
     readonly tell: () => void,
+    readonly departure?: () => Promise<Departure>,
   ) {}
 
+  /** An agent that was started by hand leaves the host's logind alone, unless it has a grace period. */
   start(): void {
-    if (this.grace) this.#watching ??= this.#watch()
+    if (this.#failsPods || isService()) void this.#watch()
   }
 
-  /** An agent that was started by hand leaves the host's logind alone. */
-  includeVolumes(): void {
-    this.#watching ??= isService() ? this.#watch() : Promise.resolve()
+  get #failsPods(): boolean {
+    return (this.grace?.totalMs ?? 0) > 0
   }
 
   get #time(): { totalMs: number; podsMs: number } {
-    const podsMs = this.grace ? this.grace.totalMs + 2 * settleMs : defaultPodsMs
+    const podsMs = this.#failsPods ? this.grace!.totalMs + 2 * settleMs : defaultPodsMs
     return { totalMs: podsMs + volumesMs, podsMs }
   }
 
@@ -91,38 +89,75 @@ export class GracefulShutdown {
 
   async #watch(): Promise<void> {
     const { signal } = this.#stopping
-    const { parts, grace } = this
+    const { parts } = this
     while (!signal.aborted) {
+      const hasFailed = this.warnings.length > 0
       try {
         // A shutdown can be cancelled.
         const isUnderWay = await isShuttingDown()
-        parts.isShuttingDown = isUnderWay && grace !== undefined
+        parts.isShuttingDown = isUnderWay && this.#failsPods
         if (!isUnderWay) {
-          if (this.#isPrepared) parts.volumes.drivers.replicated.provider?.resume()
-          this.#isPrepared = false
-          await ensureInhibitDelay(lingerMs + this.#time.totalMs)
+          if (parts.isLeaving) await this.#cancel()
+          await ensureInhibitDelay(writeMs + lingerMs + leaveMs + this.#time.totalMs + defaultCriticalMs + 2 * settleMs)
           this.warnings = []
           await inhibitShutdown((isReboot) => this.#prepare(isReboot), signal)
         }
       } catch (error) {
-        if (!parts.isShuttingDown && !this.#isPrepared)
+        if (!parts.isShuttingDown && !parts.isLeaving)
           this.warnings = [gracefulShutdownUnavailable(runtimeMessage(error))]
       }
       // The sleep rejects only when the signal is aborted, which ends the loop.
-      await sleep(retryMs, undefined, { signal }).catch(() => {})
+      await sleep(hasFailed ? msUntilNextSweep() : retryMs, undefined, { signal }).catch(() => {})
     }
   }
 
   async #prepare(isReboot: boolean): Promise<void> {
     const { parts, grace } = this
-    parts.log.info(`the server is shutting down: ${grace ? 'terminating its pods' : 'releasing its volumes'}`, {
-      isReboot,
-    })
-    this.#isPrepared = true
-    if (!isReboot) await parts.volumes.drivers.replicated.provider?.linger(lingerMs)
-    parts.isShuttingDown = grace !== undefined
-    if (grace) this.tell()
-    const terminated = grace && terminatePods(this.podWorkers.all(), grace, parts.clock)
-    await Promise.all([terminated, parts.volumes.drivers.replicated.provider?.shutDown(this.#time, terminated)])
+    const { replicated } = parts.volumes.drivers
+    parts.log.info('the server is shutting down', { isReboot })
+    parts.isLeaving = true
+    this.tell()
+    // With a period of 0s, systemd stops the pods. Those of replicated volumes serve until the handover stops them.
+    const active = () => (grace?.totalMs === 0 ? [] : this.podWorkers.all().filter(({ claim }) => claim))
+    const ordinary = () => active().filter(({ pod, uid }) => !isCritical(pod) && !replicated.isUsedBy(uid))
+    await this.#leave(ordinary, isReboot).catch((error: unknown) =>
+      parts.log.warn('the shutdown continues without moving clients and pods', { error: runtimeMessage(error) }),
+    )
+    parts.log.info('stopping the pods for the shutdown')
+    if (this.#failsPods) {
+      parts.isShuttingDown = true
+      this.tell()
+      const terminated = terminatePods(this.podWorkers.all(), grace!, parts.clock)
+      await Promise.all([terminated, replicated.provider?.shutDown(this.#time, terminated)])
+      return
+    }
+    const stop = (workers: PodWorker[], ms: number) => Promise.all(workers.map((one) => stopContainers(parts, one, ms)))
+    await Promise.all([stop(ordinary(), defaultPodsMs), replicated.provider?.shutDown(this.#time)])
+    // A StatefulSet waits until its pod is gone, and a CSI driver may be needed for that.
+    await waitUntil(() => !this.podWorkers.all().some(({ pod }) => pod.metadata!.deletionTimestamp), settleMs)
+    await stop(active(), defaultCriticalMs)
+    parts.log.info('the pods have stopped for the shutdown')
+  }
+
+  async #leave(workers: () => PodWorker[], isReboot: boolean): Promise<void> {
+    const lingered = isReboot ? undefined : this.parts.volumes.drivers.replicated.provider?.linger(lingerMs)
+    const departure = await this.departure?.()
+    await waitUntil(() => departure?.isAnnounced() ?? true, writeMs)
+    departure?.divert(true)
+    const movable = () => departure?.movable(workers().map(({ pod }) => pod)) ?? []
+    if (!isReboot) await Promise.all([lingered, waitUntil(() => movable().length === 0, lingerMs, 1000)])
+    await leave(this.parts, workers(), movable(), departure)
+  }
+
+  async #cancel(): Promise<void> {
+    this.parts.isLeaving = false
+    this.tell()
+    const departure = await this.departure?.()
+    departure?.divert(false)
+    this.parts.volumes.drivers.replicated.provider?.resume()
+    for (const worker of this.podWorkers.all()) {
+      worker.memory.departure = worker.memory.suspension = undefined
+      worker.wake()
+    }
   }
 }

@@ -1,6 +1,7 @@
 import { pods as podsRef } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { unmountBelow } from '../host/mount.ts'
+import { isAlive } from '../model/state.ts'
 import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 
@@ -21,13 +22,29 @@ export async function killAndUnmount({ cgroups, volumes }: WorkerContext, uid: s
   volumes.drivers.replicated.release(uid)
 }
 
+/** Runs the preStop hooks and stops the containers within the pod's grace period, but at most `limitMs`. */
+export async function stopContainers({ clock }: WorkerContext, worker: PodWorker, limitMs: number): Promise<void> {
+  const { pod, memory, runtime } = worker
+  const { terminationGracePeriodSeconds = 30, restartPolicy = 'Always' } = pod.spec!
+  const ownMs = Math.min(limitMs, terminationGracePeriodSeconds * 1000)
+  const deadlineMs = clock.nowMs() + ownMs
+  memory.suspension = { deadlineMs }
+  memory.departure = undefined
+  // A Job that exits with 0 after SIGTERM has not succeeded.
+  const isReplaced =
+    restartPolicy === 'OnFailure' && pod.metadata!.ownerReferences?.some(({ controller }) => controller)
+  if ((restartPolicy === 'Never' || isReplaced) && runtime.containers.some(isAlive))
+    memory.podFailure ??= { ...shutdownFailure, deadlineMs }
+  worker.wake()
+  const endMs = clock.monotonicMs() + ownMs + killMarginMs
+  while (!worker.isIdle && clock.monotonicMs() < endMs) await Bun.sleep(50)
+}
+
 /** Stops pods for a shutdown without failing them, so that they start again after the boot, even without a controller. */
 export class PodSuspension {
-  /** @param delay makes the machine's shutdowns wait for `VolumeProvider.shutDown` from now on */
   constructor(
     private readonly parts: WorkerContext,
     private readonly all: () => PodWorker[],
-    readonly delay: () => void,
   ) {}
 
   /** This node's pods that have not finished. */
@@ -37,17 +54,8 @@ export class PodSuspension {
 
   /** Stops the containers gracefully, with their preStop hooks, and unmounts the volumes. */
   async suspend(pods: readonly Pod[], graceMs: number): Promise<void> {
-    const { clock } = this.parts
     const suspend = async (worker: PodWorker): Promise<void> => {
-      const { terminationGracePeriodSeconds = 30, restartPolicy = 'Always' } = worker.pod.spec!
-      const ownMs = Math.min(graceMs, terminationGracePeriodSeconds * 1000)
-      const deadlineMs = clock.nowMs() + ownMs
-      worker.memory.suspension = { deadlineMs }
-      // A Job that exits with 0 after SIGTERM has not succeeded.
-      if (restartPolicy !== 'Always') worker.memory.podFailure ??= { ...shutdownFailure, deadlineMs }
-      worker.wake()
-      const endMs = clock.monotonicMs() + ownMs + killMarginMs
-      while (!worker.isIdle && clock.monotonicMs() < endMs) await Bun.sleep(50)
+      await stopContainers(this.parts, worker, graceMs)
       worker.memory.volumes = { state: 'none' }
       await killAndUnmount(this.parts, worker.uid)
     }

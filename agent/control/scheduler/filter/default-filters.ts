@@ -1,7 +1,7 @@
 import { dynamicResources } from './dynamic-resources.ts'
 import type { Filter } from './filter.ts'
 import { interPodAffinity } from './inter-pod-affinity.ts'
-import { nodeAffinity, nodeFence, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
+import { nodeAffinity, nodeFence, nodeName, nodeShutdown, nodeUnschedulable, taintToleration } from './node.ts'
 import { nodePorts } from './node-ports.ts'
 import { nodeResourcesFit } from './node-resources.ts'
 import { volumePrimary, volumeRoom } from './replicated-volume.ts'
@@ -12,6 +12,7 @@ import { nodeVolumeLimits } from './volume-limits.ts'
 /** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `nodeFence`, `volumePrimary` and `volumeRoom` are Skein's. */
 export const defaultFilters: readonly Filter[] = [
   nodeUnschedulable,
+  nodeShutdown,
   nodeName,
   taintToleration,
   nodeAffinity,

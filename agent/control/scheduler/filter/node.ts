@@ -1,3 +1,4 @@
+import { isShuttingDown } from '../../../../api/object/capabilities.ts'
 import { boundSiteOf } from '../../../../api/object/site.ts'
 import { fenceMarkOf } from '../../object/fencing.ts'
 import { namespaceOf } from '../../object/meta.ts'
@@ -14,6 +15,15 @@ export const nodeUnschedulable: Filter = {
     if (isTolerated(cordon, pod.spec?.tolerations)) return undefined
     const rejection = unresolvable('node(s) were unschedulable')
     return ({ node }) => (node.spec?.unschedulable ? rejection : undefined)
+  },
+}
+
+export const nodeShutdown: Filter = {
+  name: 'NodeShutdown',
+  prepare({ pod }) {
+    if (isTolerated(cordon, pod.spec?.tolerations)) return undefined
+    const rejection = unresolvable('node(s) were shutting down')
+    return ({ node }) => (isShuttingDown(node) ? rejection : undefined)
   },
 }
 

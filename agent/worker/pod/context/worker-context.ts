@@ -41,6 +41,8 @@ export interface WorkerContext {
   hasOwnRuntime: boolean
   hardware: HardwareManager
   /** The server is about to power off or reboot. */
+  isLeaving?: boolean
+  /** The same, once an explicit grace period has begun: the node is not ready, and rejects pods. */
   isShuttingDown?: boolean
   /** Why the container runtime is not ready, and the monotonic times of the first and last failed check. */
   runtimeFailure?: { message?: string; sinceMs: number; seenMs: number }

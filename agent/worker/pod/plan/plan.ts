@@ -18,6 +18,7 @@ import { planSuspension, planTermination } from './termination.ts'
 /** Computes the next actions for a pod. Pure: the same input gives the same plan. */
 export function planPod(input: PlanInput): Plan {
   const { pod, gone, runtime } = input
+  if (!gone && pod.metadata?.deletionTimestamp && input.memory.departure) return { stage: 'running', actions: [] }
   if (gone || pod.metadata?.deletionTimestamp) return planTermination(input, { remove: true })
   const phase = pod.status?.phase
   if (phase === 'Succeeded' || phase === 'Failed') return planTermination(input, { remove: false })

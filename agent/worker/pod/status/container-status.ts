@@ -72,7 +72,8 @@ export function containerStatus(
     const { startupProbe, readinessProbe } = container
     status.started = hook !== 'running' && probeResult(startupProbe, probes?.startup) === 'success'
     // An init container is ready once it is done.
-    const isReady = (!isInit || isSidecar(container)) && !memory.podFailure && !memory.suspension
+    const isStopping = memory.podFailure || memory.suspension || memory.departure === 'unready'
+    const isReady = (!isInit || isSidecar(container)) && !isStopping
     status.ready = isReady && status.started && probeResult(readinessProbe, probes?.readiness) === 'success'
   } else if (isInit && !isSidecar(container)) status.ready = newest.state === 'exited' && newest.exitCode === 0
   return status

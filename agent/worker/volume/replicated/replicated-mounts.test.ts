@@ -30,6 +30,7 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
     usersChanged() {},
     async linger() {},
     async shutDown() {},
+    async untilDrained() {},
     resume() {},
   }
   expect(String(await failureOf(mounts.mount('a', volume(['nobarrier']), false)))).toContain(

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { mount, mountFlags, mountsBelow, mountTableVersion, unmount } from '../../host/mount.ts'
 import type { Threshold } from '../../model/eviction-thresholds.ts'
 import { SetupError } from '../driver/setup-error.ts'
@@ -22,6 +22,8 @@ export interface VolumeProvider {
    * @param terminated given if the worker is terminating all pods itself
    */
   shutDown(time: { totalMs: number; podsMs: number }, terminated?: Promise<void>): Promise<void>
+  /** Resolves when the volumes of a deleted pod have left this node, or will not. A drain waits for that. */
+  untilDrained(pod: Pod): Promise<void>
   /** The shutdown was cancelled. */
   resume(): void
 }
@@ -86,6 +88,10 @@ export class ReplicatedMounts {
       const uid = path.slice(this.#kubeletPods.length).split('/')[1]!
       return path === this.#targetOf(uid, volume) ? uid : []
     })
+  }
+
+  isUsedBy(uid: string): boolean {
+    return existsSync(this.#markersOf(uid))
   }
 
   release(uid: string): void {

@@ -41,7 +41,7 @@ export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, dem
 }
 
 /** An unused volume leaves a cordoned node too, so that its next pod can start while that node is off. */
-function drainTarget(state: VolumeState, nodes: Nodes): string | undefined {
+export function drainTarget(state: VolumeState, nodes: Nodes): string | undefined {
   const primary = nodes.get(state.primary)
   if (!primary?.isCordoned) return undefined
   return holdersOf(state).find((name) => {

@@ -56,12 +56,15 @@ export function schedulerCache({ nodes, pods, namespaces }: Surroundings): Sched
   return cluster
 }
 
+/** A standby that shuts down too still receives the volumes' last writes. */
+const skippedFilters = ['DynamicResources', 'NodeShutdown']
+
 /** Returns the candidates that fit, if necessary by preemption, and takes the pod's room on one of them. */
 export function placePod(pod: Pod, candidates: readonly Node[], cluster: SchedulerCache): Node[] | StartObstacle {
   const replacement = podInfo({ ...pod, spec: { ...pod.spec!, nodeName: undefined, volumes: [] } })
   const nodes = candidates.map((node) => cluster.node(nameOf(node))!)
   const filter = (): ReturnType<typeof firstRejection>[] => {
-    const { filters } = prepareFilters(replacement, cluster, ({ name }) => name !== 'DynamicResources')
+    const { filters } = prepareFilters(replacement, cluster, ({ name }) => !skippedFilters.includes(name))
     return nodes.map((node) => firstRejection(filters, node))
   }
   let rejections = filter()
@@ -80,6 +83,9 @@ export function placePod(pod: Pod, candidates: readonly Node[], cluster: Schedul
   cluster.assume(replacement.pod, fitting.toSorted((a, b) => a.pods.size - b.pods.size)[0]!.name)
   return fitting.map(({ node }) => node)
 }
+
+export const mayPull = ({ spec }: Pod): boolean =>
+  [...(spec!.initContainers ?? []), ...spec!.containers].every(({ imagePullPolicy }) => imagePullPolicy !== 'Never')
 
 export const listsAllImages = ({ status }: Node): boolean => (status?.images?.length ?? 0) < maxListedImages
 

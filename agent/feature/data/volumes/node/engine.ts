@@ -22,8 +22,8 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { untilDrained } from '../shutdown/drain.ts'
 import { handoverWarnings } from '../shutdown/outcome.ts'
-import { delaysShutdown } from '../shutdown/plan.ts'
 import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
 import { startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
@@ -102,8 +102,6 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   )
   const changed = ({ metadata }: ReplicatedVolume) => {
     own.changed(metadata!.name!)
-    const held = own.holders.get(metadata!.name!)
-    if (held && delaysShutdown(held.volume)) users.shutdown.delay()
     support.wake()
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
@@ -138,10 +136,11 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
 }
 
 function providerOf(
-  { own, volumes, context: { node, log } }: Engine,
+  { own, volumes, context }: Engine,
   shutdown: VolumeShutdown,
   checkRoom: () => void,
 ): VolumeProvider {
+  const { node, log } = context
   let isDropping = false
   return {
     pathOf: (name) => own.mountPath(name),
@@ -166,6 +165,7 @@ function providerOf(
     },
     linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
+    untilDrained: (pod) => untilDrained(context, pod),
     resume: () => shutdown.resume(),
   }
 }

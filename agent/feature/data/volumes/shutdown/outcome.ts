@@ -1,6 +1,5 @@
 /** Keeps a failed handover visible. It is noted with the image, because an event needs the cluster's quorum and soon expires. */
 import { timestamp } from '../../../../../api/object/time.ts'
-import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
@@ -19,7 +18,7 @@ const warnForMs = 3 * 86_400_000
 export async function reportOutcome(context: HolderContext, { volumes }: Group, stay: Stay | undefined): Promise<void> {
   const failedHandover: Note | undefined =
     stay && !stay.isExpected ? { atMs: Date.now(), reason: stay.reason } : undefined
-  for (const held of volumes.filter(siteOwnerOf).flatMap((volume) => context.held(nameOf(volume)) ?? [])) {
+  for (const held of volumes.flatMap((volume) => context.held(nameOf(volume)) ?? [])) {
     if (stay) {
       context.log.info('a volume was not handed over', { volume: held.name, reason: stay.reason })
       const message = `The volume stays on ${context.nodeName}, which shuts down: ${stay.reason}`

@@ -7,7 +7,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { announceShutdown } from '../decision/handover.ts'
-import { type Surroundings, startObstacle } from '../decision/pod-start.ts'
+import { mayPull, type Surroundings, startObstacle } from '../decision/pod-start.ts'
 import { setOf } from '../decision/volume-set.ts'
 
 /** Volumes that have pods in common. */
@@ -27,23 +27,21 @@ export interface ShutdownFacts extends Surroundings {
   persistentVolumeOf(namespace: string, claim: string): PersistentVolume | undefined
 }
 
-/** A mirror that is still mounted when the network stops would freeze, with no agent to resume it. */
-export const delaysShutdown = (volume: ReplicatedVolume): boolean =>
-  modeOf(volume) === 'mirrored' || siteOwnerOf(volume) !== undefined
-
 export const usesAny = (pod: Pod, volumes: readonly ReplicatedVolume[]): boolean =>
   volumes.some(({ spec: { claim } }) => namespaceOf(pod) === claim.namespace && claimNamesOf(pod).includes(claim.name))
 
 export function planShutdown(facts: ShutdownFacts): Group[] {
   const podsOf = (volumes: ReplicatedVolume[]): Pod[] => facts.ownPods.filter((pod) => usesAny(pod, volumes))
   const groups: Group[] = []
-  for (const first of facts.volumes.filter(delaysShutdown)) {
+  for (const first of facts.volumes) {
     if (groups.some(({ volumes }) => volumes.includes(first))) continue
     const volumes = setOf(first, (member) =>
       podsOf([member]).flatMap((pod) => facts.volumes.filter((other) => usesAny(pod, [other]))),
     )
     const group: Group = { volumes, pods: podsOf(volumes), successors: [], obstacles: [] }
+    const site = siteOwnerOf(first)?.site ?? siteOf(facts.nodes.find((one) => nameOf(one) === first.status.primary))
     for (const node of facts.nodes.filter((node) => holdersOf(first.status).indexOf(nameOf(node)) > 0)) {
+      if (siteOf(node) !== site) continue
       const obstacle = obstacleOf(group, node, facts)
       if (obstacle) group.obstacles.push(obstacle)
       else group.successors.push(nameOf(node))
@@ -57,8 +55,6 @@ function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts):
   const name = nameOf(node)
   for (const volume of volumes) {
     const { claim } = volume.spec
-    const site = siteOwnerOf(volume)?.site
-    if (site === undefined || site !== siteOf(node)) return `the namespace is not protected in the site of ${name}`
     if (volumeHandleOf(facts.persistentVolumeOf(claim.namespace, claim.name)) !== nameOf(volume))
       return `the PVC ${claim.name} is not bound to its replicated volume`
     if (!announceShutdown(volume.status, modeOf(volume), name, ''))
@@ -70,5 +66,8 @@ function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts):
     const bound = claimNamesOf(pod).flatMap((claim) => facts.persistentVolumeOf(namespaceOf(pod), claim) ?? [])
     if (!bound.every((one) => isOnNode(one, node))) return `the pod ${nameOf(pod)} also has a local volume`
   }
-  return startObstacle(pods, node, facts)?.reason
+  const obstacle = startObstacle(pods, node, facts)
+  // Standbys pull images in advance only for protected namespaces.
+  const pullsLater = !volumes.some(siteOwnerOf) && pods.every(mayPull)
+  return obstacle?.code === 'image-missing' && pullsLater ? undefined : obstacle?.reason
 }

@@ -1,4 +1,5 @@
 /** The order and the time limits of a shutdown. See DESIGN.md. */
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
@@ -8,7 +9,7 @@ import type { Group } from './plan.ts'
 /** Each step may fail or hang. Its signal is aborted when the sequence continues without it. */
 export interface ShutdownSteps {
   log: Logger
-  /** The other holders of the site's volumes. */
+  /** The other holders of this node's volumes in its site. */
   neighbours: string[]
   ask(node: string): Promise<StopState>
   /** Changes what this node responds to its neighbours, and returns all of it. */
@@ -124,7 +125,7 @@ export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Pro
       if (!phase) return { reason: `${to} no longer responds`, isExpected: false }
       if (phase !== 'running') return { reason: `${to} has all data, but is stopping too`, isExpected: true }
       const isDone = await run('hand over', 1, (signal) => steps.complete(group, signal))
-      return isDone ? undefined : { reason: 'the site has not confirmed the handover', isExpected: false }
+      return isDone ? undefined : { reason: 'no quorum has confirmed the handover', isExpected: false }
     } finally {
       steps.publish({ isCommitting: --commits > 0 })
     }
@@ -140,7 +141,9 @@ export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Pro
       await run('await new pods', 1, (signal) => until(hasEnded, signal, askEveryMs), successorMs)
   }
   const handOver = async (group: Group): Promise<Stay | undefined> => {
-    const to = group.successors.find(isRunning) ?? group.successors.find(isReceiving)
+    // Without a site's log, an unfinished handover would keep the primary from starting until the cluster has quorum.
+    const mayStayUnfinished = group.volumes.every(siteOwnerOf)
+    const to = group.successors.find(isRunning) ?? (mayStayUnfinished ? group.successors.find(isReceiving) : undefined)
     const announced = to && run('announce', 3, (signal) => steps.announce(group, to, signal), announceMs)
     await run('first copy', 3, (signal) => steps.copy(group, signal), shareMs)
     await run('stop pods', 3, () => steps.stopPods(group, time.podsMs))

@@ -48,7 +48,6 @@ test('the volumes of a pod move together', () => {
 
 test.each<[string, Partial<ShutdownFacts>]>([
   ['no usable replica', { volumes: [volume('wal'), volume('data', outdated)] }],
-  ['not protected', { volumes: [{ ...volume('data', mirrored), metadata: { name: 'data' } }] }],
   ['cordoned', { nodes: [{ ...standby, spec: { unschedulable: true } }] }],
   ['the image', { nodes: [{ ...standby, status: { allocatable } }] }],
   ['a local volume', { ownPods: [pod('data', 'local')] }],
@@ -58,6 +57,15 @@ test.each<[string, Partial<ShutdownFacts>]>([
     successors: [],
     obstacles: [expect.stringContaining(reason)],
   })
+})
+
+test('outside a protected namespace, the standby pulls the image later, and must stay on', async () => {
+  const own = { metadata: { ...standby.metadata, name: copied.primary } }
+  const ordinary = { ...facts, volumes: [{ ...volume('data'), metadata: { name: 'data' } }], ownPods: [pod('data')] }
+  const plan = () => planShutdown({ ...ordinary, nodes: [own, { ...standby, status: { allocatable } }] })
+  expect(await play(['running', 'running'], { plan })).toContain('complete')
+  expect(await play(['receiving', 'receiving'], { plan })).not.toContain('announce')
+  expect(planShutdown(ordinary)[0]!.successors).toEqual([])
 })
 
 /** The standby gives these responses, and is silent afterwards. */

@@ -1,5 +1,12 @@
-/** The steps of a shutdown that use the site's log. They need neither the line nor a controller. */
-import { modeOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+/** The steps of a shutdown that change Volumes. They need no controller, and in a protected namespace only the site's log. */
+import { isReason } from '../../../../../api/object/api-error.ts'
+import {
+  modeOf,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { proposalFor, recordKeyOf } from '../../../../control/volume-state/ownership.ts'
 import { type RecordChange, StoreError } from '../../../../framework/state/site-logs.ts'
@@ -34,8 +41,28 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
         throw error
       }
     }, signal)
-  /** Changes all volumes or none. */
+  /** The cluster's store changes one volume at a time. If only some have moved, a failover completes the others without loss. */
+  const updateInStore = async (group: Group, change: Change, signal: AbortSignal): Promise<void> => {
+    const stored = context.node.localApi.client('system:skein:volume-holder').resource(replicatedVolumes)
+    for (const planned of group.volumes)
+      await until(async () => {
+        const volume = await stored.get(nameOf(planned))
+        const status = volume.status.epoch === planned.status.epoch && change(volume)
+        if (!status) throw new Error(`${nameOf(volume)} can no longer be handed over`)
+        signal.throwIfAborted()
+        try {
+          await stored.update({ ...volume, status })
+          return true
+        } catch (error) {
+          if (isReason(error, 'Conflict')) return false
+          throw error
+        }
+      }, signal)
+  }
   const update = (group: Group, change: Change, signal: AbortSignal) =>
+    (group.volumes.some(siteOwnerOf) ? updateInLog : updateInStore)(group, change, signal)
+  /** Changes all volumes or none. */
+  const updateInLog = (group: Group, change: Change, signal: AbortSignal) =>
     commit(async (own) => {
       await own.barrier()
       return current(group).flatMap((volume) => {
@@ -67,7 +94,7 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
     async deletePods({ volumes, pods }, signal) {
       const left = users.shutdown.pods().filter((pod) => usesAny(pod, volumes))
       await until(() => users.shutdown.remove(left), signal)
-      if (siteLogs.own) await commit((own) => releasedOrdinals(own, pods), signal)
+      if (siteLogs.own && volumes.some(siteOwnerOf)) await commit((own) => releasedOrdinals(own, pods), signal)
     },
   }
 }

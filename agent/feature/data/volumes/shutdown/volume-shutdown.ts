@@ -23,7 +23,7 @@ import type { HolderContext } from '../holder/plugin.ts'
 import type { VolumeHolder } from '../holder/volume-holder.ts'
 import { reportOutcome } from './outcome.ts'
 import { type StopState, stopStateCall } from './peer-rpc.ts'
-import { delaysShutdown, type Group, planShutdown, usesAny } from './plan.ts'
+import { type Group, planShutdown, usesAny } from './plan.ts'
 import { linger, runShutdown, type ShutdownSteps, type ShutdownTime } from './sequence.ts'
 import { siteHandover } from './site-handover.ts'
 import { YieldHandover } from './yield-handover.ts'
@@ -90,13 +90,10 @@ export class VolumeShutdown {
   async beforeAgentStops(): Promise<void> {
     this.#yield.stop()
     const late = (): Error => new Error('the last writes were not copied in time')
-    const isStopping =
-      this.#volumes().some(delaysShutdown) && (this.#sequence !== undefined || (await this.machine.isStopping()))
+    const isStopping = this.#volumes().length > 0 && (this.#sequence !== undefined || (await this.machine.isStopping()))
     if (!isStopping) this.#published = { phase: 'leaving' }
-    const others = this.#primaries().filter((volume) => !isStopping || !delaysShutdown(volume))
-    const copied = within(lastCopyMs, this.#copy(others, AbortSignal.timeout(lastCopyMs)), late)
-    const work = [copied, isStopping && within(unannounced.totalMs, this.shutDown(unannounced), late)]
-    for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+    if (isStopping) await within(unannounced.totalMs, this.shutDown(unannounced), late)
+    else await within(lastCopyMs, this.#copy(this.#primaries(), AbortSignal.timeout(lastCopyMs)), late)
   }
 
   get #hasLevel(): boolean {
@@ -159,7 +156,7 @@ export class VolumeShutdown {
     return {
       ...siteHandover(this.context, this.machine.bootId()),
       log,
-      neighbours: [...new Set(this.#volumes().flatMap((one) => (siteOwnerOf(one) ? this.#neighbours(one) : [])))],
+      neighbours: [...new Set(this.#volumes().flatMap((one) => this.#neighbours(one)))],
       async ask(name) {
         const member = peers.members().find((one) => one.name === name)
         if (!member) throw new Error(`node ${name} has left the cluster`)
@@ -179,7 +176,9 @@ export class VolumeShutdown {
       keepPairing: async () => {
         const { own } = node.siteLogs
         const handovers = () =>
-          this.#volumes().flatMap(({ status: { handover } }) => (handover?.shutdownOf ? handover : []))
+          this.#volumes()
+            .filter(siteOwnerOf)
+            .flatMap(({ status: { handover } }) => (handover?.shutdownOf ? handover : []))
         const isFlushed = (): boolean => handovers().some(({ flushed }) => flushed)
         if (!this.#hasLevel || handovers().length === 0) return
         if (!isFlushed() && own?.status.leader) await own.barrier()

@@ -1,3 +1,4 @@
+import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import type { HolderContext } from '../holder/plugin.ts'
@@ -52,7 +53,7 @@ export class YieldHandover {
       pods,
       successors: [to],
     } = group
-    if (!to || volumes.every(({ status }) => status.mirror)) return
+    if (!to || !volumes.every(siteOwnerOf) || volumes.every(({ status }) => status.mirror)) return
     if (!volumes.every((volume) => context.held(nameOf(volume))?.isPrimary)) return
     const steps = siteHandover(context, this.host.bootId(), 'because the server yields')
     await steps.announce(group, to, signal)

@@ -1,4 +1,6 @@
 /** Decides which of the plan's prefixes this node announces now. Pure. */
+import { staysOn } from '../../../../../api/object/capabilities.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import {
@@ -26,6 +28,7 @@ export interface Announcement {
 export interface NodeFacts {
   nodeName: string
   access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes' | 'isProxyServing'>
+  isShuttingDown?: boolean
   podRanges: string[]
   alwaysEncrypts: boolean
   /** Of nodes and routers. A route to one of them would cut it off. */
@@ -53,7 +56,11 @@ export function announcedBy(advertisements: readonly PlannedAdvertisement[], fac
   for (const { nodes, spec, routes, communities, podClients } of advertisements) {
     if (!nodes.includes(facts.nodeName)) continue
     const free = routes.filter(isFree)
-    const prefixes = free.filter(({ address, services }) => serves(address, services)).map(({ prefix }) => prefix)
+    // The last announcer keeps its routes, so that its pods can close their connections.
+    const isOther = (node: Node): boolean => nameOf(node) !== facts.nodeName && nodes.includes(nameOf(node))
+    const withdraws = facts.isShuttingDown && facts.access.nodes().some((node) => isOther(node) && staysOn(node))
+    const served = withdraws ? [] : free.filter(({ address, services }) => serves(address, services))
+    const prefixes = served.map(({ prefix }) => prefix)
     for (const range of facts.podRanges) {
       const clients = podClients.filter((network) => familyOfText(network) === familyOfText(range))
       if (clients.length === 0) continue

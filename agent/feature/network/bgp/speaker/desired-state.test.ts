@@ -14,6 +14,8 @@ function stateOf({
   podClients = [] as string[],
   alwaysEncrypts = false,
   hasOtherBird = false,
+  isShuttingDown = false,
+  otherReason = 'KubeletReady',
 }) {
   const peers = [
     {
@@ -24,13 +26,14 @@ function stateOf({
     },
   ]
   const routes = [{ address, prefix: `${address}/32`, services: ['default/web'] }]
-  const advertisements = [{ key: 'a', nodes: ['n'], spec: {}, communities: [], podClients, routes }]
+  const advertisements = [{ key: 'a', nodes: ['n', 'other'], spec: {}, communities: [], podClients, routes }]
   return desiredState(
     { peers, advertisements, problems: [] },
     {
       nodeName: 'n',
       alwaysEncrypts,
       hasOtherBird,
+      isShuttingDown,
       podRanges: ['10.42.1.0/24', 'fd10:42:0:1::/64'],
       clusterRanges: ['10.42.0.0/16'],
       meshHosts: ['172.16.0.9', 'rendezvous.example'],
@@ -43,7 +46,13 @@ function stateOf({
       },
       access: {
         isProxyServing: () => false,
-        nodes: () => [{ metadata: { name: 'n', labels } }],
+        nodes: () => [
+          { metadata: { name: 'n', labels } },
+          {
+            metadata: { name: 'other' },
+            status: { conditions: [{ type: 'Ready', status: 'True', reason: otherReason }] },
+          },
+        ],
         service: () => ({
           spec: { externalTrafficPolicy: 'Local' },
           status: { loadBalancer: { ingress: [{ ip: address }] } },
@@ -57,6 +66,8 @@ function stateOf({
 test.each<[Parameters<typeof stateOf>[0], string[], number]>([
   [{}, ['203.0.113.9/32'], 0],
   [{ podOn: 'other' }, [], 0],
+  [{ isShuttingDown: true }, [], 0],
+  [{ isShuttingDown: true, otherReason: 'NodeShuttingDown' }, ['203.0.113.9/32'], 0],
   [{ labels: { 'node.kubernetes.io/exclude-from-external-load-balancers': '' } }, [], 0],
   [{ address: '192.168.1.254' }, [], 1],
   [{ podClients: ['fd00::/8'] }, ['203.0.113.9/32', 'fd10:42:0:1::/64'], 0],

@@ -122,6 +122,7 @@ export class Speaker {
     return {
       nodeName,
       access: { ...access, isProxyServing: () => access.isProxyServing() ?? wasRunning },
+      isShuttingDown: access.isShuttingDown(),
       alwaysEncrypts,
       host: {
         routes: this.#netlink.routes(),

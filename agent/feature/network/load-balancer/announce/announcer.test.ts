@@ -55,6 +55,8 @@ beforeAll(async () => {
     setRouted() {},
     setProxyServing() {},
     isProxyServing: () => true,
+    setShuttingDown() {},
+    isShuttingDown: () => false,
     followProxy() {},
     areRulesCurrent: () => true,
     async leadHere() {},

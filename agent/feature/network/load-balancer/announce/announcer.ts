@@ -146,7 +146,7 @@ export class Announcer {
     const { wires: previous } = this.#responder
     const followed = new Set(previous.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
     const served = [...servedOfPlan(plan, nodeName, { ...access, isProxyServing }, followed), ...ofApi]
-    const isReluctant = access.nodes().find(({ metadata }) => metadata?.name === nodeName)?.spec?.unschedulable
+    const isCordoned = access.nodes().find(({ metadata }) => metadata?.name === nodeName)?.spec?.unschedulable
     const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
       taken.has(wish.address) ? 'refused' : 'free',
     )
@@ -155,7 +155,7 @@ export class Announcer {
       .map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
     void access.leadHere('api-address', this.#apiFrontends)
     const wires = assignToDevices(
-      free.map(({ wish }) => ({ ...wish, isReluctant })),
+      free.map(({ wish }) => ({ ...wish, isReluctant: isCordoned || access.isShuttingDown() })),
       host,
       previous,
     )

@@ -1,3 +1,4 @@
+import { staysOn } from '../../../../../api/object/capabilities.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { familyOfText, ofFamily, parseAddress } from '../../../../network/address/address.ts'
@@ -50,7 +51,9 @@ export function servedOn(
 export function servedOfPlan(
   plan: Plan,
   nodeName: string,
-  access: Access & Pick<NetworkAccess, 'surroundings' | 'areRulesCurrent'>,
+  access: Access &
+    Pick<NetworkAccess, 'surroundings' | 'areRulesCurrent'> &
+    Partial<Pick<NetworkAccess, 'isShuttingDown'>>,
   followed: ReadonlySet<string>,
 ): Served[] {
   const isServedHere = servedOn(nodeName, access)
@@ -58,12 +61,23 @@ export function servedOfPlan(
   const reachesEndpoint = (key: string): boolean =>
     isServedByNodes(access.service(key) ?? {}) ||
     readyNodes(access.slices(key)).some((node) => node === undefined || !avoided.has(node))
+  const successors = access.isShuttingDown?.()
+    ? access
+        .nodes()
+        .flatMap((node) => (staysOn(node) ? node.metadata!.name! : []))
+        .filter((name) => name !== nodeName && !avoided.has(name))
+    : []
   return plan.addresses.flatMap(({ address, services, group }) => {
     const own = plan.groups[group]!.find(({ node }) => node === nodeName)
     // A node that was excluded keeps following the election, because it may still carry connections.
     if (own === undefined && !followed.has(address)) return []
     const results = services.map((key) => isServedHere(key, address))
-    const canServe = own === undefined || results.includes(false) ? false : results.every(Boolean) || undefined
+    // Reluctance would not suffice against a lower weight, or if the successor has just booted.
+    const yields = plan.groups[group]!.some(
+      ({ node }) => successors.includes(node) && services.every((key) => servedOn(node, access)(key, address)),
+    )
+    const canServe =
+      own === undefined || yields || results.includes(false) ? false : results.every(Boolean) || undefined
     const isImpaired = !access.areRulesCurrent() || !services.every(reachesEndpoint)
     const hasRelays = own !== undefined && address.includes(':')
     const relays = hasRelays ? services.flatMap((key) => relaysOf(address, access.service(key))) : []
