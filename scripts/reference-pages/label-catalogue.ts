@@ -124,6 +124,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-assignment', 'Node', 'How the node got its site, as JSON.'],
     ['skein.local/site-zone', 'Node', 'The value that Skein gave to `topology.kubernetes.io/zone`. Skein leaves any other value alone.'],
     ['skein.local/silent-edge-nodes', 'Node', 'The silent neighbours that are edge nodes, separated by commas. A full peer verifies this report.'],
+    ['skein.local/reboot-pending', 'Node', 'The boot ID of a server that waits for its automatic reboot. The primaries of its replicas reboot later.'],
     ['skein.local/fence', 'Node', "The stage of the node's fence."],
     ['skein.local/given-up-pods', 'Node', 'The addresses and host ports of the pods that were given up on an unreachable or fenced node, as JSON. All nodes reset their connections.'],
     ['skein.local/silent-neighbours', 'Node', 'The neighbours that respond neither on their link nor to ARP, separated by commas.'],

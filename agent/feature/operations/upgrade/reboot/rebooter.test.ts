@@ -162,6 +162,29 @@ test('a refused reboot does not stop the others, and is retried less and less of
   expect([rebooted, failure(), warningOf(first)]).toEqual([[1, 0], undefined, ''])
 })
 
+function showVolume({ context }: ReturnType<typeof server>, status: Partial<VolumeState>): void {
+  const { view } = context
+  const volume = { metadata: {}, spec: { claim: {} }, status }
+  context.view = { get: view.get.bind(view), list: (ref) => (ref === replicatedVolumes ? [volume] : view.list(ref)) }
+}
+
+test('a primary reboots after its standby, also if the standby is updated later and must wait', async () => {
+  const [primary, standby] = [server(0), server(1)]
+  const stored = cluster.client.resource(nodes)
+  for (const name of ['node-0', 'node-1'])
+    await stored.patch(name, { metadata: { labels: { 'skein.local/site': 'room' } } }, { type: 'merge' })
+  await stored.patch('node-1', { status: { nodeInfo: { bootID: 'false' } } }, { type: 'merge' }, 'status')
+  for (const one of [primary, standby]) showVolume(one, { primary: 'node-0', copies: ['node-1'] })
+  await run(12, primary)
+  const { members } = standby.context
+  standby.context.members = () => []
+  await run(12, standby, primary)
+  expect(rebooted).toEqual([])
+  standby.context.members = members
+  await run(12, primary, standby)
+  expect(rebooted).toEqual([1, 0])
+})
+
 test('a server waits for its standby without a drain, and then until its volumes have moved', async () => {
   const first = server(0)
   first.context.standbyObstacle = async () => 'the copy is behind'
@@ -169,12 +192,7 @@ test('a server waits for its standby without a drain, and then until its volumes
   expect([rebooted, await cordons(), warningOf(first)]).toEqual([[], '000', expect.stringContaining('is behind')])
   first.context.standbyObstacle = async () => undefined
   const status: Partial<VolumeState> = { primary: 'node-0', copies: ['node-1'] }
-  const volume = { metadata: {}, spec: { claim: {} }, status }
-  const { view } = first.context
-  first.context.view = {
-    get: view.get.bind(view),
-    list: (ref) => (ref === replicatedVolumes ? [volume] : view.list(ref)),
-  }
+  showVolume(first, status)
   await run(2, first)
   status.handover = { to: 'node-1' }
   await run(1, first)

@@ -13,7 +13,7 @@ import { mayRestart } from '../plan/order.ts'
 import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
 import { failingChecks, type Health, healthProblem } from '../switch/health.ts'
 import { isSettingsLock, type RebootLock, stepTimeoutMs } from './lock.ts'
-import { pendingHandover } from './volumes.ts'
+import { awaitsStandby, pendingHandover, rebootPendingAnnotation } from './volumes.ts'
 
 export interface Host {
   isRebootRequired(): boolean
@@ -35,6 +35,7 @@ const workloadWaitMs = 3 * 24 * 3600_000
 export class Rebooter {
   readonly #context: Context
   readonly #host: Host
+  #dueSinceMs: number | undefined
   #drainedAtMs: number | undefined
   #healthySinceMs: number | undefined
   /** A reboot is due, but the encrypted data directory could stay locked after it. */
@@ -54,8 +55,10 @@ export class Rebooter {
     const { view, self } = this.#context
     const isOwn = (map?: ConfigMap) => map?.data?.node === self && !map.data.failure && !isSettingsLock(map.data)
     const cached = configMapIn(view, rebootLockName)
+    const dueForMs = await this.#announce()
     if (cached === undefined) {
-      if ((await this.#mayReboot()) && !upgradeIn(view)?.status?.turn) await this.#acquire()
+      const isNext = (await this.#mayReboot()) && !awaitsStandby(view, self, dueForMs)
+      if (isNext && !upgradeIn(view)?.status?.turn) await this.#acquire()
       return this.#isEnabled ? idleMs : undefined
     }
     const stored = isOwn(cached) ? await this.#maps.get(rebootLockName).catch(undefinedIfNotFound) : undefined
@@ -83,6 +86,19 @@ export class Rebooter {
 
   get #now(): string {
     return new Date(this.#context.nowMs()).toISOString()
+  }
+
+  /** Tells the primaries of this server's replicas whether to wait for it. Returns for how long its reboot has been due. */
+  async #announce(): Promise<number> {
+    const { view, client, self, nowMs } = this.#context
+    const isDue = this.#isEnabled && this.#host.isRebootRequired()
+    this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs()) : undefined
+    const pending = isDue && !this.#blocked && !this.#needsUnlocking && !this.#refusal ? this.#host.bootId() : null
+    if ((view.get(nodes, '', self)?.object.metadata?.annotations?.[rebootPendingAnnotation] ?? null) !== pending) {
+      const metadata = { annotations: { [rebootPendingAnnotation]: pending } }
+      await client.resource(nodes).patch(self, { metadata }, { type: 'merge' })
+    }
+    return nowMs() - (this.#dueSinceMs ?? nowMs())
   }
 
   async #mayReboot(): Promise<boolean> {
