@@ -20,7 +20,6 @@ LATE_SECONDS = 2
 RETRY_SECONDS = 0.25
 FAILURES = (OSError, EOFError)
 
-log = os.open(f'{FOLDER}/{PLACE}.jsonl', os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
 # The lab's certificates are self-signed.
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 tls.check_hostname = False
@@ -70,7 +69,12 @@ class Postgres:
         await self.result()
 
     async def request(self):
-        await self.query(b'insert into orders values (0)')
+        number = random.randrange(1, 1 << 31)
+        await self.query(b'insert into orders values (%d)' % number)
+        return number
+
+    async def has(self, number):
+        return await self.query(b'select 1 from orders where number = %d' % number) is not None
 
     async def query(self, text):
         self.writer.write(b'Q' + struct.pack('!i', len(text) + 5) + text + b'\0')
@@ -95,11 +99,15 @@ class Client:
         # When the awaited message became or becomes due.
         self.due = None
         self.is_down = False
+        # The row that the database has acknowledged last.
+        self.written = None
 
     def record(self, event, at=None, **more):
         at_ms = round(1000 * (time.time() if at is None else at))
         line = {'place': PLACE, 'group': self.group['id'], 'number': self.number, 'event': event, 'atMs': at_ms, **more}
-        os.write(log, (json.dumps(line) + '\n').encode())
+        # A real host passes a shared file's data on when it is closed.
+        with open(f'{FOLDER}/{PLACE}.jsonl', 'a') as log:
+            log.write(json.dumps(line) + '\n')
 
     def go_down(self):
         if not self.is_down:
@@ -130,11 +138,14 @@ class Client:
                 self.due = time.time() + period if period else None
                 await session.receive()
                 self.served()
+            if self.written and not await session.has(self.written):
+                self.record('lost')
+                self.written = None
             pause = random.uniform(0, period)
             while True:
                 await asyncio.sleep(pause)
                 self.due, pause = time.time(), period
-                await session.request()
+                self.written = await session.request()
                 self.served()
         except FAILURES:
             self.record('end')
@@ -153,9 +164,9 @@ class Client:
         try:
             await asyncio.wait_for(self.connect(lambda session, _: session.request()), LATE_SECONDS)
             self.served()
-        except FAILURES:
+        except FAILURES as error:
             if not self.is_down:
-                self.record('failed', start, forMs=self.group['periodMs'])
+                self.record('failed', start, forMs=self.group['periodMs'], error=repr(error))
 
     async def run(self):
         self.record('start')

@@ -42,7 +42,7 @@ export class Clients implements AsyncDisposable {
     this.#processes.push(Bun.spawn(command, { stdin: 'ignore', stdout: 'inherit', stderr: 'inherit' }))
   }
 
-  /** Runs the groups in a pod on each server. The servers must share this machine's files. */
+  /** Runs the groups in a pod on each server. The servers must share the folder with this machine. */
   daemonSet(groups: readonly ClientGroup[]): object {
     const labels = { app: 'clients' }
     const container = {
@@ -65,7 +65,8 @@ export class Clients implements AsyncDisposable {
   histories(): ClientHistory[] {
     // The last element is empty, or a line that is being written.
     const lines = this.#files().flatMap((file) => readFileSync(file, 'utf8').split('\n').slice(0, -1))
-    return historiesOf(lines.map((line): ClientRecord => JSON.parse(line)))
+    // A real host that writes during a truncation leaves a hole.
+    return historiesOf(lines.map((line): ClientRecord => JSON.parse(line.replaceAll('\0', ''))))
   }
 
   /** Forgets the records, gives every client a new connection, and waits until `count` clients are served. */

@@ -8,13 +8,16 @@ export interface ClientRecord {
   /**
    * `start`: the client begins again, and is down until it is served. `down`: a message is 2 s late, or a connection was refused; the time
    * is when the message was due. `failed`: a client that connects anew had no response to one attempt.
+   * `lost`: on a new connection, the database lacks the row that it had acknowledged last.
    */
-  event: 'start' | 'open' | 'end' | 'down' | 'up' | 'failed'
+  event: 'start' | 'open' | 'end' | 'down' | 'up' | 'failed' | 'lost'
   atMs: number
   /** With `open`: the server's greeting, `POD@NODE`. */
   peer?: string
   /** With `failed`: the time between two attempts. */
   forMs?: number
+  /** With `failed`. */
+  error?: string
 }
 
 export interface Connection {
@@ -27,6 +30,7 @@ export interface Outage {
   fromMs: number
   /** Absent while it lasts. */
   toMs?: number
+  error?: string
 }
 
 /** One client since its last start. */
@@ -35,12 +39,13 @@ export interface ClientHistory extends Pick<ClientRecord, 'place' | 'group'> {
   connections: Connection[]
   /** The first one is the wait for the first response. */
   outages: Outage[]
+  hasLostWrite?: boolean
 }
 
 /** The records of each client must be in the order in which it wrote them. */
 export function historiesOf(records: readonly ClientRecord[]): ClientHistory[] {
   const histories = new Map<string, ClientHistory>()
-  for (const { place, group, number, event, atMs, peer, forMs } of records) {
+  for (const { place, group, number, event, atMs, peer, forMs, error } of records) {
     const key = `${place} ${group} ${number}`
     if (event === 'start') histories.set(key, { place, group, startedMs: atMs, connections: [], outages: [] })
     const history = histories.get(key)
@@ -49,8 +54,9 @@ export function historiesOf(records: readonly ClientRecord[]): ClientHistory[] {
     if (event === 'open') connections.push({ peer: peer!, openedMs: atMs })
     if (event === 'end') connections.at(-1)!.endedMs = atMs
     if (event === 'start' || event === 'down') outages.push({ fromMs: atMs })
+    if (event === 'lost') history.hasLostWrite = true
     if (event === 'up') outages.at(-1)!.toMs = atMs
-    if (event === 'failed') outages.push({ fromMs: atMs, toMs: atMs + forMs! })
+    if (event === 'failed') outages.push({ fromMs: atMs, toMs: atMs + forMs!, error })
   }
   return [...histories.values()]
 }

@@ -110,5 +110,8 @@ export const podGroups: Group[] = [
 
 export const kinds: ClientKind[] = [...outsideGroups, ...podGroups].sort((a, b) => b.protocol.localeCompare(a.protocol))
 
-const countOf = (all: Group[]): number => all.reduce((total, { count }) => total + count, 0)
-export const clientCount = (serversOn: number): number => countOf(outsideGroups) + serversOn * countOf(podGroups)
+/** User-Mode Linux is too slow for a thousand WebSockets. */
+export const fewer = (group: Group): Group => ({
+  ...group,
+  count: group.count < 10 ? group.count : Math.ceil(group.count / 15),
+})

@@ -1,9 +1,12 @@
 /** The events of a year, and how each is played. */
+import { join } from 'node:path'
+import { createSigningKey } from '../../fixtures/signed-release.ts'
 import { type ClientHistory, isDown, nodeOfPeer } from '../../lab/connections/records.ts'
 import type { Repair } from '../../lab/faults/lan.ts'
+import { RealServer } from '../../lab/real-server.ts'
 import type { Server } from '../../lab/server.ts'
 import { isServing } from '../../lab/sites/shop.ts'
-import { UpgradeScene } from '../../lab/sites/upgrade-scene.ts'
+import { deriveRelease } from '../../lab/sites/upgrade-scene.ts'
 import { nextVictim, type Play, type PlayedEvent, type Role } from './accounting.ts'
 import { Evictions } from './evictions.ts'
 import type { Lan, Placement } from './lan.ts'
@@ -104,21 +107,37 @@ async function* rollout(lan: Lan): AsyncGenerator<Play> {
 }
 
 async function* upgrade(lan: Lan): AsyncGenerator<Play> {
-  const scene = new UpgradeScene(lan)
-  await scene.trust()
-  const { version } = (await scene.first.status())!
-  const release = await scene.release('next', { executable: lan.executable, version })
+  const [first, keyFile] = [lan.servers[0]!, join(lan.shared, 'key')]
+  createSigningKey(keyFile)
+  await first.ask('upgrade', 'trust', `${keyFile}.pub`)
+  const { version } = (await first.status())!
+  const release = await deriveRelease(join(lan.shared, 'next'), keyFile, { executable: lan.executable, version })
   yield observe(lan, async () => {
-    await scene.start(release)
-    await scene.until(({ phase }) => lan.cluster.signal!.aborted || phase === 'Upgraded')
+    await first.ask('upgrade', release, '--detach', '--min-healthy', '30s')
+    await lan.cluster.until('all servers are upgraded', async () => {
+      await lan.sleep(2000)
+      return (await first.kubectl(['get', 'upgrades', '-o', 'jsonpath={.items[0].status.phase}'])) === 'Upgraded'
+    })
     return {}
   })
+}
+
+/** Without a drain. The server boots again at once. */
+async function plainReboot(lan: Lan, server: RealServer, placement: Placement): Promise<Facts> {
+  const { reboots } = server
+  await server.machine.run('systemctl reboot')
+  await lan.until('the server has shut down', async () => server.reboots > reboots)
+  const loss = lossOf(placement, server)
+  await server.boot()
+  await lan.cluster.untilReady([server])
+  return { ...loss, fault: { repairedMs: Date.now(), lastsMs: 180_000 } }
 }
 
 async function* reboots(lan: Lan): AsyncGenerator<Play> {
   for (const server of lan.servers) {
     const placement = await lan.placement()
     yield observe(lan, async () => {
+      if (server instanceof RealServer) return plainReboot(lan, server, placement)
       await lan.other(server).kubectl(['drain', server.name, '--ignore-daemonsets', '--timeout=170s'])
       const loss = lossOf(placement, server)
       const plugIn = await lan.shutDown(server)

@@ -1,5 +1,6 @@
 /** Three servers and a client on one LAN, with the benchmark's application and its clients. */
-import { rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
@@ -9,15 +10,16 @@ import { output, run } from '../../lab/command.ts'
 import { Clients } from '../../lab/connections/clients.ts'
 import { nodeOfPeer } from '../../lab/connections/records.ts'
 import { pullCables, type Repair } from '../../lab/faults/lan.ts'
+import { RealServer } from '../../lab/real-server.ts'
 import { manifest } from '../../lab/script-pod.ts'
 import type { Server } from '../../lab/server.ts'
 import { isServing } from '../../lab/sites/shop.ts'
 import { SiteCluster } from '../../lab/sites/site-cluster.ts'
 import { until } from '../../lab/until.ts'
 import type { Role } from './accounting.ts'
-import { addresses, chatObjects, clientCount, databaseObjects, outsideGroups, podGroups, pool } from './application.ts'
+import { addresses, chatObjects, databaseObjects, fewer, outsideGroups, podGroups, pool } from './application.ts'
 
-const patienceMs = 300_000
+const patienceMs = 600_000
 /** The unit's RestartSec. */
 const restartMs = 1000
 
@@ -38,13 +40,33 @@ export class Lan implements AsyncDisposable {
   private constructor(
     readonly cluster: SiteCluster,
     readonly executable: string,
+    /** A directory that all servers can read and write. */
+    readonly shared: string,
   ) {
-    this.clients = new Clients(join(this.servers[0]!.directory, '../records'))
+    this.clients = new Clients(join(shared, 'records'))
   }
 
-  static async open(name: string, executable: string, signal: AbortSignal): Promise<Lan> {
+  /** A mirror needs real hosts. */
+  static async open(name: string, executable: string, signal: AbortSignal, hasMirror = false): Promise<Lan> {
     const options = { nodes: 3, perSite: 3, siteNames: ['lan'], images: ['python', 'postgres'], executable, signal }
-    return new Lan(await SiteCluster.open(name, { ...options, flags: ['--eviction-hard', 'none'] }), executable)
+    const shared = await mkdtemp(join(tmpdir(), 'skein-year-'))
+    const realHosts = hasMirror ? Array(3).fill({ shares: [shared] }) : undefined
+    const cluster = await SiteCluster.open(name, { ...options, realHosts, flags: ['--eviction-hard', 'none'] })
+    return new Lan(cluster, executable, shared)
+  }
+
+  get hasMirror(): boolean {
+    return this.servers[0] instanceof RealServer
+  }
+
+  #groups(groups: typeof podGroups): typeof podGroups {
+    return this.hasMirror ? groups.map(fewer) : groups
+  }
+
+  #clientCount(serversOn: number): number {
+    const countOf = (groups: typeof podGroups): number =>
+      this.#groups(groups).reduce((sum, { count }) => sum + count, 0)
+    return countOf(outsideGroups) + serversOn * countOf(podGroups)
   }
 
   get servers(): Server[] {
@@ -62,8 +84,12 @@ export class Lan implements AsyncDisposable {
   async install(): Promise<void> {
     const { cluster, clients } = this
     const first = this.servers[0]!
+    const withImages = (text: string): string =>
+      this.hasMirror ? text.replaceAll(/skein\.local\/(?=python:|postgres:)/g, 'registry.test/') : text
     const apply = (namespace: string, objects: object[]): Promise<string> =>
-      first.kubectl(['-n', namespace, 'create', '--validate=false', '-f', '-'], { stdin: manifest(...objects) })
+      first.kubectl(['-n', namespace, 'create', '--validate=false', '-f', '-'], {
+        stdin: withImages(manifest(...objects)),
+      })
     await cluster.start()
     for (const server of this.servers) {
       await server.writeKubeconfig()
@@ -73,11 +99,11 @@ export class Lan implements AsyncDisposable {
     await cluster.eventually('shop is protected', () => first.ask('protect', 'shop', '--site', 'lan', '--yes'))
     await first.ask('pool', 'add', 'lan', pool)
     await apply('shop', databaseObjects)
-    await apply('default', [...(await chatObjects(first.directory)), clients.daemonSet(podGroups)])
+    await apply('default', [...(await chatObjects(first.directory)), clients.daemonSet(this.#groups(podGroups))])
     const host = await (await cluster.lab.segment()).networkHost('client', cluster.sites[0]!.uplink, 1, 100)
     await this.untilWhole()
-    clients.startOn(host, outsideGroups)
-    await clients.untilServed(clientCount(3))
+    clients.startOn(host, this.#groups(outsideGroups))
+    await clients.untilServed(this.#clientCount(3), patienceMs)
   }
 
   sleep(ms: number): Promise<void> {
@@ -114,9 +140,10 @@ export class Lan implements AsyncDisposable {
       return pods.length === 7 && pods.every(isServing)
     })
     await this.until('the volume has a recent copy', async () => {
-      const { state, copies }: VolumeSummary = JSON.parse(
+      const { state, mode, copies }: VolumeSummary = JSON.parse(
         await first.ask('volumes', 'describe', 'shop/data-db-0', '-o', 'json'),
       )
+      if (this.hasMirror && mode !== 'mirrored') throw new Error(`the volume is ${mode}`)
       // A former primary's diverged version makes the volume `degraded`.
       return ['ready', 'degraded'].includes(state) && copies.some((copy) => copy.state === 'current')
     })
@@ -125,7 +152,7 @@ export class Lan implements AsyncDisposable {
   /** Gives all clients new connections. Repeats that while a Service still avoids a server that has just returned. */
   async reconnect(serversOn: number): Promise<void> {
     await this.until('the WebSockets of each kind reach every server', async () => {
-      await this.clients.restart(clientCount(serversOn))
+      await this.clients.restart(this.#clientCount(serversOn))
       const peers = Map.groupBy(this.clients.histories(), ({ group }) => group)
         .values()
         .map((clients) => clients.flatMap(({ connections }) => connections[0]?.peer ?? []))
@@ -176,7 +203,9 @@ export class Lan implements AsyncDisposable {
   }
 
   /** For a server that is off: it keeps only the executable and the image archives. */
-  async wipe({ dataDirectory }: Server): Promise<void> {
+  async wipe(server: Server): Promise<void> {
+    if (server instanceof RealServer) return server.replaceDisk()
+    const { dataDirectory } = server
     for await (const name of new Bun.Glob('*').scan({ cwd: dataDirectory, onlyFiles: false, dot: true }))
       if (name !== 'images') await rm(join(dataDirectory, name), { recursive: true })
   }
@@ -187,7 +216,9 @@ export class Lan implements AsyncDisposable {
   }
 
   #supervise(server: Server): void {
-    const exited = server.exited!
+    // On a real host, systemd does it.
+    const { exited } = server
+    if (!exited) return
     this.#supervised.add(server)
     void exited.then(async () => {
       if (!this.#supervised.has(server)) return
@@ -200,5 +231,6 @@ export class Lan implements AsyncDisposable {
     this.#supervised.clear()
     await this.clients[Symbol.asyncDispose]()
     await this.cluster.close()
+    await rm(this.shared, { recursive: true, force: true })
   }
 }

@@ -34,6 +34,9 @@ const playsOf = ({ events }: Side, ...names: string[]): Play[] =>
 const endsOf = (play: Play, some: ClientKind[]): number =>
   sum(some.flatMap((kind) => clientsOf(play, kind).map((client) => endedIn(play, client).length)))
 const webSockets = kinds.filter(({ protocol }) => protocol === 'websocket')
+const newWebSockets = webSockets.filter(({ habit }) => habit === 'connects')
+const failuresOf = (play: Play, kind: ClientKind): number =>
+  clientsOf(play, kind).flatMap(({ outages }) => outages.filter(({ fromMs }) => fromMs >= play.fromMs)).length
 
 /** One line for each kind of client that the play has cost something. */
 export function playLines(play: Play): string[] {
@@ -97,14 +100,17 @@ function linkLossesWithResets(side: Side, isHolder: boolean): number {
 }
 
 const headlines: Record<string, (side: Side) => number> = {
-  'WebSockets closed by an upgrade, of 1,000': (side) =>
-    worst(playsOf(side, 'upgrade').map((play) => endsOf(play, webSockets))),
+  'WebSockets closed by an upgrade': (side) => worst(playsOf(side, 'upgrade').map((play) => endsOf(play, webSockets))),
   'seconds from an eviction until the last client notices': (side) =>
     worst(playsOf(side, 'power', 'cable').flatMap((play) => kinds.flatMap((kind) => noticeSeconds(play, kind)))),
   'seconds of outage when a cable is plugged in again': (side) =>
     worst(playsOf(side, 'cable').flatMap((play) => kinds.map((kind) => secondsAfterRepair(play, kind)))),
   'link losses that reset connections, of 5': (side) => linkLossesWithResets(side, false),
   "link losses that reset connections at the server's own addresses": (side) => linkLossesWithResets(side, true),
+  'new WebSockets that fail in a round of reboots': (side) =>
+    sum(playsOf(side, 'reboots').flatMap((play) => newWebSockets.map((kind) => failuresOf(play, kind)))),
+  'clients that lost an acknowledged write': ({ events }) =>
+    events.flatMap(({ plays }) => plays.flatMap(({ clients }) => clients)).filter((one) => one.hasLostWrite).length,
   'minutes a year for a WebSocket that sends': (side) => minutesOf(side, 'websocket', 'sends'),
   'minutes a year for a WebSocket that listens': (side) => minutesOf(side, 'websocket', 'listens'),
   'minutes a year for a database client': (side) => minutesOf(side, 'postgres', 'sends'),

@@ -5,7 +5,8 @@
  *   --executable FILE  measure this executable instead of dist/skein
  *   --before FILE      the executable to compare with, or the version of a release. Default: 0.5.0
  *   --only SIDE        run only `this` or `before`. By default, both run at the same time.
- *   --events LIST      some of rollout,upgrade,crash,link,reboots,cable,power,blackout,replacement
+ *   --mirror           real hosts, a mirrored database, fewer clients, and reboots without a drain. Runs only this side.
+ *   --events LIST      in this order, some of rollout,upgrade,crash,link,reboots,cable,power,blackout,replacement
  *   --out DIRECTORY    save each side's plays there, and the agents' logs
  *   --load             run nothing, and print the tables of the plays in --out
  */
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     executable: { type: 'string', default: builtExecutable },
     before: { type: 'string', default: '0.5.0' },
     only: { type: 'string' },
+    mirror: { type: 'boolean' },
     events: { type: 'string' },
     out: { type: 'string' },
     load: { type: 'boolean' },
@@ -34,7 +36,9 @@ const { values } = parseArgs({
 const allNames = yearEvents.map(({ name }) => name)
 const names = values.events?.split(',') ?? allNames
 if (names.some((name) => !allNames.includes(name))) throw new Error(`--events must list some of ${allNames}`)
-const sideNames = (['this', 'before'] as const).filter((name) => name === (values.only ?? name))
+const sideNames = (['this', 'before'] as const).filter(
+  (name) => name === (values.only ?? (values.mirror ? 'this' : name)),
+)
 if (sideNames.length === 0) throw new Error('--only must be this or before')
 if (values.load && values.out === undefined) throw new Error('--load needs --out')
 if (values.out !== undefined) process.env.SKEIN_TEST_LOGS = resolve(values.out)
@@ -55,11 +59,11 @@ async function measure(side: string, executable: string): Promise<Side> {
   const say = (line: string): void =>
     console.log(`${side}, ${Math.round((Date.now() - startMs) / 1000)} s, load ${loadavg()[0]!.toFixed(1)}: ${line}`)
   const events: PlayedEvent[] = []
-  await using lan = await Lan.open(`year-${side}`, executable, interruption.signal)
+  await using lan = await Lan.open(`year-${side}`, executable, interruption.signal, values.mirror)
   try {
     await lan.install()
     say('all clients are connected')
-    for (const { play, ...event } of yearEvents.filter(({ name }) => names.includes(name))) {
+    for (const { play, ...event } of names.map((name) => yearEvents.find((one) => one.name === name)!)) {
       const plays = []
       for await (const played of play(lan)) {
         plays.push(played)
