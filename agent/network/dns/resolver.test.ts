@@ -339,3 +339,20 @@ describe('names outside the cluster domain', () => {
     expect(await dataOf('www.example.com')).toEqual(['93.184.216.34'])
   })
 })
+
+test('a repeated query gets its own ID, and sees each change at once', async () => {
+  const name = 'new.fresh.svc.cluster.local'
+  const seen = async () => {
+    const [first, second] = [await ask(name, 'A', { id: 1 }), await ask(name, 'A', { id: 2 })]
+    expect(second).toEqual({ ...first, id: 2 })
+    return second.answers!.map(({ data }) => data)
+  }
+  view.set('fresh/new', service('new', { clusterIP: '10.43.1.1' }), [])
+  expect(await seen()).toEqual([])
+  view.addNamespace('fresh')
+  expect(await seen()).toEqual(['10.43.1.1'])
+  view.set('fresh/new', service('new', { clusterIP: '10.43.1.2' }), [])
+  expect(await seen()).toEqual(['10.43.1.2'])
+  view.removeNamespace('fresh')
+  expect(await seen()).toEqual([])
+})

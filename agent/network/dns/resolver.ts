@@ -32,6 +32,8 @@ export interface ResolverCounters {
 
 /** Aliases of services that lead to aliases of services. */
 const maxAliases = 8
+/** Of the replies that are kept for repeated queries. When there are more, all are forgotten. */
+const keptLimits = { count: 1000, queryBytes: 300 }
 
 /** From a query's bytes to the answer's: the cluster's zones from memory, all else by forwarding. */
 export class Resolver {
@@ -40,6 +42,9 @@ export class Resolver {
   readonly #zone: Zone
   readonly #view: NameView
   readonly #forwarding: Forwarding
+  /** UDP replies from the cluster's zone, by their query's bytes after the ID. */
+  readonly #kept = new Map<string, Uint8Array>()
+  #keptRevision: number | undefined
   #turn = 0
 
   constructor(
@@ -60,9 +65,17 @@ export class Resolver {
     isTcp: boolean,
     client?: string,
   ): Uint8Array | undefined | Promise<Uint8Array | undefined> {
-    const query = readQuery(bytes)
     if (isTcp) this.counters.tcpQueries++
     else this.counters.udpQueries++
+    const key = isTcp ? undefined : this.#keyOf(bytes)
+    const kept = key === undefined ? undefined : this.#kept.get(key)?.slice()
+    if (kept !== undefined) {
+      this.counters.local++
+      kept[0] = bytes[0]!
+      kept[1] = bytes[1]!
+      return this.#counted(kept)
+    }
+    const query = readQuery(bytes)
     if (query === undefined || isRefusal(query)) {
       this.counters.malformed++
       return query === undefined || query.rcode === undefined ? undefined : this.#counted(encodeRefusal(query))
@@ -72,10 +85,25 @@ export class Resolver {
     const answer = this.#answer(query, client)
     if (answer.kind === 'elsewhere') return this.#forward(query, isTcp)
     this.counters.local++
-    if (answer.kind === 'reply') return this.#encode(query, answer.reply, isTcp)
+    if (answer.kind === 'reply') {
+      const reply = this.#encode(query, answer.reply, isTcp)
+      // Several records change their order with each query.
+      const { isAuthoritative, answers = [] } = answer.reply
+      if (key !== undefined && isAuthoritative && answers.length <= 1) this.#kept.set(key, new Uint8Array(reply))
+      return reply
+    }
     return this.#follow(query, answer.target, isTcp).then((answers) =>
       this.#encode(query, { ...answer.reply, answers: [...(answer.reply.answers ?? []), ...answers] }, isTcp),
     )
+  }
+
+  /** Undefined if the reply must not be kept. Forgets the kept replies when a name has changed. */
+  #keyOf(bytes: Uint8Array): string | undefined {
+    const { revision } = this.#view
+    if (revision === undefined || bytes.length > keptLimits.queryBytes) return undefined
+    if (revision !== this.#keptRevision || this.#kept.size > keptLimits.count) this.#kept.clear()
+    this.#keptRevision = revision
+    return Buffer.prototype.toString.call(bytes, 'latin1', 2)
   }
 
   #answer(query: Query, client?: string): ZoneAnswer {

@@ -52,6 +52,10 @@ export class SharedNetworks {
     else this.#members.delete(namespace)
   }
 
+  get isEmpty(): boolean {
+    return this.#members.size === 0
+  }
+
   hasMembers(namespace: string): boolean {
     return this.#members.has(namespace)
   }

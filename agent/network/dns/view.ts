@@ -19,9 +19,15 @@ export class ServiceNameView implements NameView {
   readonly #aliases = new ServiceAliases()
   readonly #namespaces = new Set<string>()
   readonly networks = new SharedNetworks()
+  #revision = 0
+
+  get revision(): number | undefined {
+    return this.networks.isEmpty ? this.#revision : undefined
+  }
 
   /** Sets a service and its EndpointSlices; without the service, forgets it. `key` is `namespace/name`. */
   set(key: string, service: Service | undefined, slices: EndpointSlice[]): void {
+    this.#revision++
     this.#aliases.set(key, service)
     const before = this.#services.get(key)
     const names = service && serviceNames(service, slices, isHeadless(service) && !exceedsSrvLimit(service, slices))
@@ -32,6 +38,7 @@ export class ServiceNameView implements NameView {
   }
 
   addNamespace(name: string): void {
+    this.#revision++
     this.#namespaces.add(name)
   }
 
@@ -41,6 +48,7 @@ export class ServiceNameView implements NameView {
   }
 
   removeNamespace(name: string): void {
+    this.#revision++
     this.#namespaces.delete(name)
     this.networks.setMembers(name, [])
   }

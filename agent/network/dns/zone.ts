@@ -25,6 +25,8 @@ export type ServiceNames =
 
 /** What the zone is answered from. */
 export interface NameView {
+  /** Changes with every change of a name. Absent while answers may depend on the client. */
+  readonly revision?: number
   service(namespace: string, name: string): ServiceNames | undefined
   /** The name of the Service that has this alias. */
   aliasTarget(namespace: string, alias: string): string | undefined
