@@ -162,7 +162,8 @@ test.each([
   ['zones are filled first', 'a/bcde', 'a: @home #1, b: @home #1, c: @home #2, d: @home #2, e: @home #3', 'ace/bd'],
   ['a vote leaves a crowded zone', 'abc/d', 'a: @x #1, b: @x #1, c: @x #2, d: @x #3', 'acd/b'],
   ['and the home site for another zone', 'abc/d', 'a: @home #1, b: @home #1, c: @x #2, d: @y #3', 'acd/b'],
-  ['and does not return', 'acd/b', 'a: @home #1, b: @home, c: @x #2, d: @y #3', 'stays'],
+  ['the home site breaks a tie', 'abc/d', 'a: @home #1, b: @x #2, c: @y #3, d: @home #4', 'abd/c'],
+  ['an unlabelled node gets no vote back', 'acd/b', 'a: @home #1, b: @home, c: @x #2, d: @y #3', 'stays'],
   ['the older of two does not take the vote from home', 'a/b', 'a: @home new, b: @x', 'stays'],
 ])('sites: %s', (_, current, text, expected) => expect(choose(current, text).split(':')[0]).toBe(expected))
 

@@ -21,7 +21,11 @@ const emptyZone = -100
 /** How badly a member fits beside these voters: by their number in its zone, then -1 in the home site, then by their number in its site. */
 export function crowding(member: SitePlace, voters: readonly SitePlace[]): number {
   const { zone } = member
-  if (zone !== undefined) return emptyZone + voters.filter((voter) => voter !== member && voter.zone === zone).length
+  if (zone !== undefined) {
+    const sharing = voters.filter((voter) => voter !== member && voter.zone === zone)
+    // The home site only breaks a tie.
+    return emptyZone + 2 * sharing.length - Number(member.isHome === true)
+  }
   if (member.isHome) return -1
   return voters.filter((voter) => voter !== member && voter.site !== undefined && voter.site === member.site).length
 }

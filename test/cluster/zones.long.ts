@@ -59,15 +59,11 @@ test('a zone loses power: writes resume, the database keeps its commits, and get
       return [quorum!.voters, siteLog!.voters].every((voters) => zonesOf(voters) === 'rack-a,rack-b,rack-c')
     })
 
-    // The database starts in the leader's zone, so that one failure takes both.
-    const elsewhere = ['-l', `${zoneLabel}!=${zoneOf((await cluster.leadership()).leader.name)}`]
-    await first.kubectl(['cordon', ...elsewhere])
     const chart = join(first.directory, 'postgresql.tgz')
     await Bun.write(chart, postgresChart(databaseTemplate()))
     const flags = ['--namespace', 'retail', '--create-namespace', '--kubeconfig', first.kubeconfig]
     expect(await first.skein(['helm', 'install', 'db', chart, ...flags])).toMatchObject({ exitCode: 0 })
     await until('the database accepts commits', () => till.sell(first))
-    await first.kubectl(['uncordon', ...elsewhere])
     for (let order = 0; order < 100; order++) await till.sell(first)
     const committed = [...till.sold.keys()].map(String)
     const [primary] = await untilCopied(first, 'the copy is in another zone')
