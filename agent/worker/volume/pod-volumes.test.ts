@@ -268,7 +268,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       await volumes.release(made.metadata!.uid!)
     })
 
-    test('a local volume gets the fsGroup of each new pod, unless a running pod has the same group', async () => {
+    test('a local volume gets the fsGroup of each new pod, unless a running pod has its present group', async () => {
       const path = join(disk, 'local')
       mkdirSync(path, { mode: 0o755 })
       writeFileSync(join(path, 'file'), '', { mode: 0o600 })
@@ -301,8 +301,10 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       expect(await start('stopped', 3000, { isRunning: false })).toEqual([3000, 0o600])
       expect(await start('replacement', 3000)).toEqual([3000, 0o660])
       expect(await start('neighbour', 3000)).toEqual([3000, 0o600])
-      expect(await start('upgraded', 4000)).toEqual([4000, 0o660])
-      expect(await start('rolled-back', 3000)).toEqual([3000, 0o660])
+      expect(await start('backup', 4000)).toEqual([3000, 0o600])
+      // Only the backup keeps running. It never had the volume's group, so it holds nobody back.
+      for (const { metadata } of running.splice(0, 2)) await volumes.release(metadata!.uid!)
+      expect(await start('restarted', 3000)).toEqual([3000, 0o660])
       for (const uid of ['stopped', ...running.splice(0).map(({ metadata }) => metadata!.uid!)])
         await volumes.release(uid)
     })
