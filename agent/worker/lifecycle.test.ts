@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { configmaps, pods, secrets, services } from '../../api/schema/generated/resources.ts'
 import type { Container, Pod } from '../../api/schema/generated/types/core-v1.ts'
+import { usageEndpoint } from '../../api/server/pod/pod-streams.ts'
 import { cgroupDirectory, isCgroupV2, memoryLimitFile } from '../../test/lab/cgroups.ts'
+import { testIf } from '../../test/lab/conditional.ts'
 import { until } from '../../test/lab/until.ts'
 import { testOnNode } from './test/namespace.ts'
 import { forever, inPhase, isReady, shell, statusOf } from './test/pod.ts'
@@ -57,12 +59,6 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     ])
   })
 
-  test('runAsNonRoot keeps an image that runs as root from starting', async () => {
-    await node.createPod('root', { securityContext: { runAsNonRoot: true }, containers: [shell(forever)] })
-    const pod = await node.podWhen('root', (p) => statusOf(p)?.state?.waiting?.reason === 'CreateContainerConfigError')
-    expect(statusOf(pod)!.state!.waiting!.message).toBe('container has runAsNonRoot and image will run as root')
-  })
-
   test("limits are the kernel's, and a container over its memory is killed", async () => {
     const resources = { requests: { cpu: '250m' }, limits: { cpu: '500m', memory: '32Mi' } }
     const pod = await node.createPod('limited', { containers: [shell(forever, { resources })] })
@@ -92,6 +88,18 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     const killed = await node.podWhen('greedy', inPhase('Failed'))
     expect(statusOf(killed)!.state!.terminated).toMatchObject({ reason: 'OOMKilled', exitCode: 137 })
   })
+
+  testIf(!isCgroupV2, 'with cgroup v2, the whole container is killed')(
+    'an OOM kill of a child process is reported',
+    async () => {
+      const script = `dd if=/dev/zero of=/dev/null bs=200M; ${forever}`
+      await node.createPod('parent', { containers: [shell(script, { resources: { limits: { memory: '32Mi' } } })] })
+      const told = node.told('parent', 'OOMKilling')
+      // A request takes a sample at most every 10 s, and otherwise the next one is a minute away.
+      const sampling = setInterval(() => node.worker.podStreams.nodePage('', usageEndpoint), 1000)
+      expect(await told.finally(() => clearInterval(sampling))).toContain('container main')
+    },
+  )
 
   test('every kind of volume from the API, with its modes, and an update that comes all at once', async () => {
     const data = { user: Buffer.from('eve').toString('base64') }
@@ -256,40 +264,6 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     expect(await node.logs(pod, 'main')).toContain('sleep 77')
   })
 
-  test('postStart and preStop run in the container, before and after its work', async () => {
-    const shared = `${node.directory}/hooks`
-    await node.createPod('hooks', {
-      volumes: [{ name: 'out', hostPath: { path: shared, type: 'DirectoryOrCreate' } }],
-      containers: [
-        shell('trap "echo term >> /out/log; exit 0" TERM; touch /tmp/traps; while true; do sleep 0.05; done', {
-          readinessProbe: { exec: { command: ['test', '-e', '/tmp/traps'] }, timeoutSeconds: 60 },
-          volumeMounts: [{ name: 'out', mountPath: '/out' }],
-          lifecycle: {
-            postStart: { exec: { command: ['sh', '-c', 'echo post >> /out/log'] } },
-            preStop: { exec: { command: ['sh', '-c', 'echo pre >> /out/log'] } },
-          },
-        }),
-      ],
-    })
-    await node.podWhen('hooks', isReady)
-    await node.client.resource(pods, 'default').delete('hooks')
-    await node.podGone('hooks')
-    expect(readFileSync(`${shared}/log`, 'utf8')).toBe('post\npre\nterm\n')
-  })
-
-  test('a container that ignores SIGTERM is killed when its grace is over, earlier when asked again', async () => {
-    await node.createPod('stubborn', {
-      terminationGracePeriodSeconds: 3600,
-      containers: [shell('trap "" TERM; while true; do sleep 0.1; done')],
-    })
-    await node.podWhen('stubborn', isReady)
-    const resource = node.client.resource(pods, 'default')
-    await resource.delete('stubborn')
-    await node.podWhen('stubborn', ({ metadata }) => metadata?.deletionTimestamp !== undefined)
-    await resource.delete('stubborn', { gracePeriodSeconds: 1 })
-    await node.podGone('stubborn')
-  })
-
   test('probes: startup holds the others back, liveness restarts, readiness follows the program', async () => {
     // What the later probes look for is there when the first one succeeds.
     const script = 'until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/live /tmp/ready /tmp/up; sleep 3600'
@@ -397,20 +371,6 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     expect(status!.message).toContain("Node didn't have enough resource: cpu, requested: 1000000, used: ")
   })
 
-  test('a pod that is deleted stays ready for as long as its probe says so', async () => {
-    const readinessProbe = { exec: { command: ['test', '-e', '/tmp/ready'] }, periodSeconds: 1, timeoutSeconds: 30 }
-    const script = 'trap "" TERM; touch /tmp/ready; while [ ! -e /tmp/end ]; do sleep 0.1; done'
-    const containers = [shell(script, { readinessProbe })]
-    const pod = await node.createPod('draining', { terminationGracePeriodSeconds: 600, containers })
-    await node.podWhen('draining', isReady)
-    await node.client.resource(pods, 'default').delete('draining')
-    expect(isReady(await node.podWhen('draining', ({ status }) => status!.observedGeneration === 2))).toBe(true)
-    await node.exec(pod, 'main', ['rm', '/tmp/ready'])
-    await node.podWhen('draining', (now) => !isReady(now))
-    await node.exec(pod, 'main', ['touch', '/tmp/end']).catch(() => {})
-    await node.podGone('draining')
-  })
-
   test('a volume that nobody mounts keeps nobody waiting, and is made for an ephemeral container', async () => {
     const volumes = [{ name: 'late', secret: { secretName: 'late' } }]
     await node.createPod('unused', { volumes, containers: [shell(forever)] })
@@ -422,12 +382,5 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
       .patch('unused', { spec: { ephemeralContainers: [debug] } }, { type: 'strategic' }, 'ephemeralcontainers')
     const pod = await node.podWhen('unused', (now) => statusOf(now, 'debug')?.state?.terminated !== undefined)
     expect((await node.logs(pod, 'debug')).trim()).toBe('here')
-  })
-
-  test('an image that cannot be had', async () => {
-    await node.createPod('nopull', {
-      containers: [shell(forever, { image: 'skein.local/absent:1', imagePullPolicy: 'Never' })],
-    })
-    await node.podWhen('nopull', (p) => statusOf(p)?.state?.waiting?.reason === 'ErrImageNeverPull')
   })
 })

@@ -42,6 +42,17 @@ export function podDns(pod: Pod, cluster: ClusterDns, host: DnsConfiguration): D
   }
 }
 
+/** Names the entries of the pod's `dnsConfig` that did not fit into its resolv.conf; undefined if all did. */
+export function omittedDnsSettings(
+  { spec }: Pod,
+  { servers = [], searches = [] }: Partial<DnsConfiguration> = {},
+): string | undefined {
+  const asked = [...(spec!.dnsConfig?.nameservers ?? []), ...(spec!.dnsConfig?.searches ?? [])]
+  const omitted = asked.filter((entry) => !servers.includes(entry) && !searches.includes(entry))
+  if (omitted.length === 0) return undefined
+  return `resolv.conf holds at most ${maxServers} name servers and ${maxSearches} search domains, so it omits ${omitted.join(', ')}`
+}
+
 /** Only the cluster's primary family is certain, and loopback and link-local addresses mean something else in a pod. */
 const isReachedFromPods = (server: string, { address }: ClusterDns): boolean =>
   server.includes(':') === address.includes(':') && !/^(127\.|::1$|fe80:)/i.test(server)

@@ -19,21 +19,26 @@ export function readTail(file: string, maxBytes = maxMessageBytes): string {
   }
 }
 
-/** The text of CRI log lines, at most 2048 bytes and 80 lines as upstream. */
-export function logText(lines: string): string {
-  const texts = lines
-    .split('\n')
-    .slice(-81)
-    .map((line) => line.split(' ').slice(3).join(' '))
-  return texts.join('\n').slice(-2048).trim()
+/** The end of a CRI log as a termination message: at most 2048 characters and 80 lines, as upstream. */
+export function logText(file: string): string {
+  return lastText(file)
+    .split(/(?<=\n)/)
+    .slice(-80)
+    .join('')
+    .slice(-2048)
 }
 
-/** The lines in the last 32 KiB of a CRI log, which hold at least one whole entry. Partial entries are joined. */
 export function lastLogLines(file: string): string[] {
+  const text = lastText(file)
+  return text === '' ? [] : Bun.stripANSI(text).trimEnd().split('\n')
+}
+
+/** The text in the last 32 KiB of a CRI log, which hold at least one whole entry. Partial entries are joined. */
+function lastText(file: string): string {
   let text = ''
   for (const entry of readTail(file, 32 * 1024).split('\n')) {
     const [, stream, tag, ...words] = entry.split(' ')
     if (stream === 'stdout' || stream === 'stderr') text += words.join(' ') + (tag === 'F' ? '\n' : '')
   }
-  return text === '' ? [] : Bun.stripANSI(text).trimEnd().split('\n')
+  return text
 }

@@ -44,6 +44,10 @@ export interface ContainerState {
   afterMs?: number
   /** It was stopped for a resize or an image change, so it restarts regardless of the pod's restartPolicy. */
   isReplaced?: boolean
+  /** The node stopped it, so the exit code 0 does not mean that its work is done. */
+  wasStopped?: boolean
+  /** How many of its processes were reported as killed for memory while it kept running. */
+  oomKills?: number
   /** See `readUsers`. */
   user?: ContainerUser
 }
@@ -80,10 +84,7 @@ export interface PodFailure {
   message: string
   /** Not the pod's own fault: its owner need not count it as a failure. */
   isDisruption?: boolean
-  /**
-   * The containers' termination deadline; the pod is not reported as failed while they run. If absent, they are killed
-   * at once.
-   */
+  /** The containers' termination deadline. If absent, they get the shortest grace period. */
   deadlineMs?: number
 }
 
@@ -98,6 +99,8 @@ export interface PodWorkerState {
   failures: Map<string, { waiting: Waiting; retryAtMs: number; delayMs: number }>
   /** By container id. */
   kills: Map<string, { deadlineMs: number }>
+  /** The containers whose stop has begun, each with the end of its preStop hook. */
+  stops: Map<string, Promise<void>>
   postStart: Map<string, 'running' | 'done' | { failed: string }>
   probes: Map<string, ProbeResults>
   volumes:
@@ -156,6 +159,7 @@ export function newPodWorkerState(): PodWorkerState {
     images: new Map(),
     failures: new Map(),
     kills: new Map(),
+    stops: new Map(),
     postStart: new Map(),
     probes: new Map(),
     volumes: { state: 'none' },
@@ -207,6 +211,11 @@ export function formatPod(pod: Pod): string {
 /** A probe's effective result: success if there is no such probe, unknown until its first run has finished. */
 export function probeResult(probe: unknown, result: ProbeResults['startup']): 'unknown' | 'success' | 'failure' {
   return probe === undefined ? 'success' : (result ?? 'unknown')
+}
+
+/** Whether a container's postStart hook has succeeded. Also true without a hook, and after a restart of the agent. */
+export function isPastPostStart({ postStart }: PodWorkerState, containerId: string): boolean {
+  return (postStart.get(containerId) ?? 'done') === 'done'
 }
 
 /** Whether the pod has volumes that the worker refreshes while it runs. */

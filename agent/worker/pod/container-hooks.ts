@@ -29,7 +29,9 @@ export function runPostStart(
     .then(() => memory.postStart.set(containerId, 'done'))
     .catch((error: unknown) => {
       const message = runtimeMessage(error)
-      context.event('Warning', 'FailedPostStartHook', `PostStartHook failed: ${message}`, container.name)
+      // Stopping a container also kills its hook.
+      if (!memory.stops.has(containerId))
+        context.event('Warning', 'FailedPostStartHook', `PostStartHook failed: ${message}`, container.name)
       memory.postStart.set(containerId, { failed: message })
     })
     .finally(() => context.wake())

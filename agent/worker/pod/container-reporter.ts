@@ -1,4 +1,4 @@
-import type { ContainerStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import type { ContainerStatus, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { logText, readTail } from '../log/termination-message.ts'
 import { countTermination } from '../metrics/kubelet-metrics.ts'
 import { allContainers, type ContainerState, formatPod } from '../model/state.ts'
@@ -12,14 +12,23 @@ export class ContainerReporter {
   readonly #context: PodContext
   readonly #messagesRead = new Set<string>()
   readonly #waitsReported = new Map<string, string>()
+  #isDeadlineReported = false
   readonly #oomKills = new OomKills((pod) => countOomKills(this.#context.parts.cgroups.parentOf(pod)))
 
   constructor(context: PodContext) {
     this.#context = context
   }
 
+  /** Records the events for a status that is about to be written. */
+  report(status: PodStatus): void {
+    this.#reportDeadline(status)
+    for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
+      this.#reportBackOff(container)
+    }
+  }
+
   /** One event for each time that a container begins to wait. */
-  reportBackOff({ name, state, containerID, image }: ContainerStatus): void {
+  #reportBackOff({ name, state, containerID, image }: ContainerStatus): void {
     const { reason } = state?.waiting ?? {}
     const waits = reason === 'CrashLoopBackOff' || reason === 'ImagePullBackOff' ? `${reason} ${containerID}` : ''
     if (this.#waitsReported.get(name) === waits) return
@@ -28,6 +37,13 @@ export class ContainerReporter {
       const message = `Back-off restarting failed container ${name} in pod ${formatPod(this.#context.pod)}`
       this.#context.event('Warning', 'BackOff', message, name)
     } else if (waits !== '') this.#context.event('Normal', 'BackOff', `Back-off pulling image "${image}"`, name)
+  }
+
+  #reportDeadline({ reason, message = '' }: PodStatus): void {
+    const { pod, event } = this.#context
+    if (reason !== 'DeadlineExceeded' || pod.status?.reason === reason || this.#isDeadlineReported) return
+    this.#isDeadlineReported = true
+    event('Normal', reason, message)
   }
 
   /** A container that was stopped on purpose has not crashed. After a reboot, the runtime gives the reason `Unknown`. */
@@ -53,7 +69,7 @@ export class ContainerReporter {
       const text = readTail(terminationLog(directory, container.name, container.attempt))
       if (text !== '') container.message = text
       else if (spec?.terminationMessagePolicy === 'FallbackToLogsOnError' && container.exitCode !== 0) {
-        container.message = logText(readTail(container.logPath))
+        container.message = logText(container.logPath)
       }
     }
     for (const id of this.#messagesRead) if (!known.containers.has(id)) this.#messagesRead.delete(id)

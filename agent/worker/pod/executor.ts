@@ -4,12 +4,13 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
+import { omittedDnsSettings } from '../container-config/dns.ts'
 import { stopNetworkUsers } from '../container-config/shared-network.ts'
 import { countFailedStart, countPodStart } from '../metrics/kubelet-metrics.ts'
 import { HardwareUnavailableError, RejectionError } from '../model/admission-error.ts'
 import { imageVolumePrefix, imageVolumes, latest } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
-import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
 import { removeWithTask } from '../runtime/orphaned-task.ts'
 import { SetupError } from '../volume/driver/setup-error.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
@@ -17,7 +18,7 @@ import { withUsedVolumes } from '../volume/used-volumes.ts'
 import { checkIsolation, failsWhenRejected, requestsSelinux } from './admission/isolation.ts'
 import { pressureRejection } from './admission/node-pressure.ts'
 import { removeContainerFiles } from './container-cleanup.ts'
-import { runPostStart, runPreStop } from './container-hooks.ts'
+import { runPostStart } from './container-hooks.ts'
 import {
   fieldContext,
   generateSandboxConfig,
@@ -25,13 +26,13 @@ import {
   StartError,
   startContainer,
 } from './container-starter.ts'
+import { announceStop, stopContainer, stopMarginMs } from './container-stopper.ts'
 import type { PodContext } from './context/pod-context.ts'
 import { ImagePuller } from './image-puller.ts'
 import type { Action } from './plan/action.ts'
 import { backOffOf, raiseBackOff } from './plan/restart.ts'
 import type { PodResizer } from './resize/pod-resizer.ts'
 
-const stopMarginMs = 120_000
 const firstRetryMs = 1000
 const maxRetryMs = 60_000
 
@@ -43,8 +44,6 @@ export class PodExecutor {
   readonly #context: PodContext
   readonly #puller: ImagePuller
   readonly #resizer: PodResizer
-  /** Ids of containers that were told to stop: a stop that is asked for again runs no hook again. */
-  readonly #stopping = new Set<string>()
   #volumes: VolumePaths = new Map()
 
   constructor(context: PodContext, resizer: PodResizer) {
@@ -62,9 +61,7 @@ export class PodExecutor {
       case 'createSandbox':
         return this.#createSandbox(action.attempt)
       case 'stopSandbox':
-        await shims.beforeStop(action.id)
-        await connection.runtime.stopPodSandbox({ podSandboxId: action.id }, { timeoutMs: stopMarginMs })
-        return stopNetworkUsers(connection, this.#context.pod, action.id)
+        return this.#stopSandbox(action.id)
       case 'removeSandbox':
         await shims.beforeStop(action.id)
         await stopNetworkUsers(connection, this.#context.pod, action.id)
@@ -76,7 +73,10 @@ export class PodExecutor {
       case 'startContainer':
         return this.#startContainer(action)
       case 'killContainer':
-        return this.#killContainer(action)
+        if (action.isReplacement) await this.#resizer.willRestart(action.id)
+        return void stopContainer(this.#context, action)
+      case 'announceStop':
+        return void announceStop(this.#context, action)
       case 'resize':
         return this.#resizer.apply(action.containers)
       case 'removeContainer':
@@ -168,6 +168,10 @@ export class PodExecutor {
         parts.shims.createSandbox(pod, config, runtimeHandler),
       )
       parts.cgroups.limitHugePages(pod)
+      if (attempt > 0)
+        this.#context.event('Normal', 'SandboxChanged', "The pod's sandbox had stopped, and was created again")
+      const omitted = omittedDnsSettings(pod, config.dnsConfig)
+      if (omitted) this.#context.event('Warning', 'DNSConfigForming', omitted)
       if (parts.lacksSelinux && requestsSelinux(pod)) {
         const message = "seLinuxOptions are not applied: Skein's container runtime does not support SELinux"
         this.#context.event('Warning', 'SELinuxOptionsIgnored', message)
@@ -238,46 +242,26 @@ export class PodExecutor {
     }
   }
 
-  async #killContainer(action: Extract<Action, { type: 'killContainer' }>): Promise<void> {
-    const { parts, memory } = this.#context
-    const { id, name, graceSeconds, reason, message } = action
-    if (action.isReplacement) await this.#resizer.willRestart(id)
-    const isFirst = !this.#stopping.has(id)
-    this.#stopping.add(id)
-    const deadlineMs = parts.clock.nowMs() + graceSeconds * 1000
-    const entry = { deadlineMs }
-    memory.kills.set(id, entry)
-    if (isFirst) this.#context.event('Normal', reason, message, name)
-    const kill = async () => {
-      if (isFirst) await runPreStop(this.#context, id, name, graceSeconds)
-      const leftSeconds = Math.max(0, Math.min(graceSeconds, Math.ceil((deadlineMs - parts.clock.nowMs()) / 1000)))
-      // Upstream leaves 2 s after a preStop hook that used everything up.
-      const timeout = BigInt(graceSeconds === 0 ? 0 : Math.max(2, leftSeconds))
-      const request = { containerId: id, timeout }
-      await ignoreMissing(
-        parts.connection.runtime.stopContainer(request, {
-          timeoutMs: callTimeoutMs(Number(timeout) * 1000 + stopMarginMs),
-        }),
-      )
+  async #stopSandbox(podSandboxId: string): Promise<void> {
+    const { parts, pod, event } = this.#context
+    try {
+      await parts.shims.beforeStop(podSandboxId)
+      await parts.connection.runtime.stopPodSandbox({ podSandboxId }, { timeoutMs: stopMarginMs })
+    } catch (error) {
+      event('Warning', 'FailedKillPod', `Failed to stop the pod's sandbox: ${runtimeMessage(error)}`)
+      throw error
     }
-    void kill()
-      .catch(async (error: unknown) => {
-        parts.log.warn('container not stopped, trying again', { container: name, error: runtimeMessage(error) })
-        await Bun.sleep(firstRetryMs)
-      })
-      .finally(() => {
-        if (memory.kills.get(id) === entry) memory.kills.delete(id)
-        this.#context.wake()
-      })
+    await stopNetworkUsers(parts.connection, pod, podSandboxId)
   }
 
   async #removeContainer(containerId: string): Promise<void> {
-    const { parts, pod, runtime } = this.#context
+    const { parts, pod, runtime, memory } = this.#context
     const { connection } = parts
     // Before it: what remains of a removal that was cut short is still known by the container.
     const container = runtime.containers.find(({ id }) => id === containerId)
     if (container) await removeContainerFiles(parts, pod, container)
-    this.#stopping.delete(containerId)
+    memory.stops.delete(containerId)
+    memory.postStart.delete(containerId)
     await removeWithTask(connection, () =>
       connection.runtime.removeContainer({ containerId }, { timeoutMs: stopMarginMs }),
     )
@@ -314,13 +298,5 @@ export class PodExecutor {
       }
     }
     this.#context.forgotten()
-  }
-}
-
-async function ignoreMissing(call: Promise<unknown>): Promise<void> {
-  try {
-    await call
-  } catch (error) {
-    if (!isNotFound(error)) throw error
   }
 }

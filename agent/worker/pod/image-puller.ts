@@ -1,3 +1,4 @@
+import { ConnectError } from '@connectrpc/connect'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, Pod, Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
@@ -37,6 +38,7 @@ export class ImagePuller {
     const hint = parts.isEdge ? edgeHint : ''
     const note = (state: ImageState) => memory.images.set(container.name, { ...state, image: container.image })
     const fail = (reason: string, message: string) => {
+      tell('Warning', 'Failed', `Error: ${reason}`)
       const next = nextBackoffMs({ firstMs: 10_000, maxMs: 300_000 }, delayMs)
       const waiting =
         delayMs === undefined || reason === 'InvalidImageName'
@@ -53,12 +55,23 @@ export class ImagePuller {
       fail('InvalidImageName', message)
       return
     }
+    let missing: string[] = []
     try {
       await parts.images.resumed()
-      const offers = parts.pullRecords.offers(image, await this.#secrets(pod))
+      const named = await this.#secrets(pod)
+      missing = [...named.keys()].filter((name) => !named.get(name))
+      const offers = parts.pullRecords.offers(
+        image,
+        [...named.values()].flatMap((secret) => secret ?? []),
+      )
       // A cut-off site probably cannot reach the registry, and the local image is better than no pod.
       const mustPull = policy === 'Always' && !parts.branch?.isOnBranch
-      const present = mustPull ? undefined : await parts.pullRecords.usable(image, offers)
+      const present = mustPull ? undefined : await parts.pullRecords.usable(image, offers).catch(ConnectError.from)
+      if (present instanceof ConnectError) {
+        const message = `Failed to inspect image "${image}": ${runtimeMessage(present)}`
+        tell('Warning', 'InspectFailed', message)
+        return fail('ImageInspectError', message)
+      }
       if (present !== undefined) {
         tell('Normal', 'Pulled', `Container image "${image}" already present on machine and can be accessed by the pod`)
         note({ state: 'ready', imageRef: present })
@@ -89,15 +102,17 @@ export class ImagePuller {
     } catch (error) {
       const message = runtimeMessage(error) + hint
       tell('Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
-      tell('Warning', 'Failed', 'Error: ErrImagePull')
+      if (missing.length > 0) {
+        const advice = `The pull secrets ${missing.join(', ')} do not exist in the pod's namespace`
+        this.#context.event('Warning', 'FailedToRetrieveImagePullSecret', advice)
+      }
       fail('ErrImagePull', message)
     }
   }
 
-  async #secrets(pod: Pod): Promise<Secret[]> {
+  #secrets(pod: Pod): Promise<Map<string, Secret | undefined>> {
     const names = (pod.spec!.imagePullSecrets ?? []).flatMap(({ name }) => (name ? [name] : []))
-    const found = await readAll(this.#context.parts.client, secrets, pod.metadata!.namespace!, names)
-    return [...found.values()].filter((secret): secret is Secret => secret !== undefined)
+    return readAll(this.#context.parts.client, secrets, pod.metadata!.namespace!, names)
   }
 
   /** Events of a long pull: after 10 s, then ever more rarely. */

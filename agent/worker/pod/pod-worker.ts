@@ -287,6 +287,7 @@ export class PodWorker {
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#reporter.readTerminationMessages(this.#known)
     this.#resizer.settle()
+    for (const container of this.#runtime.containers) container.wasStopped = this.memory.stops.has(container.id)
     forgetOldImages(this.pod, this.#runtime, this.memory)
     this.#parts.logs.show(this.pod, this.#runtime.containers)
     // Reserves the ports of a pod that was running before the agent started.
@@ -350,11 +351,9 @@ export class PodWorker {
       detailsOf,
       nowMs: clock.nowMs(),
     })
+    this.#reporter.report(status)
     this.#tell(pod, status)
     this.#writer.write(status)
-    for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
-      this.#reporter.reportBackOff(container)
-    }
   }
 
   /** Services select a static pod through its mirror pod; network policies apply even while it has none. */

@@ -30,6 +30,8 @@ interface ProbeWorkerOptions {
   results: ProbeResults
   /** Resolved when the container's startup probe has succeeded. The other probes wait for it. */
   startup: PromiseWithResolvers<void>
+  /** How long the container has run. `initialDelaySeconds` counts from its start. */
+  ageMs: number
   attempt(): Promise<ProbeOutcome | undefined>
 }
 
@@ -58,9 +60,9 @@ export class ProbeWorker {
   }
 
   async #run(): Promise<void> {
-    const { kind, probe, startup, attempt } = this.#options
+    const { kind, probe, startup, ageMs, attempt } = this.#options
     const { initialDelayMs, periodMs, successThreshold } = probeTimes(probe)
-    await this.#sleep(initialDelayMs)
+    await this.#sleep(Math.max(0, initialDelayMs - ageMs))
     if (kind !== 'startup') await startup.promise
     const firstMs = performance.now()
     let dueMs = firstMs

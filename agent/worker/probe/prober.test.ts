@@ -25,7 +25,7 @@ test('a probe that runs once in a month runs once', async () => {
     readinessProbe: { httpGet: { port, path: '/readiness' }, periodSeconds: 1 },
   }
   const pod = { metadata: { name: 'p' }, spec: { containers: [container] } }
-  const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
+  const running = [{ id: 'c', name: 'main', state: 'running', startedAtMs: Date.now() } as ContainerState]
   const quiet = { changed() {}, tell() {} }
   const prober = new Prober({} as RuntimeConnection)
   prober.sync(
@@ -62,7 +62,7 @@ test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', asyn
   const livenessProbe = { httpGet: { port: server.port! }, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 }
   const containers = [{ name: 'main', livenessProbe }]
   const pod = { metadata: { name: 'p', uid: 'uid' }, spec: { containers } }
-  const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
+  const running = [{ id: 'c', name: 'main', state: 'running', startedAtMs: Date.now() } as ContainerState]
   const memory = newPodWorkerState()
   prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell() {} }, containers)
   await until('the probe has run again or failed', () => requests > 1 || memory.probes.get('c')?.liveness === 'failure')
@@ -74,7 +74,7 @@ test.each(['pause', 'freeze'])('a probe that overlaps a %s does not count', asyn
 function probing(probes: Partial<Container>) {
   const containers = [{ name: 'main', ...probes }]
   const pod = { metadata: { namespace: 'default', name: 'p' }, spec: { containers } }
-  const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
+  const running = [{ id: 'c', name: 'main', state: 'running', startedAtMs: Date.now() } as ContainerState]
   const memory = newPodWorkerState()
   const events: string[] = []
   const tell: ProbedPod['tell'] = (_reason, _container, message) => events.push(message)
@@ -107,17 +107,6 @@ test('startup and readiness probes get extra attempts until they succeed, whose 
   expect(pod.results).toEqual({ startup: 'success', readiness: 'success', liveness: 'success' })
   expect(requests).toEqual({ startup: 4, ready: 4, live: 1, twice: 1 })
   expect(pod.events.map((message) => message.split(' ')[0]).sort()).toEqual(['Liveness', 'Readiness', 'Startup'])
-})
-
-test('a liveness probe waits for the postStart hook', async () => {
-  using server = Bun.serve({ port: 0, hostname: '127.0.0.1', fetch: () => new Response(null, { status: 503 }) })
-  const probe = { httpGet: { port: server.port! }, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 }
-  using pod = probing({ livenessProbe: probe, readinessProbe: probe })
-  pod.memory.postStart.set('c', 'running')
-  await until('a period has passed', () => pod.events.length >= 2)
-  expect(pod.results.liveness).toBe('success')
-  pod.memory.postStart.set('c', 'done')
-  await until('the liveness probe fails', () => pod.results.liveness === 'failure')
 })
 
 test("an exec probe's timeout counts only while the runtime responds", async () => {

@@ -1,6 +1,6 @@
 import type { Container, Pod, Probe } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { ContainerState, ProbeResults } from '../model/state.ts'
+import { type ContainerState, isPastPostStart, type ProbeResults } from '../model/state.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
 import { runProbe } from './handler.ts'
 import { type ProbeKind, type ProbeReports, ProbeWorker } from './probe-worker.ts'
@@ -45,16 +45,27 @@ export class Prober {
     }
     for (const state of running) {
       const container = containers.find(({ name }) => name === state.name)
-      if (!container || memory.probes.has(state.id)) continue
+      if (!container || memory.probes.has(state.id) || !isPastPostStart(memory, state.id)) continue
       const results: ProbeResults = {}
       memory.probes.set(state.id, results)
+      // The runtime's times come from the machine's clock.
+      const ageMs = Math.max(0, Date.now() - state.startedAtMs)
       const startup = Promise.withResolvers<void>()
       const workers = kinds.flatMap((kind) => {
         const probe = container[probeFields[kind]]
         if (!probe) return []
         results[kind] = kind === 'liveness' ? 'success' : initialResult(probed.pod, state, kind)
         const attempt = () => this.#attempt(probed, container, state.id, kind, probe)
-        return new ProbeWorker({ reports: probed, container: container.name, kind, probe, results, startup, attempt })
+        return new ProbeWorker({
+          reports: probed,
+          container: container.name,
+          kind,
+          probe,
+          results,
+          startup,
+          ageMs,
+          attempt,
+        })
       })
       if ((results.startup ?? 'success') === 'success') startup.resolve()
       this.#workers.set(state.id, workers)
@@ -83,15 +94,13 @@ export class Prober {
 
   /** Resolves to undefined if the probe is suspended, or its outcome must be ignored. */
   async #attempt(
-    { pod, memory, podIP, isEnding }: ProbedPod,
+    { pod, podIP, isEnding }: ProbedPod,
     container: Container,
     containerId: string,
     kind: ProbeKind,
     probe: Probe,
   ): Promise<ProbeOutcome | undefined> {
     if (kind !== 'readiness' && isEnding()) return undefined
-    // The kubelet does not probe a container before its postStart hook has ended.
-    if (kind === 'liveness' && memory.postStart.get(containerId) === 'running') return undefined
     const attempt = { uid: pod.metadata?.uid ?? '', isIgnored: false }
     const isExcused = () => kind !== 'readiness' && this.isFrozen?.(pod)
     if (this.#paused.has(attempt.uid) || isExcused()) return undefined

@@ -20,8 +20,9 @@ function podWith(name: string, container: string, files: Record<string, string>)
 test('of both versions, under the names that runtimes give', () => {
   const cpu = podWith('cpuacct', id, { 'cpuacct.usage': '123456789\n' })
   const stat = 'cache 5000\ninactive_file 1\ntotal_cache 5000\ntotal_inactive_file 4096\n'
-  const memory = podWith('memory', id, { 'memory.usage_in_bytes': '12288\n', 'memory.stat': stat })
-  const use = { cpuNanos: 123_456_789, workingSetBytes: 8192 }
+  const oom = { 'memory.oom_control': 'oom_kill_disable 0\nunder_oom 0\noom_kill 2\n' }
+  const memory = podWith('memory', id, { ...oom, 'memory.usage_in_bytes': '12288\n', 'memory.stat': stat })
+  const use = { cpuNanos: 123_456_789, workingSetBytes: 8192, oomKills: 2 }
   expect(readContainerUsage({ cpu, memory }, id, 1)).toEqual(use)
 
   const pod = podWith('unified', `cri-containerd-${id}.scope`, {

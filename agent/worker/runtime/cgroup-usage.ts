@@ -5,6 +5,8 @@ import { join } from 'node:path'
 export interface CgroupUsage {
   cpuNanos: number
   workingSetBytes: number
+  /** Only with cgroup v1. With v2, the kernel kills all of a container's processes together. */
+  oomKills?: number
 }
 
 /** A cgroup's directories in the CPU and memory hierarchies; identical in cgroup v2. */
@@ -30,7 +32,8 @@ export function readContainerUsage(
     if (version === 1) {
       const inactive = numberIn(read(memory, 'memory.stat'), 'total_inactive_file')
       const used = Number(read(memory, 'memory.usage_in_bytes'))
-      return { cpuNanos: Number(read(cpu, 'cpuacct.usage')), workingSetBytes: Math.max(0, used - inactive) }
+      const oomKills = numberIn(read(memory, 'memory.oom_control'), 'oom_kill')
+      return { cpuNanos: Number(read(cpu, 'cpuacct.usage')), workingSetBytes: Math.max(0, used - inactive), oomKills }
     }
     const inactive = numberIn(read(memory, 'memory.stat'), 'inactive_file')
     const used = Number(read(memory, 'memory.current'))

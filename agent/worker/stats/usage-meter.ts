@@ -86,14 +86,21 @@ export class UsageMeter {
   }
 
   /** Undefined when one of its containers could not be counted. */
-  #countPod({ pod, runtime }: PodWorker): ContainerSample[] | undefined {
+  #countPod(podWorker: PodWorker): ContainerSample[] | undefined {
+    const { pod, runtime } = podWorker
     const { cgroups, clock } = this.#needs
     const counted: ContainerSample[] = []
-    for (const { id, name, state, startedAtMs } of runtime.containers) {
+    for (const container of runtime.containers) {
+      const { id, name, state, startedAtMs } = container
       if (state !== 'running') continue
       const use = cgroups.useOf(pod, id)
       if (!use) return undefined
-      const { cpuNanos, workingSetBytes: memoryBytes } = use
+      const { cpuNanos, workingSetBytes: memoryBytes, oomKills = 0 } = use
+      if (oomKills > (container.oomKills ?? 0)) {
+        container.oomKills = oomKills
+        const message = `The kernel killed a process of container ${name} for lack of memory: check the container's memory limit`
+        podWorker.event('Warning', 'OOMKilling', message, name)
+      }
       // The runtime tells its start by the machine's own clock.
       counted.push({ id, name, atMs: clock.monotonicMs(), ageMs: Date.now() - startedAtMs, cpuNanos, memoryBytes })
     }

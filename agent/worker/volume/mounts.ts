@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Container, Pod, VolumeMount } from '../../../api/schema/generated/types/core-v1.ts'
 import { hostAliases, hostsFile } from '../container-config/dns.ts'
@@ -119,8 +119,8 @@ export function containerDevices({ name: container, volumeDevices = [] }: Contai
 async function hostsMount(pod: Pod, { directory, podIPs, name }: MountSettings): Promise<Mount> {
   const file = join(directory, 'etc-hosts')
   if (pod.spec!.hostNetwork) {
-    if (existsSync('/etc/hosts')) await copyFile('/etc/hosts', file)
-    await writeFile(file, hostAliases(pod), { flag: 'a', mode: 0o644 })
+    const own = existsSync('/etc/hosts') ? await readFile('/etc/hosts', 'utf8') : ''
+    await writeFile(file, own + hostAliases(pod), { mode: 0o644 })
   } else await writeFile(file, hostsFile(pod, podIPs, name), { mode: 0o644 })
   return { hostPath: file, containerPath: '/etc/hosts' }
 }

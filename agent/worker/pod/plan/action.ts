@@ -30,6 +30,8 @@ export type Action =
       message: string
       isReplacement?: boolean
     }
+  /** Runs the preStop hook of a sidecar that must wait for other containers before it gets its signal. */
+  | { type: 'announceStop'; id: string; name: string; graceSeconds: number }
   /** Applies the allocated resources to running containers and the pod's cgroup. */
   | { type: 'resize'; containers: ContainerResize[] }
   | { type: 'removeContainer'; id: string }

@@ -279,7 +279,7 @@ test('a sidecar whose pod has used its grace up is told to stop once', () => {
   Object.assign(model.pod.metadata!, { deletionTimestamp: new Date(startMs).toISOString() })
   model.end('a', 137)
   model.nowMs += 5000
-  expect(planPod(model).actions).toMatchObject([{ name: 's', graceSeconds: 0 }])
+  expect(planPod(model).actions).toMatchObject([{ name: 's', graceSeconds: 1 }])
   model.memory.kills.set('c1', { deadlineMs: model.nowMs })
   expect(planPod(model).actions).toEqual([])
 })

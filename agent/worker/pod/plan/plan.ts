@@ -4,15 +4,24 @@ import {
   formatPod,
   imageVolumes,
   isAlive,
+  isPastPostStart,
   isSidecar,
   latest,
-  type PodRuntimeState,
   probeResult,
 } from '../../model/state.ts'
 import type { Action, Plan, PlanInput } from './action.ts'
+import { deadlineAtMs, hasCompleted } from './completion.ts'
 import { runningOldImages } from './image-change.ts'
 import { computeResizeActions } from './resize.ts'
-import { backOffOf, hasReportedEnd, isOutdated, restartAtMs, restartsAllContainers, shouldRestart } from './restart.ts'
+import {
+  backOffOf,
+  hasReportedEnd,
+  isOutdated,
+  nextAttempt,
+  restartAtMs,
+  restartsAllContainers,
+  shouldRestart,
+} from './restart.ts'
 import { planSuspension, planTermination } from './termination.ts'
 
 /** Computes the next actions for a pod. Pure: the same input gives the same plan. */
@@ -26,24 +35,6 @@ export function planPod(input: PlanInput): Plan {
     return { ...planTermination(input, { remove: false }), wakeAtMs: undefined }
   }
   return input.memory.suspension ? planSuspension(input) : new LivePlan(input).make()
-}
-
-/** When activeDeadlineSeconds is over. */
-export function deadlineAtMs(pod: Pod): number {
-  const seconds = pod.spec?.activeDeadlineSeconds
-  const start = pod.status?.startTime
-  return seconds === undefined || !start ? Number.POSITIVE_INFINITY : Date.parse(start) + seconds * 1000
-}
-
-/** Whether all containers have terminated permanently, or an init container has failed permanently. */
-export function hasCompleted(pod: Pod, { containers }: PodRuntimeState): boolean {
-  const ended = (container: Container) => {
-    const state = latest(containers, container.name)
-    if (state?.state !== 'exited' || state.isReplaced || shouldRestart(pod, container, state.exitCode)) return undefined
-    return isOutdated(pod, containers, state) ? undefined : state
-  }
-  if (pod.spec!.initContainers?.some((init) => !isSidecar(init) && (ended(init)?.exitCode ?? 0) !== 0)) return true
-  return pod.spec!.containers.every((one) => (latest(containers, one.name) ? ended(one) : hasReportedEnd(pod, one)))
 }
 
 class LivePlan {
@@ -103,8 +94,22 @@ class LivePlan {
     this.#resize()
     this.#startEphemeral(sandbox.id)
     if (this.#initialize(sandbox.id)) {
-      for (const container of this.input.pod.spec!.containers) this.#keepRunning(container, sandbox.id)
+      for (const container of this.input.pod.spec!.containers) {
+        this.#keepRunning(container, sandbox.id)
+        if (this.#awaitsPostStart(container)) break
+      }
     }
+  }
+
+  /** Service meshes rely on this: their proxy's postStart hook delays the containers after it until the proxy is ready. */
+  #awaitsPostStart({ name, lifecycle }: Container): boolean {
+    const { runtime, memory } = this.input
+    if (!lifecycle?.postStart) return false
+    return (
+      this.#actions.some((action) => 'container' in action && action.container.name === name) ||
+      memory.images.get(name)?.state === 'pulling' ||
+      memory.postStart.get(latest(runtime.containers, name)?.id ?? '') === 'running'
+    )
   }
 
   /** Pulls what is missing. */
@@ -249,7 +254,7 @@ class LivePlan {
   #hasStarted(container: Container, { id }: ContainerState): boolean {
     const { memory } = this.input
     const startup = probeResult(container.startupProbe, memory.probes.get(id)?.startup)
-    return startup === 'success' && memory.postStart.get(id) !== 'running'
+    return startup === 'success' && isPastPostStart(memory, id)
   }
 
   #keepRunning(container: Container, sandboxId: string): void {
@@ -263,13 +268,15 @@ class LivePlan {
       return
     }
     if (!state) {
-      if (!hasReportedEnd(pod, container)) this.#start(container, 0, sandboxId)
+      const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
+      const known = [...initContainerStatuses, ...containerStatuses].find(({ name }) => name === container.name)
+      if (!hasReportedEnd(pod, container)) this.#start(container, nextAttempt(known), sandboxId)
       return
     }
     const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)
     const isLeft = this.#isOutdated(state) && !restartsAllContainers(container, state)
     const anew = isLeft || state.isReplaced || (isInit && state.sandboxId !== sandboxId)
-    if (!anew && !shouldRestart(pod, container, state.exitCode)) return
+    if (!anew && !shouldRestart(pod, container, state)) return
     const backOff = backOffOf(memory.backOffs.get(container.name), state, runtime)
     const atMs = anew ? nowMs : restartAtMs(backOff, state)
     if (this.#due(atMs)) this.#start(container, state.attempt + 1, sandboxId)

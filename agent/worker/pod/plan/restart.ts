@@ -1,4 +1,9 @@
-import type { Container, ContainerRestartRule, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type {
+  Container,
+  ContainerRestartRule,
+  ContainerStatus,
+  Pod,
+} from '../../../../api/schema/generated/types/core-v1.ts'
 import { backoffMs, nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { BackOff, ContainerState, PodRuntimeState } from '../../model/state.ts'
 
@@ -8,13 +13,17 @@ const crashLoopBackoff = { firstMs: 10_000, maxMs: 300_000 }
 const resetAfterMs = 2 * crashLoopBackoff.maxMs
 
 /** Whether an exited container must be restarted. Upstream: podutil.ContainerShouldRestart. */
-export function shouldRestart(pod: Pod, container: Container, exitCode: number): boolean {
+export function shouldRestart(
+  pod: Pod,
+  container: Container,
+  { exitCode, wasStopped = false }: Pick<ContainerState, 'exitCode' | 'wasStopped'>,
+): boolean {
   if (ruleFor(container, exitCode) !== undefined) return true
   switch (container.restartPolicy ?? pod.spec?.restartPolicy) {
     case 'Never':
       return false
     case 'OnFailure':
-      return exitCode !== 0
+      return exitCode !== 0 || wasStopped
     default:
       return true
   }
@@ -95,8 +104,14 @@ export function lostRunFailure(
   return all.some(({ state }) => state?.running) ? { reason: 'ContainerStatusUnknown', message } : undefined
 }
 
+/** The restart count for a container of which the runtime has no instance. The status knows whether one has run. */
+export function nextAttempt(known: ContainerStatus | undefined): number {
+  const hasRun = known?.containerID && known.state?.waiting?.reason !== 'ContainerCreating'
+  return (known?.restartCount ?? 0) + (hasRun ? 1 : 0)
+}
+
 /** Whether a container that may run only once has finished according to the pod's status. A repair may have removed it from the runtime. */
 export function hasReportedEnd(pod: Pod, container: Container): boolean {
   const ended = pod.status?.containerStatuses?.find(({ name }) => name === container.name)?.state?.terminated
-  return pod.spec!.restartPolicy === 'Never' && ended !== undefined && !shouldRestart(pod, container, ended.exitCode)
+  return pod.spec!.restartPolicy === 'Never' && ended !== undefined && !shouldRestart(pod, container, ended)
 }

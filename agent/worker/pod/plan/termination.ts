@@ -17,7 +17,12 @@ export function planTermination(input: PlanInput, { remove }: { remove: boolean 
   const alive = runtime.containers.filter((container) => isAlive(container))
   if (alive.length > 0) {
     const { graceMs, deadlineMs } = grace(input)
-    const actions = nextToEnd(input.pod, alive).flatMap((container) => kill(input, container, graceMs, deadlineMs))
+    const next = nextToEnd(input.pod, alive)
+    const actions = alive.flatMap((container): Action[] => {
+      if (next.includes(container)) return kill(input, container, graceMs, deadlineMs)
+      const { id, name } = container
+      return memory.stops.has(id) ? [] : [{ type: 'announceStop', id, name, graceSeconds: Math.ceil(graceMs / 1000) }]
+    })
     return { stage: 'terminating', actions }
   }
   const ready = runtime.sandboxes.filter((sandbox) => sandbox.ready)
@@ -54,7 +59,8 @@ function grace({ pod, gone, memory, nowMs }: PlanInput): { graceMs: number; dead
   if (!deletionTimestamp) return { graceMs: seconds * 1000, deadlineMs: nowMs + seconds * 1000 }
   // deletionTimestamp is the end of the grace period; a restarted agent must not grant the period again.
   const deadlineMs = Math.min(Date.parse(deletionTimestamp), nowMs + seconds * 1000)
-  return { graceMs: Math.max(0, deadlineMs - nowMs), deadlineMs }
+  // A sidecar gets SIGTERM even if the other containers have used up the period.
+  return { graceMs: Math.max(1000, deadlineMs - nowMs), deadlineMs }
 }
 
 /** Ordinary containers together; when they have ended, sidecars in reverse order. Upstream: terminationOrdering. */

@@ -21,7 +21,7 @@ export function podConditions(
 ): PodCondition[] {
   const containersReady = readiness(pod, phase, statuses)
   const states: Record<string, ConditionState> = {
-    PodReadyToStartContainers: { status: runtime.sandboxes[0]?.ready ? 'True' : 'False' },
+    PodReadyToStartContainers: runtime.sandboxes[0]?.ready ? yes : { status: 'False', reason: 'PodSandboxNotReady' },
     Initialized: initialized(pod, phase, statuses.init),
     Ready: containersReady.status === 'True' ? gates(pod) : containersReady,
     ContainersReady: containersReady,

@@ -9,6 +9,7 @@ import type {
 } from '../../../../api/schema/generated/types/core-v1.ts'
 import {
   type ContainerState,
+  isPastPostStart,
   isSidecar,
   latest,
   type PodRuntimeState,
@@ -17,7 +18,7 @@ import {
 } from '../../model/state.ts'
 import { crashLoopMessage } from '../plan/plan.ts'
 import { actuatedSize } from '../plan/resize.ts'
-import { backOffOf, describeDelay, restartAtMs, shouldRestart } from '../plan/restart.ts'
+import { backOffOf, describeDelay, nextAttempt, restartAtMs, shouldRestart } from '../plan/restart.ts'
 
 export interface ContainerStatusInput {
   pod: Pod
@@ -68,9 +69,8 @@ export function containerStatus(
   keepTerminationMessage(status, known)
   if (newest.state === 'running') {
     const probes = memory.probes.get(newest.id)
-    const hook = memory.postStart.get(newest.id)
     const { startupProbe, readinessProbe } = container
-    status.started = hook !== 'running' && probeResult(startupProbe, probes?.startup) === 'success'
+    status.started = isPastPostStart(memory, newest.id) && probeResult(startupProbe, probes?.startup) === 'success'
     // An init container is ready once it is done.
     const isStopping = memory.podFailure || memory.suspension || memory.departure === 'unready'
     const isReady = (!isInit || isSidecar(container)) && !isStopping
@@ -103,16 +103,10 @@ function withoutInstance(
   known: ContainerStatus | undefined,
 ): ContainerStatus {
   if (known?.state?.terminated) return known
-  if (terminating && known?.containerID && known.state?.running) {
-    // The container ran, but the runtime has lost it (e.g. the disk was replaced). It is only known to have stopped.
-    const message = 'The container could not be located when the pod was terminated'
-    return {
-      ...known,
-      state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown', message } },
-      ready: false,
-      started: false,
-    }
-  }
+  // The container ran, but the runtime has lost it (e.g. the disk was replaced). It is only known to have stopped.
+  const message = 'The container could not be located'
+  const lost = known?.state?.running && { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown', message } }
+  if (terminating && lost) return { ...known, state: lost, ready: false, started: false }
   // Also for init containers: with any other reason, kubectl shows the container as stuck.
   const initializing = (pod.spec!.initContainers?.length ?? 0) > 0
   const waiting = waitingReason(memory, container.name) ?? {
@@ -121,9 +115,9 @@ function withoutInstance(
   return {
     name: container.name,
     state: { waiting },
-    lastState: {},
+    lastState: lost ?? known?.lastState ?? {},
     ready: false,
-    restartCount: 0,
+    restartCount: nextAttempt(known),
     image: shortened(container.image ?? ''),
     imageID: '',
     started: false,
@@ -146,7 +140,7 @@ function waitingAgain(
   container: Container,
   ended: ContainerState,
 ) {
-  if (terminating || !shouldRestart(pod, container, ended.exitCode)) return undefined
+  if (terminating || !shouldRestart(pod, container, ended)) return undefined
   const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)
   if (isInit && ended.exitCode === 0) return undefined
   const backOff = backOffOf(memory.backOffs.get(container.name), ended, runtime)

@@ -49,7 +49,7 @@ function passed(current: PodStatus, wanted: PodStatus): string[] {
 function statusPatch(pod: Pod, wanted: PodStatus): unknown {
   const current = pod.status ?? {}
   const patch: Record<string, unknown> = JSON.parse(JSON.stringify(wanted))
-  for (const key of ['reason', 'message', 'hostIP', 'podIP'] as const) {
+  for (const key of ['reason', 'message', 'hostIP', 'podIP', 'containerStatuses', 'initContainerStatuses'] as const) {
     if (wanted[key] === undefined && current[key] !== undefined) patch[key] = null
   }
   for (const key of ['podIPs', 'hostIPs'] as const) {

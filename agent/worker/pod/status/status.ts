@@ -7,7 +7,7 @@ import type {
   PodStatus,
 } from '../../../../api/schema/generated/types/core-v1.ts'
 import { isSidecar, latest, type PodRuntimeState, type PodWorkerState } from '../../model/state.ts'
-import { deadlineAtMs, hasCompleted } from '../plan/plan.ts'
+import { deadlineAtMs, hasCompleted } from '../plan/completion.ts'
 import { computeResizeActions, podBeforeResize } from '../plan/resize.ts'
 import { isOutdated, shouldRestart } from '../plan/restart.ts'
 import { podConditions } from './conditions.ts'
@@ -25,14 +25,19 @@ export interface StatusInput {
   nowMs: number
 }
 
+const deadlineExceeded = {
+  reason: 'DeadlineExceeded',
+  message: 'Pod was active on the node longer than the specified deadline',
+}
+
 /** What the pod's status should be; fields of others (qosClass, foreign conditions) are not in it. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, runtime, stage, nowMs } = input
   const known = pod.status ?? {}
   const spec = pod.spec!
+  const failure = input.memory.podFailure ?? (deadlineAtMs(pod) <= nowMs ? deadlineExceeded : undefined)
   const completed = hasCompleted(pod, runtime)
-  const expired = deadlineAtMs(pod) <= nowMs
-  const terminating = stage !== 'running' || completed || expired || input.memory.podFailure !== undefined
+  const terminating = stage !== 'running' || completed || failure !== undefined
   const of = (containers: Container[], before: ContainerStatus[] | undefined) =>
     containers.map((container) =>
       containerStatus(
@@ -47,7 +52,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const restarts = (container: Container, exitCode: number) => {
     const newest = latest(runtime.containers, container.name)
     return (
-      shouldRestart(pod, container, exitCode) ||
+      shouldRestart(pod, container, { exitCode, wasStopped: newest?.wasStopped }) ||
       (newest !== undefined && (newest.isReplaced || isOutdated(pod, runtime.containers, newest)))
     )
   }
@@ -56,19 +61,13 @@ export function podStatus(input: StatusInput): PodStatus {
   if (known.phase === 'Failed' || known.phase === 'Succeeded') {
     phase = known.phase
     podFailure = { reason: known.reason, message: known.message }
-  } else if (input.memory.podFailure !== undefined) {
-    const { reason, message, deadlineMs } = input.memory.podFailure
+  } else if (failure !== undefined) {
+    const { reason, message } = failure
     // The owner of a failed pod force-deletes it and starts a replacement, so the pod fails only after its containers
     // have stopped.
-    if (deadlineMs === undefined || !anyRunning([...init, ...containers])) phase = 'Failed'
+    if (!anyRunning([...init, ...containers])) phase = 'Failed'
     else if (phase !== 'Pending') phase = 'Running'
     podFailure = { reason, message }
-  } else if (expired) {
-    phase = 'Failed'
-    podFailure = {
-      reason: 'DeadlineExceeded',
-      message: 'Pod was active on the node longer than the specified deadline',
-    }
   } else if ((phase === 'Succeeded' || phase === 'Failed') && anyRunning([...init, ...containers])) {
     // Sidecars are still terminating, and the status must not change after a terminal phase.
     phase = 'Running'
@@ -98,6 +97,12 @@ export function podStatus(input: StatusInput): PodStatus {
     containerStatuses: containers,
   }
   if (init.length > 0) status.initContainerStatuses = init
+  // kubectl would show a container's ContainerCreating instead of the reason why the pod was rejected.
+  if (
+    podFailure.reason &&
+    [...init, ...containers].every(({ state, lastState }) => state?.waiting && !lastState?.terminated)
+  )
+    status.containerStatuses = status.initContainerStatuses = undefined
   if (ephemeral.length > 0) status.ephemeralContainerStatuses = ephemeral
   return status
 }

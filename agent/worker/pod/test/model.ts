@@ -118,6 +118,9 @@ export class PodModel {
       case 'startContainer':
         this.#start(action)
         return
+      case 'announceStop':
+        this.memory.stops.set(action.id, Promise.resolve())
+        return
       case 'killContainer':
         this.done.push(`kill ${action.name} ${action.graceSeconds}`)
         // One that ends well when it is asked to.
