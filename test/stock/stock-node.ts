@@ -9,6 +9,7 @@ import { removeNode, stateDirectoryOf, testLogger, testWorkerOptions } from '../
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { output } from '../lab/command.ts'
+import { linkPayload } from '../lab/linked-payload.ts'
 import { Program } from './program.ts'
 
 /** What a kubelet would set for the whole machine: it finds it set, and writes into files of this namespace. */
@@ -25,16 +26,17 @@ export class StockNode {
   readonly directory = mkdtempSync('/tmp/skein-stock-')
   #runtime: OpenRuntime | undefined
   #kubelet: Program | undefined
+  #isPrepared = false
 
   async start(kubelet: string, name: string, kubeconfig: string, clientAuthority: string): Promise<void> {
+    await this.startRuntime(['busybox', 'nginx'])
+    await this.startKubelet(kubelet, name, kubeconfig, clientAuthority)
+  }
+
+  async startRuntime(imageNames: string[]): Promise<OpenRuntime> {
     const { directory } = this
     const log = testLogger('stock')
-    for (const [setting, value] of Object.entries(kernelSettings)) {
-      const file = join(directory, basename(setting))
-      writeFileSync(file, `${value}\n`)
-      await output(['mount', '--bind', file, `/proc/sys/${setting}`])
-    }
-    const payload = await openPayload({ directory: join(directory, 'payload'), log })
+    const payload = await openPayload({ directory: await linkPayload(join(directory, 'payload')), log })
     const { cniConfiguration } = testWorkerOptions(directory, payload, log)
     const options = { payload, cniConfiguration, clock: systemClock, log }
     const data = join(directory, 'worker')
@@ -42,12 +44,39 @@ export class StockNode {
     this.#runtime = runtime
     await loadPauseImage(runtime)
     const images = new Images(runtime.connection, runtime.registry, systemClock, log)
-    for (const file of makeImages(['busybox', 'nginx'])) await images.importArchive(file)
+    for (const file of makeImages(imageNames)) await images.importArchive(file)
+    return runtime
+  }
+
+  async #prepareHost(): Promise<void> {
+    const { directory } = this
+    this.#isPrepared = true
+    for (const [setting, value] of Object.entries(kernelSettings)) {
+      const file = join(directory, basename(setting))
+      writeFileSync(file, `${value}\n`)
+      await output(['mount', '--bind', file, `/proc/sys/${setting}`])
+    }
+    // The paths of device plugins and of the links to logs cannot be configured.
+    for (const path of ['/var/lib', '/var/log']) await output(['mount', '-t', 'tmpfs', 'tmpfs', path])
     // A kubelet makes the cgroups below its root, and not the root.
-    const hierarchies = runtime.facts.cgroupVersion === 2 ? ['.'] : readdirSync('/sys/fs/cgroup')
-    for (const name of hierarchies) mkdirSync(join('/sys/fs/cgroup', name, basename(directory)))
+    const hierarchies = this.#runtime!.facts.cgroupVersion === 2 ? ['.'] : readdirSync('/sys/fs/cgroup')
+    for (const name of hierarchies) mkdirSync(join('/sys/fs/cgroup', name, basename(directory)), { recursive: true })
+  }
+
+  /** Replaces the kubelet if one is running. `settings` are fields of a KubeletConfiguration. */
+  async startKubelet(
+    kubelet: string,
+    name: string,
+    kubeconfig: string,
+    clientAuthority: string,
+    settings: object = {},
+  ): Promise<void> {
+    const { directory } = this
+    const runtime = this.#runtime!
+    await this.stopKubelet()
+    if (!this.#isPrepared) await this.#prepareHost()
     const root = join(directory, 'kubelet')
-    mkdirSync(root)
+    mkdirSync(root, { recursive: true })
     const configuration = {
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
       kind: 'KubeletConfiguration',
@@ -61,6 +90,7 @@ export class StockNode {
       evictionHard: { 'memory.available': '1Mi' },
       podLogsDir: join(directory, 'logs'),
       volumePluginDir: join(directory, 'plugins'),
+      ...settings,
     }
     const file = join(directory, 'kubelet.json')
     await Bun.write(file, JSON.stringify(configuration))
@@ -68,10 +98,16 @@ export class StockNode {
     this.#kubelet = new Program(directory, kubelet, flags)
   }
 
+  async stopKubelet(): Promise<void> {
+    const kubelet = this.#kubelet
+    this.#kubelet = undefined
+    await kubelet?.end()
+  }
+
   /** Its pods have to be gone. */
   async remove(): Promise<void> {
     try {
-      await this.#kubelet?.end()
+      await this.stopKubelet()
     } finally {
       await this.#runtime?.close(true)
       removeNode(this.directory)
