@@ -9,6 +9,7 @@ import { Zone } from './zone.ts'
 
 const zone = new Zone({ clusterDomain: 'k', dnsAddress: addressOf('10.43.0.10'), isClusterAddress: () => true })
 let view: ServiceNameView
+let resolver: Resolver
 
 function service(key: string, host: number | undefined, annotations = {}): void {
   const spec = { clusterIP: 'None', selector: { app: key } }
@@ -27,7 +28,6 @@ function member(service: string, network: string, ...names: string[]): NetworkMe
 
 /** The last bytes of the addresses that the client gets. */
 function ask(name: string, client: number): string {
-  const resolver = new Resolver(zone, view, { takeProbe: () => false, forward: async () => undefined })
   const query = encode({ type: 'query', id: 1, questions: [{ name: `${name}.svc.k`, type: 'A' }] })
   const { answers = [] } = decode(resolver.resolve(query, false, `10.42.0.${client}`) as Uint8Array)
   const hosts = answers.map(({ data }) => String(data).split('.')[3])
@@ -36,6 +36,7 @@ function ask(name: string, client: number): string {
 
 beforeEach(() => {
   view = new ServiceNameView()
+  resolver = new Resolver(zone, view, { takeProbe: () => false, forward: async () => undefined })
   project('edge', [member('proxy', 'front'), member('job', 'edge_default')])
   project('docs', [
     member('wiki', 'front', 'docs-wiki-1'),
