@@ -11,7 +11,10 @@ export type Results = Record<string, Facts>
 const concurrentScenes = 40
 
 /** Plays the groups one after the other, and the scenes of each group concurrently. */
-export async function play(groups: Scenes[], options: { kubelet?: string; expected?: Results }): Promise<Results> {
+export async function play(
+  groups: Scenes[],
+  options: { kubelet?: string; expected?: Results; quietMs?: number },
+): Promise<Results> {
   const node = new SceneNode(options.kubelet)
   const stages = new Map<string, Stage>()
   const results: Results = {}
@@ -19,7 +22,7 @@ export async function play(groups: Scenes[], options: { kubelet?: string; expect
   const semaphore = new Semaphore(concurrentScenes)
   const playScene = async (title: string, scene: Scene): Promise<void> => {
     const namespace = `scene-${1000 + stages.size}`
-    using stage = new Stage(node, namespace, options.expected?.[title])
+    using stage = new Stage(node, namespace, { ...options, expected: options.expected?.[title] })
     stages.set(namespace, stage)
     await node.client.resource(namespaces).create({ metadata: { name: namespace } })
     await scene(stage).catch((error: Error) => {

@@ -12,8 +12,11 @@ import { shellLibrary } from './scripts.ts'
 export type Scene = (stage: Stage) => Promise<void>
 type Condition = (pod: Pod) => unknown
 
-/** Without an expectation, facts count as final once they have not changed for this long. */
-const quietMs = 5000
+/** An observation ends when its facts are as expected, and have not changed for `quietMs`. */
+export interface Patience {
+  expected?: Facts
+  quietMs?: number
+}
 
 /** The namespace, directory and HTTP servers of one scene, and the facts that it has collected. */
 export class Stage implements Disposable {
@@ -26,11 +29,10 @@ export class Stage implements Disposable {
   readonly directory: string
   readonly #servers: Bun.Server<undefined>[] = []
 
-  /** @param expected lets an observation end as soon as it matches */
   constructor(
     readonly node: SceneNode,
     readonly namespace: string,
-    readonly expected?: Facts,
+    readonly patience: Patience,
   ) {
     this.directory = join(node.directory, namespace)
     mkdirSync(this.directory)
@@ -128,6 +130,7 @@ export class Stage implements Disposable {
     await this.until(condition, name).catch(() => {
       this.facts[`${step} condition`.trim()] = 'never met'
     })
+    const { expected = {}, quietMs = 0 } = this.patience
     let last: Facts = {}
     let sinceMs = 0
     const isFinal = (): boolean => {
@@ -136,8 +139,8 @@ export class Stage implements Disposable {
       const now = Object.fromEntries(facts.map(([key, value]) => [`${step} ${key}`.trim(), value]))
       if (!Bun.deepEquals(now, last)) sinceMs = performance.now()
       last = now
-      if (!this.expected) return performance.now() - sinceMs > quietMs
-      return Object.entries(now).every(([key, value]) => (this.expected![key] ?? value) === value)
+      if (performance.now() - sinceMs < quietMs) return false
+      return Object.entries(now).every(([key, value]) => (expected[key] ?? value) === value)
     }
     // The comparison of the facts reports a timeout.
     await until('the facts are final', isFinal).catch(() => {})
