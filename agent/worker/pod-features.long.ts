@@ -51,7 +51,7 @@ testOnNode(
         ],
       })
       const words = ['main', 'good', 'file'].map((name) => statusOf(pod, name)!.state!.terminated!.message)
-      expect(words).toEqual(['before\nit broke', undefined, 'written'])
+      expect(words).toEqual(['before\nit broke\n', undefined, 'written'])
     })
 
     test('privileged, an added capability, none: what each may do', async () => {

@@ -123,7 +123,7 @@ export const probeScenes: Scenes = {
     await s.create({
       containers: [idler({ livenessProbe: httpProbe(server, { timeoutSeconds: 2, failureThreshold: 99 }) })],
     })
-    await s.observe(() => s.events.some(({ message }) => message?.includes('unknown state')))
+    await s.observe(() => s.events.some(({ message }) => message?.includes('probe errored')))
   },
   'a probe is redirected in a circle': staysUnready((s) => httpProbe(s.serve(redirect('/again')))),
   'an HTTP probe times out': staysUnready((s) => ({ httpGet: { port: s.serve(() => new Promise(() => {})).port } })),
