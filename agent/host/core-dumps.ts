@@ -1,6 +1,7 @@
 /** A core dump would write the cluster's keys and Secrets to disk, outside any encryption, and take gigabytes. */
 import { dlopen, FFIType } from 'bun:ffi'
 import { readFileSync } from 'node:fs'
+import { isClientBuild } from '../framework/release.ts'
 
 const rlimitCore = 4
 const prSetDumpable = 4
@@ -20,7 +21,8 @@ function corePattern(): string {
  * as apport (`coredump_pipe` in fs/coredump.c).
  */
 export function forbidCoreDumps(): void {
-  if (process.platform !== 'linux') return
+  // The laptop client cannot call libc, and has none of the cluster's keys.
+  if (isClientBuild || process.platform !== 'linux') return
   const libc = dlopen('libc.so.6', {
     getrlimit: { args: [FFIType.i32, FFIType.ptr], returns: FFIType.i32 },
     setrlimit: { args: [FFIType.i32, FFIType.ptr], returns: FFIType.i32 },
