@@ -43,6 +43,8 @@ const mayHavePool = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' &&
   (!spec.loadBalancerClass || spec.loadBalancerClass === poolClass || /^metallb\b/.test(spec.loadBalancerClass))
 
+const createdAt = ({ metadata }: Pick<Service, 'metadata'>): string => metadata?.creationTimestamp ?? ''
+
 /**
  * A Service that names a pool or an address wants no other. One that waits for the nodes has no clients there, and neither has one
  * that is as new as its pool, and got node addresses only because this controller was starting.
@@ -51,8 +53,7 @@ const mayStayAtNodes = (service: Service, allocation: Allocation): boolean =>
   annotationOf(service, 'address-pool') === '' &&
   askedAddresses(service).length === 0 &&
   !waitsForNodes(service) &&
-  ('refusal' in allocation ||
-    service.metadata!.creationTimestamp! < allocation.pool.object.metadata!.creationTimestamp!)
+  ('refusal' in allocation || createdAt(service) < createdAt(allocation.pool.object))
 
 /**
  * Gives Services pool addresses, or the nodes' addresses if no pool applies, and writes the plan that the nodes
