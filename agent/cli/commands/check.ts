@@ -12,9 +12,11 @@ import { checkFirewall } from '../../host/check/firewall.ts'
 import { checkMachine } from '../../host/check/machine.ts'
 import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
+import { checkHostSettings } from '../../host/check/settings.ts'
 import { UnusableRangeError } from '../../network/pod-network/pod-network.ts'
 import { nodeFeatures } from '../../node/features.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
+import { ownsMachine } from '../../worker/host/machine-owner.ts'
 import { clusterSettingsRows, withClusterSettings } from '../flags/cluster-settings.ts'
 import {
   checkedOptions,
@@ -79,9 +81,10 @@ export const command: CommandModule<{ dataDir: string }> = {
     const ofFeatures = await Promise.all(
       (await loadHooks(nodeFeatures.features, 'checkHost')).map((check) => check(role, options)),
     )
+    const hostSettings = checkHostSettings(ownsMachine(options.worker?.cgroupRoot))
     // This must be the last check, because it moves the process out of the host's network and mount namespaces.
     const machine = checkMachine(await probeMachine(directories.root, parts.payload))
-    const findings = [...parts.findings, ...machine, ...start, ...ofFeatures.flat(), ...firewall]
+    const findings = [...parts.findings, ...machine, ...hostSettings, ...start, ...ofFeatures.flat(), ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))
     else context.print(resultsTable(findings, context.color))
     return findings.some(({ state }) => state === 'fail') ? 1 : 0

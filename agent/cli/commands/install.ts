@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { parseToken } from '../../../mesh/identity/token.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { isCompiled } from '../../../mesh/thread/thread.ts'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import {
   hasUnusedToken,
@@ -21,6 +22,7 @@ import { isSameValue, type SettingValue, settingsOf } from '../../config/setting
 import { logIgnoredOptions } from '../../feature/applications/k3s/index.ts'
 import { StoredRoster } from '../../feature/sites/edge/index.ts'
 import { parseDuration } from '../../framework/command/duration.ts'
+import { recoveryKeyText } from '../../framework/command/recovery-input.ts'
 import { declareWait } from '../../framework/command/standard-flags.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
@@ -30,6 +32,7 @@ import { assertSystemdRuns, installUnit, restartUnit } from '../../host/systemd/
 import { otherWriters } from '../../host/systemd/other-writers.ts'
 import { saveProxy } from '../../host/systemd/proxy-file.ts'
 import { untilReady } from '../../host/systemd/readiness.ts'
+import { serviceExecutable } from '../../host/systemd/service-executable.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { embeddedClients } from '../../payload/embedded.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
@@ -44,11 +47,20 @@ import {
 } from '../flags/node-settings.ts'
 import { plannedStart } from '../flags/planned-start.ts'
 
-type InstallFlags = NodeFlags & { unset?: string[]; wait?: boolean; timeout: string }
+type InstallFlags = NodeFlags & {
+  unset?: string[]
+  wait?: boolean
+  timeout: string
+  recoveryKeyFile?: string
+  showsRecoveryKey?: boolean
+}
+
+/** The service writes the recovery key here for a person at a terminal. If the wait is interrupted, health reports the file. */
+const shownKeyFile = '/root/skein-recovery-key'
 
 export const command: CommandModule<InstallFlags> = {
   description:
-    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one.',
+    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one, and shows its recovery key on a terminal. An executable in a home directory is copied to /usr/local/bin.',
   examples: {
     'skein install --recovery-key-file /root/skein-recovery-key': 'Create a new cluster on this server.',
     'skein install --join /root/skein.token': 'Join an existing cluster with the token in this file.',
@@ -65,7 +77,7 @@ export const command: CommandModule<InstallFlags> = {
    * The flags are those of `skein start`, and are merged into the configuration file. Everything is checked before that
    * file is written, and the unit loses its own flags only afterwards, so an interrupted run can be repeated.
    */
-  async run(flags, _args, context) {
+  async run(flags, args, context) {
     if (process.getuid!() !== 0) throw new CommandError('skein install writes a systemd unit: run it as root')
     const timeoutMs = parseDuration('--timeout', flags.timeout)
     assertSystemdRuns()
@@ -104,6 +116,11 @@ export const command: CommandModule<InstallFlags> = {
     // A node of an earlier release has no record yet.
     if (unit?.isInUse) await recordMember(previous, file, log)
     const entry = await checkedEntry(options, tokenText)
+    const waits = flags.wait ?? context.isInteractive
+    const isWatched = waits && context.isInteractive && context.isTerminal && context.output === 'text'
+    const lacksKey = entry === 'creates' && options.recoveryKeyFile === undefined && !edits.has('recovery-key-file')
+    if (lacksKey && isWatched && !existsSync(shownKeyFile))
+      return command.run({ ...flags, recoveryKeyFile: shownKeyFile, showsRecoveryKey: true }, args, context)
     if (entry === 'creates') checkNewCluster(options, previous, flags.dataDir !== undefined, log)
     if (isTokenUnused) {
       log.warn(
@@ -116,34 +133,35 @@ export const command: CommandModule<InstallFlags> = {
     const namesFile = file !== defaultConfigFile() || plan.entries.some(({ key }) => !firstStartKeys.includes(key))
     if (plan.edits.size > 0 || (namesFile && !existsSync(file))) await write()
     await recordMember(directory.root, file, log)
-    warnOfOtherWriters([process.execPath, file].filter(existsSync), log)
+    const executable = isCompiled ? await serviceExecutable(process.execPath) : process.execPath
+    if (executable !== process.execPath) log.info(`the service runs ${executable}, a copy of this executable`)
+    warnOfOtherWriters(executable, file, log)
     if (context.output === 'text') context.print(changesText(file, plan))
     logIgnoredOptions(configured, log)
     await saveProxy(entry !== 'resumes', log)
     const unitFlags = namesFile ? ['--config', file] : []
-    const unitFile = await installUnit({
-      executable: process.execPath,
-      flags: unitFlags,
-      dataDirectory: directory.root,
-    })
+    const unitFile = await installUnit({ executable, flags: unitFlags, dataDirectory: directory.root })
     const invocation = await restartUnit()
-    if (embeddedClients()) linkClients(process.execPath, log)
+    if (embeddedClients()) linkClients(executable, log)
     if (unit?.isDropIn) {
       log.warn(`${unit.file} replaces the unit's command, and its flags override ${file}: remove its ExecStart lines`)
     }
     const answer = { configFile: file, unitFile, dataDirectory: directory.root, entry, changes: plan.changes }
     const news = { creates: `creating a new cluster in ${directory.root}\n`, joins: '', resumes: '' }[entry]
     const report = (line: string) => context.output === 'text' && context.print(line)
-    const waits = flags.wait ?? context.isInteractive
     const advice = waits ? 'Ctrl-C only stops the waiting' : 'follow its progress with skein status --watch'
     report(`${news}the node starts now and at every boot (${unitFile}): ${advice}`)
-    if (entry === 'creates' && options.recoveryKeyFile !== undefined)
+    if (entry === 'creates' && options.recoveryKeyFile !== undefined && !flags.showsRecoveryKey)
       report(
         `the node writes the recovery key to ${options.recoveryKeyFile}: move that file to a safe place outside the cluster, because you need it to restore backups`,
       )
     if (waits) {
       const { node, cluster } = await untilReady({ directory, previous: invocation, timeoutMs, report })
       report(`node ${node} of cluster ${cluster} is ready`)
+    }
+    if (flags.showsRecoveryKey) {
+      report(`\n${recoveryKeyText(readFileSync(shownKeyFile, 'utf8').trim())}`)
+      rmSync(shownKeyFile)
     }
     if (context.output === 'json') context.print(JSON.stringify(answer))
     return 0
@@ -217,12 +235,12 @@ function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGive
   )
 }
 
-function warnOfOtherWriters(files: string[], log: Logger): void {
-  for (const file of files) {
+function warnOfOtherWriters(executable: string, configFile: string, log: Logger): void {
+  for (const file of [executable, configFile].filter(existsSync)) {
     const others = otherWriters(file)
     if (others === undefined) continue
     log.warn(
-      file === process.execPath
+      file === executable
         ? `root will run ${file} at every boot, and ${others}: install it again from a directory that only root can write to, such as /usr/local/bin`
         : `root will read its settings from ${file} at every boot, and ${others}: keep it in a directory that only root can write to`,
     )

@@ -1,6 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
+import { basename } from 'node:path'
 import { writeAtomically } from '../../../mesh/file/atomic-file.ts'
-import { outputFile } from '../../framework/command/output-file.ts'
+import { outputFile, sudoOwner } from '../../framework/command/output-file.ts'
 import { executableCall } from '../../framework/command/rpc.ts'
 import { declareDataDirectory, nodeBytes, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
@@ -36,11 +37,11 @@ export const command: CommandModule<Flags> = {
         await file.writeFile(chunk)
       await file.writeFile(tokenTail(token))
     }
-    await writeAtomically(out, fill, { sync: 'content', mode: 0o700 })
+    await writeAtomically(out, fill, { sync: 'content', mode: 0o700, owner: sudoOwner(out) })
     context.print(
       context.output === 'json'
         ? JSON.stringify({ file: out })
-        : `${out}: copy it to /usr/local/bin/skein on a new server, and run skein install there as root`,
+        : `${out}: copy it to a new server, and run sudo ./${basename(out)} install there`,
     )
     return 0
   },

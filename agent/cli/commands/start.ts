@@ -7,9 +7,11 @@ import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/access/lock/index.ts'
 import { logIgnoredOptions, withK3sOptions } from '../../feature/applications/k3s/index.ts'
 import { restartForUpgrade, superviseSettings, superviseUpgrade } from '../../feature/operations/upgrade/index.ts'
+import { recoveryKeyText } from '../../framework/command/recovery-input.ts'
 import { StopRequested, untilSignal } from '../../framework/command/signal.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { prepareHost } from '../../host/settings/host-settings.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
 import { permanentFailure } from '../../host/systemd/unit.ts'
 import { startWatchdog } from '../../host/systemd/watchdog.ts'
@@ -49,6 +51,7 @@ export const command: CommandModule<NodeFlags> = {
     }
     logIgnoredOptions(options, context.log)
     raisePriority()
+    prepareHost(options, context.log)
     const stopping = new AbortController()
     const stop = new StopRequested('stopped by a signal')
     let isSignalled = false
@@ -150,17 +153,11 @@ function failure(error: unknown): unknown {
 }
 
 function firstSecretsText({ recoveryKey, joinToken }: NonNullable<Node['firstSecrets']>): string {
-  const recovery = [
-    'The recovery key of this cluster is shown only once. It decrypts backups, so store it away from the servers.',
-    '',
-    `  ${recoveryKey}`,
-    '',
-  ]
   const join = [
     'To join other servers (up to 16, within 24 hours), run this on each server as root:',
     '',
     `  skein start --join ${joinToken}`,
     '',
   ]
-  return [...(recoveryKey === undefined ? [] : recovery), ...join].join('\n')
+  return [...(recoveryKey === undefined ? [] : [recoveryKeyText(recoveryKey)]), ...join].join('\n')
 }

@@ -9,6 +9,7 @@ import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
 import { type SettingValue, settingsOf } from '../../config/setting.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, isLocked, lockedReason } from '../../framework/data-directory.ts'
+import { restoreHost } from '../../host/settings/host-settings.ts'
 import { removeUnit } from '../../host/systemd/install.ts'
 import { localVolumes } from '../../host/uninstall/data-removal.ts'
 import { uninstall } from '../../host/uninstall/uninstall.ts'
@@ -83,6 +84,7 @@ export const command: CommandModule<Flags> = {
       for (const path of paths) context.print(`  ${path}  ${await sizeOf(path)}`)
     }
     answer.stays = [...(await uninstall(options, { state, data, volumes, listed }, context.log)), ...kept]
+    if (isConfigured) restoreHost(options)
     if (!isText) context.print(JSON.stringify(answer))
     else for (const sentence of answer.stays) context.print(sentence)
     return 0

@@ -35,3 +35,6 @@ async function promptWithoutEcho(): Promise<string> {
   process.stderr.write('\n')
   return text
 }
+
+export const recoveryKeyText = (key: string): string =>
+  `The recovery key of this cluster is shown only once. It decrypts backups, so store it away from the servers.\n\n  ${key}\n`

@@ -1,22 +1,26 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { kernelSettings, sysctlPath } from '../../../agent/host/settings/kernel-settings.ts'
 
-/** Raises the kernel limits that all servers of a lab share, where they are too low. Returns a function that restores them. */
+/**
+ * The servers of a lab share one kernel, which none of them may change. If its limits are too low for all of them
+ * together, this sets the values that a single node sets on its own server, and no more. Returns a function that restores them.
+ */
 export function raiseMachineLimits(nodes: number, podsPerNode: number): () => void {
   const pods = nodes * (podsPerNode + 1)
   const neighbours = nodes * nodes + 4 * pods + 512
-  const needed = {
-    'fs/inotify/max_user_instances': 8 * nodes + 2 * pods + 64,
-    'net/ipv4/neigh/default/gc_thresh2': neighbours,
-    'net/ipv4/neigh/default/gc_thresh3': 2 * neighbours,
-    'kernel/pid_max': 100 * nodes + 20 * pods + 10_000,
+  const needed: Record<string, number> = {
+    'fs.inotify.max_user_instances': 8 * nodes + 2 * pods + 64,
+    'net.ipv4.neigh.default.gc_thresh2': neighbours,
+    'net.ipv4.neigh.default.gc_thresh3': 2 * neighbours,
+    'kernel.pid_max': 100 * nodes + 20 * pods + 10_000,
   }
   const original = new Map<string, string>()
-  for (const [name, value] of Object.entries(needed)) {
-    const file = `/proc/sys/${name}`
+  for (const { name, value } of kernelSettings) {
+    const file = sysctlPath(name)
     // A container cannot see the limits of the neighbour table, and has to do with its host's.
-    if (!existsSync(file)) continue
+    if (!(name in needed) || !existsSync(file)) continue
     const current = readFileSync(file, 'utf8')
-    if (Number(current) >= value) continue
+    if (Number(current) >= Math.min(value, needed[name]!)) continue
     writeFileSync(file, String(value))
     original.set(file, current)
   }

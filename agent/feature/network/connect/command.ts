@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { removeDurably } from '../../../../mesh/identity/private-file.ts'
+import { sudoOwner } from '../../../framework/command/output-file.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
@@ -149,6 +150,8 @@ export async function saveProfile(
 async function createFile(path: string, text: string): Promise<void> {
   try {
     await using file = await open(path, 'wx', 0o600)
+    const owner = sudoOwner(path)
+    if (owner) await file.chown(owner.uid, owner.gid)
     await file.writeFile(text).catch(async (error) => {
       await removeDurably(path)
       throw error

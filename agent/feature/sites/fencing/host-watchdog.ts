@@ -1,30 +1,11 @@
-import { readlinkSync } from 'node:fs'
 import type { Role } from '../../../../mesh/link/links.ts'
 import { runProgram } from '../../../../mesh/program/program.ts'
-import { isCompiled } from '../../../../mesh/thread/thread.ts'
 import { degraded, ok } from '../../../framework/command/check-result.ts'
 import type { RequirementResult } from '../../../framework/feature.ts'
 import { listDirectory } from '../../../worker/host/list-directory.ts'
+import { ownsMachine, targetOf } from '../../../worker/host/machine-owner.ts'
 import { watchdogDevices } from './guard/watchdog-devices.ts'
 import { watchdogRemedy } from './warnings.ts'
-
-/** PROC_PID_INIT_INO of the kernel. */
-const hostPidNamespace = 'pid:[4026531836]'
-
-function targetOf(link: string): string | undefined {
-  try {
-    return readlinkSync(link)
-  } catch {
-    // The link is gone, or this user may not read it.
-    return undefined
-  }
-}
-
-/** Only a node that has the machine to itself may load a watchdog or reset the machine. That excludes containers and the test lab. */
-export function ownsMachine(cgroupRoot: string | undefined): boolean {
-  if (cgroupRoot || !isCompiled || targetOf('/proc/self/ns/pid') !== hostPidNamespace) return false
-  return targetOf('/proc/self/ns/net') === targetOf('/proc/1/ns/net')
-}
 
 /** Ubuntu's blacklist of watchdog drivers does not apply to a module that is loaded by its name. */
 export async function loadSoftdog(): Promise<void> {

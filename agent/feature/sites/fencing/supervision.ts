@@ -4,9 +4,10 @@ import { restartingService } from '../../../../mesh/program/own-service.ts'
 import { agentHangsAfterMs } from '../../../control/object/failover-timing.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { isOnTrial } from '../../../framework/release.ts'
+import { ownsMachine } from '../../../worker/host/machine-owner.ts'
 import type { GuardFiles } from './guard/files.ts'
 import { startHeartbeats } from './guard/heartbeat.ts'
-import { loadSoftdog, ownsMachine } from './host-watchdog.ts'
+import { loadSoftdog } from './host-watchdog.ts'
 
 export interface HungAgent {
   pid: number
