@@ -7,8 +7,8 @@ import { type Scene, Stage } from './stage.ts'
 export type Scenes = Record<string, Scene>
 export type Results = Record<string, Facts>
 
-/** Scenes mostly wait. The limit keeps the node below its capacity of pods. */
-const concurrentScenes = 40
+/** Scenes mostly wait. The limit keeps each wait short on a busy machine. */
+const concurrentScenes = 24
 
 /** Plays the groups one after the other, and the scenes of each group concurrently. */
 export async function play(

@@ -18,6 +18,9 @@ export interface Patience {
   quietMs?: number
 }
 
+/** Concurrent scenes compete for the CPU, so a condition may take longer than in other tests. */
+const conditionTimeoutMs = 200_000
+
 /** The namespace, directory and HTTP servers of one scene, and the facts that it has collected. */
 export class Stage implements Disposable {
   readonly facts: Facts = {}
@@ -111,7 +114,8 @@ export class Stage implements Disposable {
   }
 
   async until(condition: Condition, name = 'pod'): Promise<void> {
-    await until(`${condition}`, () => this.history.has(name) && Boolean(condition(this.history.get(name)!.at(-1)!)))
+    const holds = (): boolean => this.history.has(name) && Boolean(condition(this.history.get(name)!.at(-1)!))
+    await until(`${condition}`, holds, conditionTimeoutMs)
   }
 
   /** Notes the first reason for which a container waited, other than its ordinary start. */
