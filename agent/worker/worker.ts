@@ -42,7 +42,8 @@ import type { Worker, WorkerOptions } from './worker-options.ts'
 
 export type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
 
-const parallelCreations = 6
+/** With two cores, more would only delay the first pods of a burst. */
+const parallelCreations = navigator.hardwareConcurrency > 2 ? 6 : 4
 
 /**
  * Starts this node's worker. Resolves once the runtime responds and the node is registered. Rejects on failure or with
