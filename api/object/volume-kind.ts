@@ -193,6 +193,8 @@ export interface VolumeSupport {
   modes: VolumeMode[]
   /** Room for further images. Rounded down coarsely, so that an idle node does not rewrite it. */
   freeBytes: number
+  /** The node's `--storage-network`. */
+  storageNetwork?: string
 }
 
 /** The mode in effect. A `copied` volume is `mirrored` for as long as its status names a mirror. */

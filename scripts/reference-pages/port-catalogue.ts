@@ -19,6 +19,7 @@ export interface PortEntry {
     | 'services'
     | 'bgp'
     | 'mirrors'
+    | 'storage'
     | 'guards'
     | 'rendezvous'
     | 'router'
@@ -56,6 +57,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: udp, ports: [5353], address: 'multicast', when: 'mdns', clients: 'devices on the same LAN', purpose: 'Responses for [`.local` names](../tasks/dns-and-publishing.md#publish-names-in-a-dns-server), by multicast to 224.0.0.251 and ff02::fb.' },
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/dns-and-publishing.md#publish-an-application-from-behind-nat). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },
+  { protocols: tcp, ports: [28999], address: 'private', when: 'storage', clients: "the site's other servers", purpose: 'Encrypted copies of volumes, at the address in the [storage network](replicated-volumes.md#storage-network).' },
   { protocols: tcp, ports: [29000, 29999], label: '29000 to 29999', address: 'private', when: 'mirrors', clients: 'the other node of the mirror', purpose: 'DRBD, one port for each `mirrored` volume. Packets from pods and other hosts are dropped.' },
   { protocols: udp, ports: [28480], address: 'all', when: 'guards', clients: "the site's other servers", purpose: 'Authenticated heartbeats for [fencing](failover.md#fencing).' },
   { protocols: tcp, ports: [28479], address: 'private', when: 'bgp', clients: 'none', purpose: "BIRD's listening socket, at the source address of each [BGP](../tasks/load-balancers.md#announce-addresses-by-bgp) session. Nodes connect to the router's port 179, so a firewall may block this port." },

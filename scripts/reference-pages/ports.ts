@@ -10,6 +10,7 @@ const conditions: Record<PortEntry['when'], string> = {
   ingress: 'an Ingress or Gateway exists',
   dashboard: 'after `skein dashboard`',
   login: 'after `skein login`, while it is in use',
+  storage: 'with `--storage-network`',
   mirrors: 'with a mirrored volume',
   guards: 'in a site with a protected namespace and several servers',
   bgp: 'with a BGP peer',

@@ -169,6 +169,45 @@ ip address add 192.168.2.20/24 dev $5; ip route add default via $3`),
   return machine.output('ss -tn src 192.168.2.20')
 }
 
+/** The storage network is a second subnet on each host's one interface. */
+export async function useOwnHardware({ shop, servers }: LanTill): Promise<string> {
+  const { primary, peer } = await untilCurrent(shop)
+  const address = (verb: string, server: RealServer): Promise<string> =>
+    server.machine.output(
+      `set -- $(ip route show default); ip address ${verb} 192.168.50.${servers.indexOf(server) + 1}/24 dev $5`,
+    )
+  const mirrorSockets = (): Promise<string> =>
+    primary.machine.output(`ss -Htn state established '( sport = ${mirrorPorts[0]} or dport = ${mirrorPorts[0]} )'`)
+  const shows = (text: string): Promise<void> =>
+    until(shop, text, async () => (await primary.ask('volumes', 'show', `default/${pvc}`)).includes(text))
+
+  await address('add', primary)
+  await primary.machine.output('skein install --wait --storage-network 192.168.50.0/24', 900_000)
+  await shows('the mirror stays on its former network')
+  assert.equal((await stateOf(shop)).mirror?.state, 'current')
+  await address('add', peer)
+  await until(shop, 'the mirror has moved', async () => (await mirrorSockets()).includes('192.168.50.'))
+  await untilCurrent(shop)
+
+  await address('del', peer)
+  assert.match(await append(shop, 'alone'), /alone$/)
+  await shows(`${peer.name} has no working interface in the storage network`)
+  assert.equal(await mirrorSockets(), '')
+  await address('add', peer)
+
+  await peer.machine.output(
+    `set -e; truncate -s 2G /root/disk; mkfs.ext4 -q /root/disk; mkdir /mnt/fast; mount -o loop /root/disk /mnt/fast
+skein uninstall; mv -T /var/lib/skein/worker/storage/.images /mnt/fast/.images; skein install --wait --replica-dir /mnt/fast`,
+    900_000,
+  )
+  await untilCurrent(shop)
+  assert.match(await peer.machine.output('losetup --list'), /\/mnt\/fast\/\.images\/pvc-/)
+  await shop.office.kubectl(['drain', primary.name])
+  assert.equal(await append(shop, 'moved'), 'local converted alone moved')
+  assert.equal((await stateOf(shop)).primary, peer.name)
+  return mirrorSockets()
+}
+
 export async function fillDisk({ shop }: LanTill): Promise<string> {
   const { primary, peer } = await untilCurrent(shop)
   const { machine } = primary

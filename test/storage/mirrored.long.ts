@@ -36,6 +36,10 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'both versions can be read after a mistaken promote --force': admin.forceBoth,
     'a backup is restored into a new volume, which is then purged': admin.restoreAndPurge,
   },
+  hardware: {
+    ...conversion,
+    'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
+  },
   hosts: {
     ...conversion,
     "a Service does not get a mirror's connections": admin.sharePort,

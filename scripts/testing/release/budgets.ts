@@ -104,7 +104,7 @@ export const budgets: Record<string, number | Budget[]> = {
     ...byGroup(10, 'cases'),
     { minutes: 10, variant: 'cuts', environment: { SKEIN_GROUP: 'cuts', SKEIN_CUTS: '20' } },
   ],
-  'test/storage/mirrored': [...byGroup(15, 'failover', 'commands', 'hosts'), ...byGroup(45, 'workloads')],
+  'test/storage/mirrored': [...byGroup(15, 'failover', 'commands', 'hardware', 'hosts'), ...byGroup(45, 'workloads')],
   'test/storage/mode-changes': 12,
   'test/storage/mixed-shop': 30,
   'test/storage/nfs': 45,

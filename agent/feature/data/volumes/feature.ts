@@ -1,4 +1,5 @@
 import { defineFeature } from '../../../framework/feature.ts'
+import { volumeFlags } from './flags.ts'
 
 /** Lists, undeletes and purges the local-path volumes of all nodes. */
 export const volumes = defineFeature({
@@ -14,7 +15,8 @@ export const volumes = defineFeature({
 export const volumeHolder = defineFeature({
   name: 'volume-holder',
   neededFor: 'pods',
-  warnings: () => [import('./shutdown/warnings.ts')],
+  flags: volumeFlags,
+  warnings: () => [import('./node/warnings.ts'), import('./shutdown/warnings.ts')],
   hooks: { checkHost: () => import('./node/check-host.ts'), uninstallAfterPods: () => import('./mirror/removal.ts') },
   load: () => import('./node/start.ts'),
   edge: { note: 'Has no `copied` or `mirrored` volumes.' },

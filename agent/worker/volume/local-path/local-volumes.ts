@@ -1,5 +1,4 @@
-import { existsSync, readFileSync, statSync } from 'node:fs'
-import { open, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { Informer } from '../../../../api/client/informer.ts'
@@ -8,13 +7,12 @@ import { rancherProvisioner } from '../../../../api/object/local-path.ts'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
-import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { wholeUnits } from '../../model/resources.ts'
-import { assertFitForFirstUse } from './first-use.ts'
+import { assertUsable, claimNodePath, recordedNodePaths } from './first-use.ts'
 import { type ClaimedFolder, folderWarnings, type VolumeFolder } from './folder-report.ts'
-import { isMarked, markerOf, resolveLinks } from './node-path.ts'
+import { isMarked, resolveLinks } from './node-path.ts'
 import { NodeTrash } from './node-trash.ts'
 import { type ChooseDirectory, LocalPathProvisioner } from './provisioner.ts'
 import { hasRancherProvisioner } from './rancher.ts'
@@ -30,8 +28,6 @@ const recheckMs = 30_000
 export class LocalVolumes {
   readonly trash = new NodeTrash([])
   readonly #storage: string
-  /** Lists the `nodePath` directories, whose trash and orphans no object in the cluster names. */
-  readonly #recordFile: string
   /** By the directory's real path. */
   readonly #provisioners = new Map<string, LocalPathProvisioner>()
   readonly #volumes: Informer<PersistentVolume>
@@ -45,11 +41,10 @@ export class LocalVolumes {
 
   constructor(
     private readonly client: Client,
-    workerDirectory: string,
+    private readonly workerDirectory: string,
     private readonly context: TrashContext,
   ) {
     this.#storage = join(workerDirectory, 'storage')
-    this.#recordFile = join(workerDirectory, 'node-paths')
     this.#volumes = createInformer(client, persistentvolumes, { log: context.log })
     this.#create(this.#storage)
   }
@@ -117,20 +112,9 @@ export class LocalVolumes {
   }
 
   async #prepare(nodePath: string): Promise<string> {
-    if (!isAbsolute(nodePath)) throw new Error('it must be an absolute path')
-    if (!statSync(nodePath, { throwIfNoEntry: false })?.isDirectory())
-      throw new Error('create that directory, or limit the StorageClass to other nodes with allowedTopologies')
-    const directory = resolveLinks(nodePath)
-    if (directory === resolveLinks(this.#storage)) return this.#storage
-    if (directory === '/' || `${directory}/`.startsWith(`${resolveLinks(dirname(this.#storage))}/`))
-      throw new Error("choose a directory of its own, outside Skein's data directory")
-    if (!isMarked(directory)) {
-      if (this.#knownDirectories().includes(directory))
-        throw new Error(`mount its disk, or create the file ${markerOf(directory)} if the disk is new`)
-      assertFitForFirstUse(directory)
-      await writeFile(markerOf(directory), '', { flag: 'wx' })
-      await syncDirectory(directory)
-    }
+    if (isAbsolute(nodePath) && resolveLinks(nodePath) === resolveLinks(this.#storage)) return this.#storage
+    const remedy = 'create that directory, or limit the StorageClass to other nodes with allowedTopologies'
+    const directory = assertUsable(nodePath, this.workerDirectory, this.#knownDirectories(), remedy)
     await this.#open(directory)
     return directory
   }
@@ -145,12 +129,7 @@ export class LocalVolumes {
     if (this.#provisioners.has(directory)) return
     if (this.#provisioners.size > maxNodePaths)
       throw new Error(`a node can use at most ${maxNodePaths} such directories`)
-    if (!this.#recorded().includes(directory)) {
-      await using record = await open(this.#recordFile, 'a')
-      await record.appendFile(`${directory}\n`)
-      await record.sync()
-      await syncDirectory(dirname(this.#recordFile))
-    }
+    await claimNodePath(directory, this.workerDirectory)
     if (!this.#isStopped) this.#create(directory).start()
   }
 
@@ -164,13 +143,10 @@ export class LocalVolumes {
     return provisioner
   }
 
-  #recorded(): string[] {
-    return existsSync(this.#recordFile) ? readFileSync(this.#recordFile, 'utf8').split('\n').filter(Boolean) : []
-  }
-
   /** The PVs count too, because a reinstalled server has no record. */
   #knownDirectories(): string[] {
-    return [...this.#recorded(), ...this.#unmanaged().map(({ spec }) => dirname(spec!.local!.path))].map(resolveLinks)
+    const ofVolumes = this.#unmanaged().map(({ spec }) => dirname(spec!.local!.path))
+    return [...recordedNodePaths(this.workerDirectory), ...ofVolumes].map(resolveLinks)
   }
 
   /** This node's volumes in directories that are not open. */

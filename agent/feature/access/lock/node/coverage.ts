@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { isMountPoint } from '../../../../../mesh/removal/mount-id.ts'
 import { realPathOf } from '../../../../cluster/node-record.ts'
 import { dataDirectoryAt, isLocked, lockNames } from '../../../../framework/data-directory.ts'
+import { recordedNodePaths } from '../../../../worker/volume/local-path/first-use.ts'
 import { isMarked } from '../../../../worker/volume/local-path/node-path.ts'
 import { isOpen } from '../disk/mounting.ts'
 import { fileSystemObstacle, mountedReason } from '../disk/obstacles.ts'
@@ -31,7 +32,7 @@ export const mountedFolders = (root: string): string[] => movableFolders(root).f
 export function uncoveredPlaces(root: string): Uncovered[] {
   const { worker, volumes } = dataDirectoryAt(root)
   const isOutside = (path: string) => !path.startsWith(`${root}/`) && !isOpen(path) && !isLocked(path)
-  const nodePaths = linesOf(join(worker, 'node-paths')).filter(isMarked)
+  const nodePaths = recordedNodePaths(worker).filter(isMarked)
   const linked = movableFolders(root).filter((path) => path !== volumes && lstatSync(path).isSymbolicLink())
   const swap = linesOf('/proc/swaps')
     .slice(1)

@@ -1,7 +1,8 @@
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
-import type { Tunnels } from '../../../../../mesh/tunnel/tunnels.ts'
+import type { Tunnel, Tunnels } from '../../../../../mesh/tunnel/tunnels.ts'
 import type { HolderContext } from '../holder/plugin.ts'
+import { streamPurpose } from './peer-rpc.ts'
 
 /** What a node's transfers inside its site, or those to other sites, share. */
 export interface Path {
@@ -35,6 +36,12 @@ export class CopyNetwork {
 
   pathTo(node: string): Path {
     return this.#context.siteOf(node) === this.#context.siteOf(this.#context.nodeName) ? this.#local : this.#remote
+  }
+
+  /** A tunnel for one stream. It takes the storage network if the two nodes have one. */
+  async openStream(node: string): Promise<Tunnel> {
+    const connection = await this.#context.storageNetwork?.connect(node)
+    return connection?.session.open() ?? this.tunnels.open(this.keyOf(node), { purpose: streamPurpose })
   }
 
   keyOf(node: string): string {

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { noVersion } from '../decision/lineage.ts'
 import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
@@ -54,7 +55,7 @@ function serve(holder: HolderContext, network: CopyNetwork, { primaries, replica
     primary.offerNow(network.nameOf(peer))
     return (await readLedger(held.image)).head?.lineage ?? {}
   })
-  tunnels.accept(streamPurpose, (tunnel, _request, peer) => {
+  const receive = (tunnel: Tunnel, peer: string): void => {
     const sender = { from: network.nameOf(peer), close: () => tunnel.destroy() }
     readStream(tunnel)
       .then((stream) => replicaOf(stream.header.volume).receiver.receive({ ...stream, ...sender }))
@@ -62,7 +63,9 @@ function serve(holder: HolderContext, network: CopyNetwork, { primaries, replica
         () => tunnel.end(null),
         (error) => tunnel.destroy(error),
       )
-  })
+  }
+  tunnels.accept(streamPurpose, (tunnel, _request, peer) => receive(tunnel, peer))
+  if (holder.storageNetwork) holder.storageNetwork.accept = receive
 }
 
 function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: NodeState): VolumeHooks {

@@ -7,7 +7,7 @@ import { namesOf } from '../decision/lineage.ts'
 import { type SendState, versionToSend } from './decisions.ts'
 import type { Freshness } from './lag.ts'
 import { type Ledger, snapshotNames } from './ledger.ts'
-import { type Inventory, idleCall, offerCall, type StreamHeader, streamPurpose, unlessAborted } from './peer-rpc.ts'
+import { type Inventory, idleCall, offerCall, type StreamHeader, unlessAborted } from './peer-rpc.ts'
 import { type Progress, runTransfer } from './transfer.ts'
 import type { VolumeContext } from './volume-context.ts'
 
@@ -222,7 +222,7 @@ export class Sender {
           ...(path.isRemote && { spoolFrom: 0 }),
         },
         spooled: this.#inventory?.spooled,
-        open: () => network.tunnels.open(network.keyOf(this.#node), { purpose: streamPurpose }),
+        open: () => network.openStream(this.#node),
         limit,
         progress: this.progress,
         signal,

@@ -16,6 +16,7 @@ import type { HolderRoutes } from './routes.ts'
 
 /** What the holder and its plug-ins use of earlier features. */
 export interface HolderNeeds {
+  options: { replicaDirectory?: string; storageNetwork?: string }
   directory: DataDirectory
   assignment: NodeAssignment
   keyring: Keyring

@@ -10,6 +10,7 @@ import type { Requeue } from '../../../../framework/reconciler.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import type { Image, ImageStore } from '../image/image.ts'
 import type { PlaceVersion } from '../shared/place.ts'
+import type { StorageNetwork } from '../storage-network/storage-network.ts'
 import type { HolderNeeds } from './needs.ts'
 import type { HolderReport, HolderReports } from './report.ts'
 
@@ -127,6 +128,7 @@ export interface HolderContext {
   held(volume: string): HeldVolume | undefined
   allHeld(): HeldVolume[]
   siteOf(node: string): string | undefined
+  storageNetwork?: StorageNetwork
   /** Any Volume of the cluster, from the local cache. */
   volume(name: string): ReplicatedVolume | undefined
 }

@@ -129,6 +129,8 @@ export type NewImage = Pick<
 >
 
 export interface ImageStore {
+  /** False if the disk is absent. The store then has no images, and creates none. */
+  readonly isAvailable: boolean
   list(): Image[]
   get(volume: string): Image | undefined
   /** Allocates an image without mounting it. Rejects if the volume has one, or the disk lacks room. */

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync } from 'node:fs'
 import { mkdir, readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
@@ -29,7 +29,7 @@ export class DiskImageStore implements ImageStore {
   #serial = 0
 
   private constructor(
-    private readonly own: OwnDirectory,
+    private readonly directory: OwnDirectory | undefined,
     private readonly programs: () => Promise<BtrfsPrograms>,
     private readonly isOnOwnDisk: boolean,
   ) {}
@@ -44,6 +44,8 @@ export class DiskImageStore implements ImageStore {
     programs: () => Promise<BtrfsPrograms>,
     agentDirectory = directory,
   ): Promise<DiskImageStore> {
+    const isDiskAbsent = !existsSync(directory) && lstatSync(directory, { throwIfNoEntry: false })?.isSymbolicLink()
+    if (isDiskAbsent) return new DiskImageStore(undefined, programs, true)
     await mkdir(dirname(directory), { recursive: true, mode: 0o750 })
     await mkdir(directory, { recursive: true, mode: 0o700 })
     const isOnOwnDisk = (await stat(directory)).dev !== (await stat(agentDirectory)).dev
@@ -51,6 +53,15 @@ export class DiskImageStore implements ImageStore {
     const names = (await readdir(directory)).filter((name) => serialOf(name) > 0)
     for (const name of names.sort((a, b) => serialOf(a) - serialOf(b))) await store.#load(name)
     return store
+  }
+
+  get isAvailable(): boolean {
+    return this.directory !== undefined
+  }
+
+  private get own(): OwnDirectory {
+    if (this.directory) return this.directory
+    throw new Error('the disk of --replica-dir is absent; mount it, and restart Skein')
   }
 
   list(): Image[] {
@@ -125,6 +136,8 @@ export class DiskImageStore implements ImageStore {
   }
 
   async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {
+    // Otherwise the folder would be created on the disk below the mount point.
+    if (!existsSync(this.own.path)) throw new Error(`${this.own.path} is missing; mount its disk, and restart Skein`)
     const folder = join(this.own.path, `${checkedName(record.volume)}.${++this.#serial}`)
     const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs, this.isOnOwnDisk)
     try {

@@ -7,7 +7,7 @@ import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.
 import { type DrbdPrograms, unpackDrbd } from '../../../../payload/drbd-programs.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { Drbd } from './drbd.ts'
-import { chooseEndpoints, type Endpoints } from './endpoints.ts'
+import { chooseEndpoints, type Endpoints, mirrorPorts } from './endpoints.ts'
 import { followEvents } from './events.ts'
 import { loadModule, tryLoadModule } from './host.ts'
 import { readMetadata } from './metadata.ts'
@@ -51,6 +51,7 @@ export function startMirrors(context: HolderContext): HolderPlugin {
       return mirrorCall.ask(peers.tunnels, member.key, { ...message, volume })
     },
     endpointsTo: (peer, slot) => endpointsTo(context, peer, slot),
+    networkTo: (peer) => context.storageNetwork?.networkTo(peer),
     async guardPorts() {
       const { payload, networkAccess } = context.node
       const all = images.list().flatMap((image) => noteOf(image).endpoints ?? [])
@@ -86,7 +87,11 @@ export function startMirrors(context: HolderContext): HolderPlugin {
   }
 }
 
-function endpointsTo({ node, nodeName }: HolderContext, peer: string, slot: number): Endpoints {
+async function endpointsTo(context: HolderContext, peer: string, slot: number): Promise<Endpoints> {
+  const { node, nodeName, storageNetwork } = context
+  const tested = await storageNetwork?.connect(peer)
+  tested?.session.close()
+  if (tested) return { local: tested.local, remote: tested.remote, port: mirrorPorts[0] + slot }
   const known = node.networkAccess.nodes().map(peerOf)
   const addressesOf = (name: string) => known.find((one) => one?.name === name)?.outerAddresses ?? []
   const assigned = Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []))

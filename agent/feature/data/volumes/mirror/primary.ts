@@ -3,6 +3,7 @@ import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
+import { addressOf, contains, parseCidr } from '../../../../network/address/address.ts'
 import { withoutDrbd } from '../decision/mode.ts'
 import { withDiskEpoch } from '../holder/decisions.ts'
 import {
@@ -18,12 +19,14 @@ import {
   primaryStep,
   sealedStep,
 } from './decisions.ts'
+import type { Endpoints } from './endpoints.ts'
 import { withOutdatedTime } from './lost-period.ts'
 import type { Side } from './side.ts'
 
 /** An update may still be stored after this time, which the decisions allow for. */
 const updateTimeoutMs = 5000
 const maxSteps = 8
+const retryMoveMs = 30_000
 
 /** Carries out `primaryStep`. The steps that wait for the peer have their own reconciler, so that they never delay a fencing. */
 export class Primary {
@@ -141,22 +144,43 @@ export class Primary {
     const step = this.#pairingStep()
     const peer = side.state.mirror?.peer
     if (step !== 'offer') this.pairingError = undefined
+    if (!step && peer) return this.#moveToStorageNetwork(peer)
     if (!step || !peer) return
     const isDue = (): boolean => this.#pairingStep() === step && side.state.mirror?.peer === peer
     if (step === 'confirm') return this.#confirm(peer, isDue)
     if (performance.now() < this.#nextOfferMs) return this.#nextOfferMs - performance.now()
     // While the peer's agent does not answer, the kernel keeps trying the old connection.
     await side.ask(peer, { kind: 'ticket' })
-    await side.locked(async () => isDue() && this.#offer(peer))
+    const endpoints = await side.node.endpointsTo(peer, side.state.mirror!.slot)
+    await side.locked(async () => isDue() && this.#offer(peer, endpoints))
     const waitMs = this.#connecting.nextMs()
     this.#nextOfferMs = performance.now() + waitMs
     return waitMs
   }
 
-  async #offer(peer: string): Promise<void> {
+  /** Ends a connection from before the storage network was set, once that network is known to work. The next offer uses it. */
+  async #moveToStorageNetwork(peer: string): Promise<Requeue> {
     const { side } = this
-    const { epoch, mirror } = side.state
-    const { local, remote, port } = side.node.endpointsTo(peer, mirror!.slot)
+    const isMisplaced = (): boolean => {
+      const [network, local] = [side.node.networkTo?.(peer), side.note.endpoints?.local]
+      if (!network || !local || contains(parseCidr(network), addressOf(local))) return false
+      const isSettled = this.isActive() && side.held.isPrimary && !side.held.seal && !side.state.handover
+      return isSettled && side.state.mirror?.peer === peer && side.status()?.link === 'in-sync'
+    }
+    if (!isMisplaced()) return
+    try {
+      await side.node.endpointsTo(peer, side.state.mirror!.slot)
+    } catch (error) {
+      this.pairingError = `the mirror stays on its former network: ${(error as Error).message}`
+      return retryMoveMs
+    }
+    await side.locked(async () => isMisplaced() && side.disconnect())
+    this.peerIsReady()
+  }
+
+  async #offer(peer: string, { local, remote, port }: Endpoints): Promise<void> {
+    const { side } = this
+    const { epoch } = side.state
     const secret = randomBytes(24).toString('hex')
     this.isConfirmed = false
     await side.disconnect()

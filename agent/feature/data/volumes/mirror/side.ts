@@ -20,7 +20,9 @@ export interface MirrorNode {
   readMetadata(image: Image): Promise<StoredDisk>
   ask(node: string, volume: string, message: MirrorMessage): Promise<MirrorResponse>
   /** Throws if the two nodes have no suitable addresses. */
-  endpointsTo(node: string, slot: number): Endpoints
+  endpointsTo(node: string, slot: number): Endpoints | Promise<Endpoints>
+  /** The storage network that the mirror with this node must use. */
+  networkTo?(node: string): string | undefined
   /** Updates the firewall from the notes of all images. */
   guardPorts(): Promise<void>
 }

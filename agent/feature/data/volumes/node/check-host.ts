@@ -1,14 +1,40 @@
 import { readdirSync } from 'node:fs'
-import { release } from 'node:os'
+import { networkInterfaces, release } from 'node:os'
 import type { Role } from '../../../../../mesh/link/links.ts'
 import { degraded, ok } from '../../../../framework/command/check-result.ts'
+import { dataDirectoryAt } from '../../../../framework/data-directory.ts'
 import type { RequirementResult } from '../../../../framework/feature.ts'
+import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
 import { drbdVersion, mirrorObstacle, textOf } from '../mirror/host.ts'
+import { ownAddressIn } from '../storage-network/address.ts'
 import { drbdPackage } from './drbd-package.ts'
+import { replicaDirectoryObstacle } from './replica-directory.ts'
 
-export async function checkHost(role: Role): Promise<RequirementResult[]> {
+type Options = HolderNeeds['options'] & { dataDirectory: string }
+
+export async function checkHost(role: Role, options: object): Promise<RequirementResult[]> {
   if (role === 'edge') return [ok('volumes', 'an edge node holds no volumes of the classes copied and mirrored')]
+  return [...(await checkClasses()), ...checkDisk(options as Options), ...checkNetwork(options as Options)]
+}
+
+function checkDisk({ dataDirectory, replicaDirectory }: Options): RequirementResult[] {
+  const obstacle = replicaDirectoryObstacle(dataDirectoryAt(dataDirectory), replicaDirectory)
+  if (obstacle)
+    return [degraded('replica-dir', `${replicaDirectory ?? 'not set'}: ${obstacle}`, 'the setting is not in effect')]
+  return replicaDirectory ? [ok('replica-dir', replicaDirectory)] : []
+}
+
+function checkNetwork({ storageNetwork }: Options): RequirementResult[] {
+  if (storageNetwork === undefined) return []
+  const address = ownAddressIn(storageNetwork, networkInterfaces())
+  if (address) return [ok('storage-network', `${address} in ${storageNetwork}`)]
+  return [
+    degraded('storage-network', `no working interface in ${storageNetwork}`, 'volumes are not replicated in this site'),
+  ]
+}
+
+async function checkClasses(): Promise<RequirementResult[]> {
   const obstacle = await imageObstacle()
   if (obstacle) return [degraded('volumes', obstacle, 'this node holds no volumes of the classes copied and mirrored')]
   const name = drbdPackage({ osRelease: textOf('/etc/os-release'), kernel: release() })

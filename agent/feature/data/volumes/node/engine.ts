@@ -28,6 +28,7 @@ import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
 import { startKeeper } from '../site/keeper.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
+import { startStorageNetwork } from './storage-network.ts'
 import { supportPublisher } from './support.ts'
 
 export interface Engine {
@@ -81,10 +82,13 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     },
     volume,
   )
+  const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] }
+  const storageNetwork = startStorageNetwork(node, peers, nodeOf)
   const context: HolderContext = {
     ...shared,
     node,
-    peers: { links: mesh.links, tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
+    peers,
+    storageNetwork,
     volume,
     siteOf: (name) => siteOf(nodeOf(name)),
     held: (name) => images.get(name) && own.holders.get(name),
@@ -94,6 +98,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   for (const start of starters) plugins.push(await start(context))
   const support = supportPublisher(
     node,
+    images,
     client,
     () => nodeOf(nodeName),
     () => {
@@ -122,6 +127,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       await shutdown.beforeAgentStops().catch(warn)
       unsubscribe()
       keeper.stop()
+      storageNetwork.stop()
       informer.stop()
       const stopped = Promise.all([
         support.stop(),
@@ -140,7 +146,7 @@ function providerOf(
   shutdown: VolumeShutdown,
   checkRoom: () => void,
 ): VolumeProvider {
-  const { node, log } = context
+  const { node, log, images } = context
   let isDropping = false
   return {
     pathOf: (name) => own.mountPath(name),
@@ -151,7 +157,7 @@ function providerOf(
     },
     async maintain(thresholds) {
       checkRoom()
-      if (isDropping) return false
+      if (isDropping || !images.isAvailable) return false
       isDropping = true
       try {
         const { bytes } = shortage(await statfs(node.directory.volumeImages), thresholds)

@@ -1,17 +1,44 @@
 import { existsSync, readdirSync } from 'node:fs'
+import { networkInterfaces, uptime } from 'node:os'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { customresourcedefinitions } from '../../../../../api/schema/generated/resources.ts'
 import { crdNameOf, isEstablished } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { Started } from '../../../../framework/feature.ts'
 import { createInformerOnUse } from '../../../../framework/lifecycle/informer-on-use.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
+import type { Warning } from '../../../../framework/warning.ts'
 import type { Holders } from '../holder/holders.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
+import { ownAddressIn } from '../storage-network/address.ts'
 import type { Engine } from './engine.ts'
+import { applyReplicaDirectory } from './replica-directory.ts'
+import { replicaDirectoryUnused, storageNetworkMissing } from './warnings.ts'
+
+/** systemd starts services without waiting for a disk that has the option `nofail`. */
+const mountedAfterBootSeconds = 60
+
+async function prepareDisk({ directory, options }: HolderNeeds): Promise<string | undefined> {
+  for (;;) {
+    const obstacle = await applyReplicaDirectory(directory, options.replicaDirectory)
+    if (!obstacle || existsSync(directory.volumeImages) || uptime() > mountedAfterBootSeconds) return obstacle
+    await Bun.sleep(500)
+  }
+}
+
+function settingWarnings({ options }: HolderNeeds, diskObstacle: string | undefined): Warning[] {
+  const { replicaDirectory, storageNetwork } = options
+  return [
+    ...(diskObstacle ? [replicaDirectoryUnused(replicaDirectory, diskObstacle)] : []),
+    ...(storageNetwork && !ownAddressIn(storageNetwork, networkInterfaces())
+      ? [storageNetworkMissing(storageNetwork)]
+      : []),
+  ]
+}
 
 /** Only watches for the Volume CRD until the first `copied` or `mirrored` volume is requested. */
 export async function start(node: HolderNeeds): Promise<Started<{ holders: Holders }>> {
   const { log, holderReports, directory } = node
+  const diskObstacle = await prepareDisk(node)
   const client = node.localApi.client('system:skein:volume-holder')
   const crds = createInformerOnUse(node.localApi.registry, client, customresourcedefinitions, {
     name: crdNameOf(replicatedVolumes),
@@ -61,7 +88,7 @@ export async function start(node: HolderNeeds): Promise<Started<{ holders: Holde
   }
   return {
     gives: { holders },
-    warnings: () => engine?.warnings() ?? [],
+    warnings: () => [...settingWarnings(node, diskObstacle), ...(engine?.warnings() ?? [])],
     async stop() {
       crds.stop()
       await loader.stop()

@@ -8,11 +8,15 @@ import { thresholdQuantity } from '../../../../worker/model/eviction-thresholds.
 import { publishedFreeBytes } from '../holder/decisions.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
+import type { ImageStore } from '../image/image.ts'
 import { isDrbdUsable } from '../mirror/host.ts'
+
+const noDisk = { bavail: 0, blocks: 0, bsize: 0 }
 
 /** Keeps this node's support annotation current when woken. Images are not offered the room whose use would evict pods. */
 export function supportPublisher(
   node: HolderNeeds,
+  images: Pick<ImageStore, 'isAvailable'>,
   client: Client,
   ownNode: () => KubernetesObject | undefined,
   published: () => void,
@@ -24,12 +28,13 @@ export function supportPublisher(
       holdsImages ??= node.payload !== undefined && !(await imageObstacle())
       const modes: VolumeMode[] = holdsImages ? ['copied'] : []
       if (holdsImages && (await isDrbdUsable())) modes.push('mirrored')
-      const { bavail, blocks, bsize } = await statfs(node.directory.volumeImages)
+      const { bavail, blocks, bsize } = images.isAvailable ? await statfs(node.directory.volumeImages) : noDisk
       const reserves = node.replicatedUsers.evictionThresholds
         .filter(({ signal }) => signal.endsWith('fs.available'))
         .map((threshold) => thresholdQuantity(threshold, blocks * bsize))
       freeBytes = publishedFreeBytes(Math.max(0, bavail * bsize - Math.max(0, ...reserves)), freeBytes)
-      const text = JSON.stringify({ modes, freeBytes } satisfies VolumeSupport)
+      const { storageNetwork } = node.options
+      const text = JSON.stringify({ modes, freeBytes, storageNetwork } satisfies VolumeSupport)
       if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return
       const patch = { metadata: { annotations: { [volumeSupportAnnotation]: text } } }
       await client.resource(nodes).patch(node.assignment.nodeName, patch, { type: 'merge' })

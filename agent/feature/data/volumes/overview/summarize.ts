@@ -100,8 +100,19 @@ export function summarizeReplicated(
       diverged.map(({ snapshot, keptAtMs }) => ({ node, snapshot, keptAt: timeOf(keptAtMs) })),
     ),
     lastBackup: stored?.lastBackup,
-    problems: warnings.map(({ line }) => line),
+    problems: withCopyErrors(
+      warnings.map(({ line }) => line),
+      primary,
+    ),
   }
+}
+
+/** A warning names a copy's error only when that copy is minutes behind. */
+function withCopyErrors(lines: string[], primary: HolderReport | undefined): string[] {
+  const unreported = (primary?.copies ?? []).filter(
+    ({ error, isStarting }) => error && !isStarting && !lines.some((line) => line.includes(error)),
+  )
+  return [...lines, ...unreported.map(({ node, error }) => `the copy on ${node} is not updated: ${error}`)]
 }
 
 function mirrorOf({ status: { mirror } }: ReplicatedVolume, primary?: HolderReport): CopySummary[] {
