@@ -98,7 +98,7 @@ export class GracefulShutdown {
         parts.isShuttingDown = isUnderWay && this.#failsPods
         if (!isUnderWay) {
           if (parts.isLeaving) await this.#cancel()
-          await ensureInhibitDelay(writeMs + lingerMs + leaveMs + this.#time.totalMs + defaultCriticalMs + 2 * settleMs)
+          await ensureInhibitDelay(writeMs + lingerMs + leaveMs + this.#time.totalMs + defaultCriticalMs + 3 * settleMs)
           this.warnings = []
           await inhibitShutdown((isReboot) => this.#prepare(isReboot), signal)
         }
@@ -132,7 +132,10 @@ export class GracefulShutdown {
       return
     }
     const stop = (workers: PodWorker[], ms: number) => Promise.all(workers.map((one) => stopContainers(parts, one, ms)))
-    await Promise.all([stop(ordinary(), defaultPodsMs), replicated.provider?.shutDown(this.#time)])
+    const stopped = stop(ordinary(), defaultPodsMs)
+    // Applications may need their database in order to stop, and would slow its handover down.
+    await Promise.race([stopped, sleep(settleMs)])
+    await Promise.all([stopped, replicated.provider?.shutDown(this.#time)])
     // A StatefulSet waits until its pod is gone, and a CSI driver may be needed for that.
     await waitUntil(() => !this.podWorkers.all().some(({ pod }) => pod.metadata!.deletionTimestamp), settleMs)
     await stop(active(), defaultCriticalMs)
@@ -140,7 +143,7 @@ export class GracefulShutdown {
   }
 
   async #leave(workers: () => PodWorker[], isReboot: boolean): Promise<void> {
-    const lingered = isReboot ? undefined : this.parts.volumes.drivers.replicated.provider?.linger(lingerMs)
+    const lingered = this.parts.volumes.drivers.replicated.provider?.linger(isReboot ? 0 : lingerMs)
     const departure = await this.departure?.()
     await waitUntil(() => departure?.isAnnounced() ?? true, writeMs)
     departure?.divert(true)

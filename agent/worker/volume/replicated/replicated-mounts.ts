@@ -15,7 +15,7 @@ export interface VolumeProvider {
   usersChanged(volume: string): void
   /** Called before each check for disk pressure. Resolves to whether it has freed space. */
   maintain(thresholds: readonly Threshold[]): Promise<boolean>
-  /** Before a poweroff: resolves when the site's other servers are stopping too, or after this time. Pods keep running. */
+  /** Takes no more volumes over. Resolves when the site's other servers are stopping too, or after this time. Pods keep running. */
   linger(limitMs: number): Promise<void>
   /**
    * The machine is about to shut down. Stops the volumes' pods, and hands the volumes over if possible.
