@@ -27,7 +27,7 @@ function shellLines(document: string): string[] {
 
 /** The words of a simple command, without what the shell takes for itself: comments, redirections, what comes after. */
 function wordsOf(line: string): string[] {
-  const [command = ''] = line.split(/\s(?:#|>|\||&&)/)
+  const [command = ''] = line.replace(/^ *sudo (\.\/)?/, '').split(/\s(?:#|>|\||&&)/)
   return command.match(/"[^"]*"(?!\S)|\S+/g) ?? []
 }
 

@@ -13,9 +13,9 @@ async function blocksOf(document: string): Promise<string[]> {
   return [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!.trim())
 }
 
-/** Without their comments. */
+/** Without their comments. The lab's user is root, and has each server's executable on the PATH. */
 function linesOf(block: string): string[] {
-  return block.split('\n').map((line) => line.replace(/\s+#.*/, ''))
+  return block.split('\n').map((line) => line.replace(/\s+#.*/, '').replace(/^sudo \S*skein\S*/, 'skein'))
 }
 
 /** The lines of the shell example in a document that begins with this command. */
@@ -48,8 +48,8 @@ describe('the commands of README and docs', () => {
   test('three servers', async () => {
     const [first, second, third] = servers as [Server, Server, Server]
     await runLines(await example('scp dist/skein'), first)
-    await runLines(await example('skein check'), first)
-    for (const server of [second, third]) await runLines(await example('skein install'), server)
+    await runLines(await example('sudo ./skein check'), first)
+    for (const server of [second, third]) await runLines(await example('sudo ./skein-join install'), server)
     await Promise.all(servers.map((server) => server.ready()))
     const lines = await example('skein kubectl get nodes')
     for (const server of servers) expect(await runLines(lines, server)).toContain('server-3')
@@ -191,7 +191,7 @@ case $1 in
 esac`,
       scp: `
 case $2 in
-${servers.map(({ name, executable }) => `  root@${name}:/usr/local/bin/skein) exec cp "$1" ${executable} ;;`).join('\n')}
+${servers.map(({ name, executable }) => `  ${name}:) exec cp "$1" ${executable} ;;`).join('\n')}
 esac
 exit 1`,
     }
@@ -213,7 +213,9 @@ exit 1`,
     for (const line of lines) {
       const [, command, ...words] = line.split(/\s+/)
       if (command === 'install') {
-        await server.start(words.map((word) => word.replace('/root/', `${home(server)}/`)))
+        // On a terminal, skein install adds this flag itself.
+        const keyFile = server === servers[0] ? ['--recovery-key-file', join(home(server), 'skein-recovery-key')] : []
+        await server.start([...words, ...keyFile])
         await server.ready()
       } else {
         const { exitCode, stdout, stderr } = await shell(line, server)

@@ -2,16 +2,14 @@
 import '../lab/needs-root.ts'
 import { afterAll, expect } from 'bun:test'
 import { join } from 'node:path'
-import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
 import { testIf } from '../lab/conditional.ts'
-import { checksumOf } from '../lab/sites/upgrade-scene.ts'
 import { until } from '../lab/until.ts'
-import { type HostName, readGuide, readSteps } from './guide/page.ts'
+import { type HostName, readGuide, readSteps, servers } from './guide/page.ts'
 import { follow } from './guide/reader.ts'
+import { expectExecutable, patienceMs, risksOf, untilHealth, untilPrints, untilRisks } from './guide/results.ts'
+import { openShop } from './guide/shop.ts'
 import { World } from './guide/world.ts'
 
-const patienceMs = 420_000
-const servers = ['server-1', 'server-2', 'server-3'] as const
 const world = new World()
 afterAll(() => world.close(), 300_000)
 
@@ -20,49 +18,10 @@ const asBob = (script: string): string => `export KUBECONFIG=~/bob.config\n${scr
 const sql = (statement: string): string => `kubectl -n shop exec db-0 -- psql -U postgres -Atc '${statement}'`
 const database = (path: string): Promise<string> => laptop(`kubectl -n shop get pod db-0 -o 'jsonpath={${path}}'`)
 const containerId = (): Promise<string> => database('.status.containerStatuses[0].containerID')
-/** Its exit code is not 0 during an incident. */
-const healthText = async (): Promise<string> => (await world.run('laptop', 'skein health')).stdout
 
-/** Repeats a script on the laptop until it succeeds and prints what is wanted. */
-async function untilPrints(script: string, wanted: RegExp): Promise<void> {
-  let printed = ''
-  const isPrinted = async (): Promise<boolean> => {
-    const { exitCode, stdout, stderr } = await world.run('laptop', script)
-    printed = stdout + stderr
-    return exitCode === 0 && wanted.test(stdout)
-  }
-  await until(`${script} prints ${wanted}`, isPrinted, patienceMs).finally(() => console.log(printed))
-}
-
-async function untilHealth(what: string, holds: (health: ClusterHealth) => boolean): Promise<void> {
-  const isSo = async (): Promise<boolean> => {
-    const { stdout } = await world.run('laptop', 'skein health --output json')
-    return stdout.startsWith('{') && holds(JSON.parse(stdout))
-  }
-  await until(what, isSo, patienceMs).finally(async () => console.log(await healthText()))
-}
-
-const risksOf = ({ risks }: ClusterHealth): string[] => risks!.flatMap(({ code, accepted }) => (accepted ? [] : code))
-
-const untilRisks = (...codes: string[]): Promise<void> =>
-  untilHealth(
-    `the risks are [${codes}]`,
-    (health) => health.unknown.length === 0 && Bun.deepEquals(risksOf(health).sort(), codes),
-  )
-
-const untilStandby = (): Promise<void> => untilPrints('skein site check shop', /Standby: ready/)
-const untilHealthy = (): Promise<void> => untilPrints('skein health', /^.*\bhealthy\b.*3\/3 nodes up, 3\/3 voters up/)
-
-async function expectExecutable(path: string): Promise<void> {
-  const checksum = await checksumOf(path)
-  for (const server of servers) {
-    const running = '/proc/$(systemctl show --value -p MainPID skein)/exe'
-    // An upgrade keeps the token that `skein pack` has appended.
-    const sum = `head -c ${Bun.file(path).size} $file | sha256sum | cut -d' ' -f1`
-    const sums = await world.output(server, `for file in /usr/local/bin/skein ${running}; do ${sum}; done`)
-    expect([server, sums]).toEqual([server, `${checksum}\n${checksum}\n`])
-  }
-}
+const untilStandby = (): Promise<void> => untilPrints(world, 'skein site check shop', /Standby: ready/)
+const untilHealthy = (): Promise<void> =>
+  untilPrints(world, 'skein health', /^.*\bhealthy\b.*3\/3 nodes up, 3\/3 voters up/)
 
 async function acceptRisk(): Promise<void> {
   const accept = 'skein status --acknowledge single-way-in --subject'
@@ -80,7 +39,7 @@ async function cutPower(): Promise<void> {
   const other = server === 'server-2' ? 'server-3' : 'server-2'
   powerCut = { server, earlierAlerts: world.requestsTo('/chat').length }
   await world.hosts[server].powerOff()
-  await untilPrints('kubectl -n shop get pod db-0 -o wide', new RegExp(`1/1 +Running .* ${other} `))
+  await untilPrints(world, 'kubectl -n shop get pod db-0 -o wide', new RegExp(`1/1 +Running .* ${other} `))
 }
 
 let containerBeforeUpgrade: string
@@ -90,23 +49,21 @@ const results: Record<string, () => Promise<void>> = {
   async 1() {
     for (const server of servers) expect(await world.hosts[server].status()).toMatchObject({ ready: true })
     await world.output('witness', 'systemctl is-active skein-witness')
-    await until('another node finds the recovery key', async () =>
-      (await world.run('server-2', 'skein health')).stdout.includes('/root/skein-recovery-key on server-1'),
-    )
   },
   async 2() {
-    await laptop('test -s ~/skein-recovery-key && rm ~/alice.kubeconfig')
-    await world.output('server-1', 'rm .ssh/authorized_keys && test ! -e skein-recovery-key')
+    await laptop('rm ~/alice.kubeconfig')
+    await world.output('server-1', 'rm ~admin/.ssh/authorized_keys && test ! -e skein-recovery-key')
     expect((await laptop('kubectl get nodes')).match(/ Ready /g)).toHaveLength(3)
     const browser = 'printf \'#!/bin/sh\\ncurl -sSL "$1" >~/dashboard\\n\' >~/browser && chmod +x ~/browser'
     await laptop(`${browser} && BROWSER=~/browser skein dashboard`)
-    await untilPrints('head -c 100 ~/dashboard', /<!doctype html/i)
+    await untilPrints(world, 'head -c 100 ~/dashboard', /<!doctype html/i)
   },
   async 3() {
-    await untilPrints(sql('select 1'), /^1$/m)
+    await untilPrints(world, sql('select 1'), /^1$/m)
     await untilStandby()
     await laptop('skein witness status --site shop')
     await untilRisks(
+      world,
       'no-alert-destination',
       'no-backup-destination',
       'no-heartbeat',
@@ -122,8 +79,8 @@ const results: Record<string, () => Promise<void>> = {
     expect(await refusal('kubectl -n shop run root --image postgres:17 --privileged')).toContain('baseline')
   },
   async 5() {
-    await untilPrints('skein backup list', /s3:\/\/backups\/shop/)
-    await untilRisks('no-alert-destination', 'no-heartbeat', 'single-way-in')
+    await untilPrints(world, 'skein backup list', /s3:\/\/backups\/shop/)
+    await untilRisks(world, 'no-alert-destination', 'no-heartbeat', 'single-way-in')
     expect(await laptop(asBob('skein volumes backups -n shop'))).toMatch(/shop\/data-db-0 +server-[23] +\w/)
   },
   async 6() {
@@ -132,8 +89,8 @@ const results: Record<string, () => Promise<void>> = {
     await laptop('rm s3.env chat-url ping-url')
   },
   async 7() {
-    await untilPrints('skein health', /^.*working, 1 risk.*3\/3 nodes up, 3\/3 voters up/)
-    await untilRisks('single-way-in')
+    await untilPrints(world, 'skein health', /^.*working, 1 risk.*3\/3 nodes up, 3\/3 voters up/)
+    await untilRisks(world, 'single-way-in')
     await world.output('server-1', 'skein status --strict')
     await acceptRisk()
   },
@@ -141,12 +98,12 @@ const results: Record<string, () => Promise<void>> = {
     // Both servers have DRBD, so the last write is there.
     expect(lastOutput).toContain('survived')
     const { server, earlierAlerts } = powerCut
-    await untilHealth(`${server} is down`, ({ incidents }) =>
+    await untilHealth(world, `${server} is down`, ({ incidents }) =>
       incidents.some(({ kind, subject }) => kind === 'node-down' && subject === server),
     )
     const isAlerted = (): boolean => world.requestsTo('/chat').slice(earlierAlerts).join().includes(server)
     await until('the alert arrives', isAlerted, patienceMs)
-    await untilHealth('the missing standby is a risk', (health) =>
+    await untilHealth(world, 'the missing standby is a risk', (health) =>
       risksOf(health).some((code) => /^standby-/.test(code)),
     )
     await world.hosts[server].boot()
@@ -155,12 +112,12 @@ const results: Record<string, () => Promise<void>> = {
     containerBeforeUpgrade = await containerId()
   },
   async 9() {
-    await expectExecutable(join(world.home, 'clone/release/skein'))
+    await expectExecutable(world, join(world.home, 'clone/release/skein'))
     expect(await containerId()).toBe(containerBeforeUpgrade)
     // The accepted risk has outlasted a restart of every agent.
     await untilHealthy()
     await laptop('skein status --unacknowledge single-way-in')
-    await untilRisks('single-way-in')
+    await untilRisks(world, 'single-way-in')
     expect(servers.map((server) => world.hosts[server].reboots)).toEqual([0, 0, 0])
   },
 }
@@ -168,10 +125,10 @@ const results: Record<string, () => Promise<void>> = {
 testIf(process.arch === 'x64', 'real hosts need x86-64')(
   'every command of the production guide works, and every step has its result',
   async () => {
-    const steps = readSteps(readGuide())
+    const steps = readSteps(readGuide('shops'))
     const numbers = steps.map(({ title }) => title.split('.')[0]!)
     expect(numbers).toEqual(Object.keys(results))
-    await world.open()
+    await openShop(world)
     for (const [index, { title, blocks }] of steps.entries()) {
       for (const block of blocks) {
         if (block.paragraph.startsWith('Cut the power')) await cutPower()

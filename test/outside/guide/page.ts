@@ -1,9 +1,9 @@
-/** Reads the production guide as a program. The paragraph before each code block says where the block belongs. */
+/** Reads a production guide as a program. The paragraph before each code block says where the block belongs. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-export const hostNames = ['server-1', 'server-2', 'server-3', 'witness'] as const
-export type HostName = (typeof hostNames)[number]
+export const servers = ['server-1', 'server-2', 'server-3'] as const
+export type HostName = (typeof servers)[number] | 'witness'
 export type MachineName = HostName | 'laptop'
 
 export interface Block {
@@ -23,9 +23,10 @@ export interface Step {
 
 const places: Record<string, MachineName[]> = {
   'your laptop': ['laptop'],
-  '`server-1`, as root': ['server-1'],
-  '`server-2` and `server-3`, as root': ['server-2', 'server-3'],
-  'the witness, as root': ['witness'],
+  '`server-1`': ['server-1'],
+  '`server-2` and `server-3`': ['server-2', 'server-3'],
+  'each server': [...servers],
+  'the witness': ['witness'],
 }
 
 function readBlock(paragraph: string, language: string, text: string): Block {
@@ -62,4 +63,7 @@ export function readSteps(page: string): Step[] {
   })
 }
 
-export const readGuide = (): string => readFileSync(join(import.meta.dir, '../../../docs/start/production.md'), 'utf8')
+export const guides = { 'one-network': 'docs/start/one-network.md', shops: 'docs/start/production.md' }
+
+export const readGuide = (name: keyof typeof guides): string =>
+  readFileSync(join(import.meta.dir, '../../..', guides[name]), 'utf8')

@@ -1,4 +1,4 @@
-/** Does what a block of the production guide says. */
+/** Does what a block of a production guide says. */
 import { chmod } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createSigningKey } from '../../fixtures/signed-release.ts'
@@ -20,6 +20,9 @@ function substitutes(world: World): {
   return {
     placeholders: {
       'https://s3.example.com': bucket.AWS_ENDPOINT_URL!,
+      YOUR_TOKEN: /skein1\.[\w-]+/.exec(world.printed)?.[0] ?? '',
+      YOUR_IMAGE: 'example/chat:1',
+      YOUR_PASSWORD: 'hush-db',
       YOUR_KEY: bucket.AWS_ACCESS_KEY_ID!,
       YOUR_SECRET: bucket.AWS_SECRET_ACCESS_KEY!,
       'https://chat.example.com/YOUR_WEBHOOK': `http://${outside.address}:${webhookPort}/chat`,
@@ -49,27 +52,27 @@ function substitutes(world: World): {
 async function runLine(world: World, machine: MachineName, line: string): Promise<string> {
   console.log(`${new Date().toISOString()} ${machine}$ ${line}`)
   const [, substitute] = substitutes(world).commands.find(([pattern]) => pattern.test(line)) ?? []
-  if (substitute === undefined || machine !== 'laptop') return world.output(machine, line)
+  if (substitute === undefined || machine !== 'laptop') return world.type(machine, line)
   await substitute(line)
   await world.giveHomeToUser()
   return ''
 }
 
-/** Throws if a command fails. Each line gets its own shell. Returns what the last command printed. */
+/** Throws if a command fails. Returns what the last command printed. */
 export async function follow(world: World, { machines, text, file }: Block): Promise<string> {
   let printed = ''
+  const filledIn = Object.entries(substitutes(world).placeholders).reduce(
+    (content, [placeholder, value]) => content.replaceAll(placeholder, value),
+    text,
+  )
   for (const machine of machines) {
     if (file === undefined) {
-      for (const line of text.trim().split('\n')) {
+      for (const line of filledIn.trim().split('\n')) {
         printed = await runLine(world, machine, line)
         console.log(printed)
       }
       continue
     }
-    const filledIn = Object.entries(substitutes(world).placeholders).reduce(
-      (content, [placeholder, value]) => content.replaceAll(placeholder, value),
-      text,
-    )
     await world.output(machine, `cat >${quote([file.name])} && ${quote(['chmod', file.mode, file.name])}`, filledIn)
   }
   return printed
