@@ -1,0 +1,3 @@
+import { testStreams } from './streams/scenario.ts'
+
+testStreams({ seed: 1, calmRounds: [40, 80], disturbedRounds: [25, 25] }, 400_000)
