@@ -77,6 +77,14 @@ test('existing images stay in use until they are moved with the printed commands
   }
 })
 
+test('the link that release 0.5.1 stores is recognised', async () => {
+  mkdirSync(places.volumes)
+  mkdirSync(join(second, '.images/pvc-1.1'), { recursive: true })
+  symlinkSync(`${second}/./.images`, places.volumeImages)
+  expect(await applyReplicaDirectory(places, undefined)).toContain(`volumes stay in ${second}/.images`)
+  expect(await applyReplicaDirectory(places, second)).toBeUndefined()
+})
+
 test("an administrator's own link stays, also while it dangles", async () => {
   mkdirSync(places.volumes)
   symlinkSync(join(second, '.images'), places.volumeImages)
