@@ -47,9 +47,12 @@ export class ContainerReporter {
   }
 
   /** A container that was stopped on purpose has not crashed. After a reboot, the runtime gives the reason `Unknown`. */
-  #hasCrashed({ id, exitCode, reason }: ContainerState): boolean {
-    const { pod, memory } = this.#context
+  #hasCrashed({ id, exitCode, reason, sandboxId }: ContainerState): boolean {
+    const { parts, pod, memory, runtime } = this.#context
     if (reason === 'OOMKilled') return true
+    // For the containers of a dead shim, containerd reports this code, and their cgroups remain.
+    const hasSandbox = runtime.sandboxes.some((sandbox) => sandbox.id === sandboxId && sandbox.ready)
+    if (exitCode === 255 && (!hasSandbox || parts.cgroups.useOf(pod, id))) return false
     const wasStopped =
       memory.resize.restarting.has(id) || memory.podFailure || memory.suspension || pod.metadata!.deletionTimestamp
     return exitCode !== 0 && reason !== 'Unknown' && !wasStopped

@@ -5,7 +5,7 @@ import type { ContainerStats, PodSandboxStats, UInt64Value } from '../runtime/ge
 import { podLabels } from '../runtime/pod-state.ts'
 import type { ContainerUsage, NodeUsage, PodUsage } from './summary.ts'
 
-const callTimeoutMs = 30_000
+const callTimeoutMs = 10_000
 /** USER_HZ: what /proc/stat counts in. */
 const ticksPerSecond = 100
 
@@ -34,12 +34,18 @@ export async function readNodeUsage(dataDirectory: string, nowMs: number): Promi
   }
 }
 
-/** What each pod uses now; `startMs` tells when a sandbox or container began, by its id. */
+/**
+ * What each pod uses now; `startMs` tells when a sandbox or container began, by its id. Each sandbox gets its own call, so that
+ * a stalled shim hides only its own pods.
+ */
 export async function readPodUsage(
   { runtime }: RuntimeConnection,
   startMs: (id: string) => number,
 ): Promise<PodUsage[]> {
-  const { stats } = await runtime.listPodSandboxStats({}, { timeoutMs: callTimeoutMs })
+  const call = { timeoutMs: callTimeoutMs }
+  const { items } = await runtime.listPodSandbox({}, call)
+  const results = await Promise.allSettled(items.map(({ id }) => runtime.listPodSandboxStats({ filter: { id } }, call)))
+  const stats = results.flatMap((result) => (result.status === 'fulfilled' ? result.value.stats : []))
   return stats.flatMap((sandbox) => podUsage(sandbox, startMs) ?? [])
 }
 

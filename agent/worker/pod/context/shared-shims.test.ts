@@ -15,6 +15,7 @@ const statFields = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, 
 
 testOnNode('shared shims', import.meta.path, { images: ['busybox'] }, (node) => {
   const state = stateDirectoryOf(node.directory)
+  const crashed: string[] = []
   const socketPath = join(state, 'containerd.sock')
   const read = (name: string, namespace = 'default') => node.client.resource(pods, namespace).get(name)
 
@@ -60,7 +61,7 @@ testOnNode('shared shims', import.meta.path, { images: ['busybox'] }, (node) => 
     await node.remove('first')
     await until('the first sandbox is removed', () => node.worker.status().pods === 4)
     await node.worker.terminateRuntime()
-    await node.startWorker()
+    await node.startWorker({ containerCrashed: (pod) => crashed.push(pod.metadata!.name!) })
     const connection = connectRuntime(socketPath)
     const orphans = new OrphanedShims(connection, node.log)
     await orphans.check()
@@ -80,6 +81,8 @@ testOnNode('shared shims', import.meta.path, { images: ['busybox'] }, (node) => 
       expect(await start('fifth')).not.toBe(shim)
       await node.remove('files')
       expect(await node.inside(await read('db-0'), 'echo alive')).toBe('alive')
+      const summary = await new Response(await node.worker.podStreams.nodePage('', 'stats/summary')).text()
+      expect([summary.includes('"db-0"'), summary.includes('"third"')]).toEqual([true, false])
     } finally {
       process.kill(shim, 'SIGKILL')
     }
@@ -87,6 +90,7 @@ testOnNode('shared shims', import.meta.path, { images: ['busybox'] }, (node) => 
     for (const name of ['third', 'fourth'])
       await node.podWhen(name, (pod) => statusOf(pod)?.restartCount === 1 && isReady(pod))
     expect(await survivors()).toEqual(before)
+    expect(crashed.filter((name) => name !== 'files')).toEqual([])
     const isRunning = (pid: number) => Bun.spawnSync(['grep', '-q', '^State:.[^Z]', `/proc/${pid}/status`]).success
     expect(lost.filter(isRunning)).toEqual([])
     await node.client.resource(pods, 'kube-system').delete('other', { gracePeriodSeconds: 0 })

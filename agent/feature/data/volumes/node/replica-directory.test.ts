@@ -26,7 +26,7 @@ const openStore = () => DiskImageStore.open(places.volumeImages, () => Promise.r
 const newImage = {
   volume: 'pvc-1',
   mode: 'copied',
-  claim: { namespace: 'a', name: 'b' },
+  claim: { namespace: 'a', name: 'b', uid: 'c' },
   sizeBytes: 1,
   epoch: 1,
 } as const
