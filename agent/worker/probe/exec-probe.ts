@@ -44,8 +44,8 @@ export async function execProbe(
       const message = runtimeMessage(error).replaceAll(/ "[0-9a-f]{64}"/g, '')
       return { result: 'unknown', isRuntimeDown: isUnavailable(error), message }
     }
-    if (!(await check()))
-      return { result: 'unknown', isRuntimeDown: true, message: 'the container runtime did not respond' }
+    // The container's shim can stall while the runtime is healthy, so no other warning covers this.
+    if (!(await check())) return { result: 'unknown', message: 'the container runtime did not respond' }
     return { result: 'failure', message: `command timed out: "${cmd.join(' ')}" timed out after ${timeoutMs / 1000}s` }
   } finally {
     cancelCheck()

@@ -116,6 +116,6 @@ test("an exec probe's timeout counts only while the runtime responds", async () 
   const [timesOut, responds] = [fails(Code.DeadlineExceeded), async () => ({ process: { status: Status.RUNNING } })]
   expect(await run(timesOut, responds)).toMatchObject({ result: 'failure' })
   expect(await run(timesOut, fails(Code.Unimplemented))).toMatchObject({ result: 'failure' })
-  expect(await run(timesOut, timesOut)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
+  expect(await run(timesOut, timesOut)).toEqual({ result: 'unknown', message: 'the container runtime did not respond' })
   expect(await run(fails(Code.Unavailable), responds)).toMatchObject({ result: 'unknown', isRuntimeDown: true })
 })

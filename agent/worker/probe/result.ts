@@ -4,7 +4,7 @@ export interface ProbeOutcome {
   result: 'success' | 'failure' | 'unknown'
   /** Counts as a success, but is reported in an event. */
   isWarning?: boolean
-  /** The result is unknown because the container runtime did not respond. */
+  /** The result is unknown because the container runtime is not running. */
   isRuntimeDown?: boolean
   /** For the event. */
   message: string
