@@ -99,8 +99,8 @@ export interface PodWorkerState {
   failures: Map<string, { waiting: Waiting; retryAtMs: number; delayMs: number }>
   /** By container id. */
   kills: Map<string, { deadlineMs: number }>
-  /** The containers whose stop has begun, each with the end of its preStop hook. */
-  stops: Map<string, Promise<void>>
+  /** The containers whose stop has begun, each with the time of that and the end of its preStop hook. */
+  stops: Map<string, { beganAtMs: number; hook: Promise<void> }>
   postStart: Map<string, 'running' | 'done' | { failed: string }>
   probes: Map<string, ProbeResults>
   volumes:

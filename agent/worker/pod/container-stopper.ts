@@ -1,4 +1,5 @@
 import { within } from '../../../mesh/clock/deadline.ts'
+import type { ContainerState, PodWorkerState } from '../model/state.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
 import { runPreStop } from './container-hooks.ts'
 import type { PodContext } from './context/pod-context.ts'
@@ -20,9 +21,15 @@ export function announceStop(
   const { stops } = context.memory
   if (!stops.has(id)) {
     context.event('Normal', reason, message, name)
-    stops.set(id, runPreStop(context, id, name, graceSeconds))
+    // The runtime's times come from the machine's clock.
+    stops.set(id, { beganAtMs: Date.now(), hook: runPreStop(context, id, name, graceSeconds) })
   }
-  return stops.get(id)!
+  return stops.get(id)!.hook
+}
+
+/** A container's exit also fails its hooks and probes, so a stop can begin for one that has finished its work. */
+export function wasStopped({ stops }: PodWorkerState, { id, finishedAtMs }: ContainerState): boolean {
+  return finishedAtMs >= (stops.get(id)?.beganAtMs ?? Number.POSITIVE_INFINITY)
 }
 
 /** Stops a container within its grace period, and then wakes the pod's worker. Never rejects. */

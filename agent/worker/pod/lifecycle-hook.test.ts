@@ -1,4 +1,6 @@
 import { expect, test } from 'bun:test'
+import { type ContainerState, newPodWorkerState } from '../model/state.ts'
+import { wasStopped } from './container-stopper.ts'
 import { runHook } from './lifecycle-hook.ts'
 
 test('a hook by HTTP has done its work whatever the answer, and fails when there is none', async () => {
@@ -19,4 +21,11 @@ test('a hook by HTTP has done its work whatever the answer, and fails when there
   expect(asked).toEqual(['/404', '/503'])
   await server.stop(true)
   await expect(run('/200')).rejects.toThrow()
+})
+
+test('a container that had exited before its failed hook stopped it was not interrupted', () => {
+  const memory = newPodWorkerState()
+  memory.stops.set('c', { beganAtMs: 1000, hook: Promise.resolve() })
+  const exited = (id: string, finishedAtMs: number) => wasStopped(memory, { id, finishedAtMs } as ContainerState)
+  expect([exited('c', 999), exited('c', 1001), exited('other', 1001)]).toEqual([false, true, false])
 })

@@ -18,6 +18,7 @@ import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
 import { readOnlyMountsOf } from '../volume/read-only-mounts.ts'
 import type { PodReservation } from './admission/capacity.ts'
 import { ContainerReporter } from './container-reporter.ts'
+import { wasStopped } from './container-stopper.ts'
 import type { PodContext } from './context/pod-context.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 import { PodExecutor } from './executor.ts'
@@ -287,7 +288,7 @@ export class PodWorker {
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#reporter.readTerminationMessages(this.#known)
     this.#resizer.settle()
-    for (const container of this.#runtime.containers) container.wasStopped = this.memory.stops.has(container.id)
+    for (const container of this.#runtime.containers) container.wasStopped = wasStopped(this.memory, container)
     forgetOldImages(this.pod, this.#runtime, this.memory)
     this.#parts.logs.show(this.pod, this.#runtime.containers)
     // Reserves the ports of a pod that was running before the agent started.

@@ -119,7 +119,7 @@ export class PodModel {
         this.#start(action)
         return
       case 'announceStop':
-        this.memory.stops.set(action.id, Promise.resolve())
+        this.memory.stops.set(action.id, { beganAtMs: this.nowMs, hook: Promise.resolve() })
         return
       case 'killContainer':
         this.done.push(`kill ${action.name} ${action.graceSeconds}`)
