@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
@@ -290,6 +290,26 @@ while True:
       await says('with')
       expect((await reader.read()).done).toBe(true)
       expect(await session.exit).toEqual({ exitCode: 4 })
+    })
+
+    test('an attached client that does not read cannot keep its pod from ending', async () => {
+      const pod = await node.createPod('unread', {
+        restartPolicy: 'Never',
+        containers: [shell('until [ -e /tmp/go ]; do sleep 0.1; done; yes "$(seq 999 | xargs)"')],
+      })
+      await node.podWhen('unread', isReady)
+      const streams = { stdin: false, stdout: true, stderr: false, tty: false }
+      const session = await node.worker.podStreams.attach(node.ref(pod), { container: 'main', ...streams })
+      await node.inside(pod, 'touch /tmp/go')
+      const written = 'grep wchar /proc/$(pidof yes)/io'
+      await until('its output is blocked', async () => {
+        const lines = (await node.inside(pod, `${written}; sleep 1; ${written}`).catch(String)).split('\n')
+        return lines[0]!.startsWith('wchar') && lines[0] === lines[1]
+      })
+      await node.client.resource(pods, 'default').delete('unread', { gracePeriodSeconds: 1 })
+      expect(await failureOf(session.exit)).toMatchObject({ message: expect.stringContaining('was closed') })
+      const { uid } = pod.metadata!
+      await until('it is gone', () => !existsSync(join(node.directory, 'worker/pods', uid!)))
     })
 
     test('when containerd is killed, an attached client gets an error, and a postStart hook is repeated', async () => {

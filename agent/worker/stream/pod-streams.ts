@@ -14,6 +14,9 @@ import { execInContainer } from './exec.ts'
 import type { ExecRecords } from './exec-records.ts'
 import { connectTo, forwardPort } from './port-forward.ts'
 
+/** How long after the grace period of a stopped container an attached client may still read. */
+const lastOutputMs = 5000
+
 const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
 
 /** Logs, exec, attach and port-forward for the pods of this node. */
@@ -77,8 +80,17 @@ export function localPodStreams(
     },
     async attach(pod, attachOptions) {
       const { id } = await running(pod, attachOptions.container)
-      const container = allContainers(actorOf(pod).pod).find(({ name }) => name === attachOptions.container)
-      return attachToContainer(connection, id, attachOptions, container?.stdinOnce ?? false)
+      const podWorker = actorOf(pod)
+      const container = allContainers(podWorker.pod).find(({ name }) => name === attachOptions.container)
+      const session = await attachToContainer(connection, id, attachOptions, container?.stdinOnce ?? false)
+      // containerd reports an exit only after the output was read, so a stalled client would block the container's stop.
+      const check = setInterval(() => {
+        const kill = podWorker.memory.kills.get(id)
+        if (kill && options.clock.nowMs() > kill.deadlineMs + lastOutputMs) session.close()
+      }, lastOutputMs / 5)
+      const endCheck = () => clearInterval(check)
+      session.exit.then(endCheck, endCheck)
+      return session
     },
     async portForward(pod, port, byAddress) {
       const podWorker = actorOf(pod)
