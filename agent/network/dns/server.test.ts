@@ -58,3 +58,21 @@ test("one client's slow queries take only a part of the room for them", async ()
   await once(other, 'data')
   expect(slow).toBe(500)
 })
+
+test('a reply to a client that has left does not cost the next client its reply', async () => {
+  const upstream = Promise.withResolvers<void>()
+  let asked = 0
+  await listen((bytes) => {
+    asked++
+    const answer = bytes.slice()
+    return upstream.promise.then(() => answer)
+  })
+  let replies = 0
+  const client = () => Bun.udpSocket({ hostname: '127.0.0.1', socket: { data: () => void replies++ } })
+  const [gone, waiting] = [await client(), await client()]
+  for (const socket of [gone, waiting]) socket.send(query(1), port, '127.0.0.1')
+  await until('both have asked', () => asked === 2)
+  gone.close()
+  upstream.resolve()
+  await until('the other has its reply', () => replies === 1).finally(() => waiting.close())
+})

@@ -87,8 +87,14 @@ export class DnsServer {
       socket: {
         data: (socket, bytes, clientPort, clientAddress) => {
           const send = (answer: Uint8Array | undefined) => {
-            // A full socket buffer loses the answer, as the network may: the client asks again.
-            if (answer !== undefined && !socket.closed) socket.send(answer, clientPort, clientAddress)
+            if (answer === undefined || socket.closed) return
+            try {
+              // A full socket buffer loses the answer, as the network may: the client asks again.
+              socket.send(answer, clientPort, clientAddress)
+            } catch {
+              // The first try may only have reported the ICMP error of an earlier client that had left.
+              socket.send(answer, clientPort, clientAddress)
+            }
           }
           this.#resolve(bytes, false, clientAddress, send)
         },
