@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
@@ -70,7 +71,7 @@ disabled_plugins = ${JSON.stringify(disabledPlugins)}
 [timeouts]
   "io.containerd.timeout.shim.load" = "30s"
 [grpc]
-  address = ${quote(paths.socket.replace(/[^/]+$/, './$&'))}
+  address = ${quote(`${dirname(paths.socket)}/./${basename(paths.socket)}`)}
 [ttrpc]
   address = ${quote(`${paths.socket}.ttrpc`)}
 [debug]

@@ -94,7 +94,7 @@ export class OrphanedShims {
 function strayProcesses(shims: Map<number, string>, known: Set<string>): Map<number, (log: Logger) => void> {
   const strays = new Map<number, (log: Logger) => void>()
   const pids = readdirSync('/proc').map(Number).filter(Boolean)
-  const byParent = Map.groupBy(pids, (pid) => Number(/.*\) \S (\d+)/s.exec(read(`/proc/${pid}/stat`))?.[1]))
+  const byParent = Map.groupBy(pids, (pid) => Number(/^.*\) \S (\d+)/s.exec(read(`/proc/${pid}/stat`))?.[1]))
   // A container's cgroup is named after its ID.
   const isKnown = (pid: number) =>
     (read(`/proc/${pid}/cgroup`).match(/[0-9a-f]{64}/g) ?? []).some((id) => known.has(id))
