@@ -17,14 +17,14 @@ export interface GatePart {
 
 /** The rounds to play of each seed. With the situations and the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
 const drillRounds: Record<number, number[]> = {
-  19: [1, 3, 106],
-  41: [1, 5, 42],
-  58: [1, 16, 2],
-  82: [1, 13],
-  1037: [1, 55, 73],
-  1167: [1, 7, 2],
-  1183: [1, 34, 14],
-  1375: [1, 3],
+  19: [1, 3, 48],
+  41: [1, 4, 33],
+  58: [1, 7, 13],
+  82: [1, 23],
+  1037: [1, 52, 2],
+  1167: [1, 52, 5],
+  1183: [1, 43, 3],
+  1375: [1, 28],
 }
 
 const test = (path: string, minutes: number): Step => longStep(path, { minutes })
@@ -75,7 +75,7 @@ export const longGate: readonly GatePart[] = [
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
-      { ...drill(['100057', [1, 72]]), minutes: 14 },
+      { ...drill(['100057', [1, 24, 42]]), minutes: 14 },
     ],
   },
   {
