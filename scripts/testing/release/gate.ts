@@ -66,16 +66,17 @@ export const longGate: readonly GatePart[] = [
     allowedMinutes: 63,
     width: 1,
     steps: [
-      test('test/outside/production-guide', 26),
+      test('test/outside/one-network-guide', 17),
+      test('test/outside/production-guide', 14),
       test('test/storage/mirrored-shop', 8),
       test('test/cluster/cgroup-v2', 4),
       test('test/install/reboot', 4),
       longStep('test/storage/mirror-engine', {
-        minutes: 7,
+        minutes: 6,
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
-      { ...drill(['100057', [1, 24, 42]]), minutes: 14 },
+      { ...drill(['100057', [1, 24, 42]]), minutes: 10 },
     ],
   },
   {
