@@ -144,10 +144,9 @@ export class Primary {
     const step = this.#pairingStep()
     const peer = side.state.mirror?.peer
     if (step !== 'offer') this.pairingError = undefined
-    if (!step && peer) return this.#moveToStorageNetwork(peer)
     if (!step || !peer) return
     const isDue = (): boolean => this.#pairingStep() === step && side.state.mirror?.peer === peer
-    if (step === 'confirm') return this.#confirm(peer, isDue)
+    if (step === 'confirm') return this.#confirm(peer, isDue).then(() => this.#moveToStorageNetwork(peer))
     if (performance.now() < this.#nextOfferMs) return this.#nextOfferMs - performance.now()
     // While the peer's agent does not answer, the kernel keeps trying the old connection.
     await side.ask(peer, { kind: 'ticket' })
