@@ -28,7 +28,7 @@ function fileByFile(folder: string, limitMinutes: number): Part[] {
 export function allParts(): Part[] {
   const areas = ['mesh', 'api', 'agent/control', 'agent/worker', 'agent/network', 'agent']
   const taken = new Set<string>()
-  const units = [...areas, 'scripts', 'test/lab', 'test/fixtures', 'test/site-bench'].map((name) => {
+  const units = [...areas, 'scripts', 'test/lab', 'test/fixtures', 'test/site-bench', 'test/stock'].map((name) => {
     const files = find(`${name}/**/*.test.ts`).filter((file) => !taken.has(file))
     for (const file of files) taken.add(file)
     return { name, files, limitMinutes: 30 }
