@@ -39,6 +39,7 @@ const exceptions: Record<string, string[]> = {
     'api/server/proxy/connection.ts',
     'api/webhook/connection.ts',
   ],
+  'another node, over the storage network': ['agent/feature/data/volumes/storage-network/'],
   'a test of the direct path, which a proxy would falsify': ['mesh/swarm/netcheck/active-probe.ts'],
   'nothing: it imports node:http to set the header limit of servers': ['api/server/tls/request-head.ts'],
   "the host's resolvers, by address": ['agent/network/dns/upstream.ts'],
