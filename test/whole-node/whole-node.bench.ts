@@ -1,9 +1,10 @@
 /**
  * Compares one Skein node with one stock Kubernetes node; see docs/internals/benchmarks.md. Needs root, dist/skein and Go.
  *
- *   scripts/bench whole-node [--rounds 5] [--sides stock,skein] [--rows ROW,...] [--rest 35] [--measure 60] [--executable FILE]
+ *   scripts/bench whole-node [--rounds 5] [--sides stock,skein] [--rows ROW,...] [--rest 90] [--measure 60] [--executable FILE]
  *
- * `--rest` and `--measure` are the seconds of the idle scene. rows.ts lists the rows. A round takes about four minutes.
+ * `--rest` and `--measure` are the seconds of the idle scene. rows.ts lists the rows. A round takes about five minutes.
+ * A shorter rest counts the delayed writes of the pods' creation as idle disk writes.
  */
 import '../lab/needs-root.ts'
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
@@ -27,7 +28,7 @@ const { values } = parseArgs({
     rounds: text('5'),
     sides: text('stock,skein'),
     rows: text(Object.keys(rows).join()),
-    rest: text('35'),
+    rest: text('90'),
     measure: text('60'),
     executable: text(builtExecutable),
   },
