@@ -10,6 +10,7 @@ startSceneForEachTest()
 
 test('a handover takes the last write and the snapshots along, and the way back is incremental', async () => {
   await scene.create('v', { policy: { everySeconds: 3600 } })
+  await s2.untilFirstCopy()
   writeFileSync(s1.path('bulk'), randomBytes(1e6))
   await s1.copyNow('s2')
   expect(s2.snapshots('').some((path) => existsSync(`${path}/bulk`))).toBe(true)

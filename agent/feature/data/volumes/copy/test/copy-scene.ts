@@ -218,6 +218,11 @@ export class SceneNode {
     return this.scene.until(`${this.name} is the primary`, () => this.#holders!.holders.get(volume)!.isPrimary)
   }
 
+  /** Before this, `copyNow` may find that this node has no image yet, and then does not wait for it. */
+  untilFirstCopy(volume = 'v'): Promise<void> {
+    return this.scene.until(`${this.name} has a copy`, async () => (await this.report(volume)).newest !== undefined)
+  }
+
   /** Waits until the newest version on this node has the file. */
   untilHas(file: string, content: string | Buffer, volume = 'v'): Promise<void> {
     const has = async () => {
