@@ -22,6 +22,7 @@ import { volumeControl } from '../feature/data/volumes/control/feature.ts'
 import { volumeHolder, volumes } from '../feature/data/volumes/feature.ts'
 import { volumeOverview } from '../feature/data/volumes/overview/feature.ts'
 import { volumeSources } from '../feature/data/volumes/source/feature.ts'
+import { addresses } from '../feature/network/addresses/feature.ts'
 import { bandwidth } from '../feature/network/bandwidth/feature.ts'
 import { bgp } from '../feature/network/bgp/feature.ts'
 import { connect } from '../feature/network/connect/feature.ts'
@@ -167,6 +168,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(ipv6, core.network)
   .optional(failover, core.network)
   .optional(traffic, core.network)
+  .optional(addresses, core.network)
   .optional(loadBalancer, core.network)
   .optional(bgp, core.network)
   .optional(publish, core.network)

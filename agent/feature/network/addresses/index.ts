@@ -1,0 +1,1 @@
+export { type AddressReason, type AddressState, type AddressStates, addressReasons } from './shared/address-state.ts'
