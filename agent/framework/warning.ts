@@ -106,6 +106,12 @@ export interface LossDetails {
   /** The period of the lost writes. A time that is unknown is absent. */
   from?: string
   until?: string
+  /** The former primary, after a failover. Release 0.5.0 lacks this field and the next two. */
+  server?: string
+  /** Whether the writes can still be read. */
+  advice?: string
+  /** The diverged version on `server` that has the writes. */
+  diverged?: string
   /** The reporter is the server that had the writes, so it knows best whether they can be read. */
   isFirstHand?: boolean
 }
@@ -117,6 +123,8 @@ interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'abo
   object?: string
   text: string
   remedy?: string
+  /** For the placeholders in the kind's remedy, as in `{ SITE: 'lyon' }`. */
+  values?: Record<string, string>
   /** Between text and remedy in the line; `: ` by default. */
   separator?: string
 }
@@ -144,6 +152,7 @@ export function defineWarning<Args extends unknown[]>(
       subject = object,
       text,
       remedy,
+      values = {},
       separator = ': ',
       loss,
       peer,
@@ -159,7 +168,7 @@ export function defineWarning<Args extends unknown[]>(
       severity,
       scope,
       text: printable(text),
-      remedy: printable(remedy ?? kind.remedy),
+      remedy: printable(remedy ?? kind.remedy.replace(/\b[A-Z]+\b/g, (word) => values[word] ?? word)),
       line: printable(remedy === undefined ? text : text + separator + remedy),
       ...(namespace && { namespace }),
       ...(loss && { loss }),

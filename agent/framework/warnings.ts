@@ -36,7 +36,7 @@ export const componentStarting = defineWarning(
     scope: 'node',
     causedBy: ['return', 'cpu', 'store', 'runtime'],
     summary: 'The node is not ready because a component is still starting.',
-    remedy: "If this lasts, run skein status on the node and read the agent's log.",
+    remedy: "If this lasts, run skein status and read the agent's log.",
   },
   (name: string) => ({ subject: name, text: `this node is not ready: its ${name} is still starting` }),
 )

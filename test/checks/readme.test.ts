@@ -1,11 +1,9 @@
 import { expect, test } from 'bun:test'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { runCommandLine } from '../../agent/cli/command-line.ts'
-import { optionsOf } from '../../agent/cli/flags/node-flags.ts'
 import { declaredProgram } from '../../agent/cli/program.ts'
-import { commandTable } from '../../agent/cli/table.ts'
 import { commandsBelow, findCommand } from '../../agent/framework/command/command-tree.ts'
+import { complaint } from './command-lines.ts'
 import { readSource, root, sourceFiles } from './source-files.ts'
 
 const documents = [
@@ -15,7 +13,6 @@ const documents = [
   'SECURITY.md',
   ...sourceFiles().filter((file) => file.startsWith('docs/') && file.endsWith('.md')),
 ]
-const startsNode = ['start', 'install', 'uninstall']
 
 /** Lines of the shell examples in a document. */
 function shellLines(document: string): string[] {
@@ -29,36 +26,6 @@ function shellLines(document: string): string[] {
 function wordsOf(line: string): string[] {
   const [command = ''] = line.replace(/^ *sudo (\.\/)?/, '').split(/\s(?:#|>|\||&&)/)
   return command.match(/"[^"]*"(?!\S)|\S+/g) ?? []
-}
-
-/** Every command as it declares itself, doing nothing when it is run; what is wrong with a command line is said as ever. */
-function declaredCommands() {
-  return commandTable.map((entry) => ({
-    ...entry,
-    async load() {
-      const { command } = await entry.load()
-      const run = (flags: object) => {
-        if (startsNode.includes(entry.name)) optionsOf({ ...flags })
-        return 0
-      }
-      // A preview would ask a node.
-      const idle = <Module extends { preview?: unknown }>(module: Module) => ({
-        ...module,
-        run,
-        preview: module.preview ? async () => [] : undefined,
-      })
-      if (!('subcommands' in command)) return { command: idle(command) }
-      return { command: { ...command, subcommands: command.subcommands.map(idle) } }
-    },
-  }))
-}
-
-/** What the command line says of these words, '' when they make sense. */
-async function complaint(words: string[]): Promise<string> {
-  const said: string[] = []
-  const terminal = { out: () => {}, err: (text: string) => void said.push(text) }
-  await runCommandLine(words, { ...terminal, isOutTerminal: false, isErrTerminal: false, env: {} }, declaredCommands())
-  return said.join('')
 }
 
 test.each(documents)('the command lines in %s make sense', async (document) => {

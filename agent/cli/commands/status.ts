@@ -55,8 +55,9 @@ export const command: CommandModule<StatusFlags> = {
     const target = flags.node === undefined ? flags : atNode(flags, flags.node)
     const noNode = () => noNodeText(resolve(flags.dataDir))
     const rows = await loadHooks(nodeFeatures.features, 'statusRows')
+    const forReader = target.remote ? await remoteRemedies(!target.remote.isSocket) : (status: NodeStatus) => status
     const show = (status: NodeStatus) =>
-      context.output === 'json' ? jsonText(status, flags) : statusText(status, rows)
+      context.output === 'json' ? jsonText(status, flags) : statusText(forReader(status), rows)
     if (!flags.watch) {
       const status = await statusOfNode(target)
       if (status === undefined) throw new CommandError(noNode())
@@ -74,6 +75,17 @@ export const command: CommandModule<StatusFlags> = {
       await Bun.sleep(watchPauseMs[target.remote ? 'remote' : 'local'])
     }
   },
+}
+
+/** The remedies of another machine's status must name its node, and the roles that they need. */
+async function remoteRemedies(hasKubeconfig: boolean): Promise<(status: NodeStatus) => NodeStatus> {
+  const { fromNode, withNeeds } = await import('../../feature/operations/cluster-health/index.ts')
+  return (status) => ({
+    ...status,
+    warnings: status.warnings
+      ?.map((one) => fromNode(one, status.node))
+      .map((one) => (hasKubeconfig ? { ...one, line: withNeeds(one.line) } : one)),
+  })
 }
 
 /** False if the flags ask for the status. */

@@ -170,6 +170,6 @@ export const podToPeer = defineWarning(
     subject: peer,
     peer,
     text: `pods on this node cannot reach pods on ${peer}, although that node is up`,
-    remedy: `run skein status on ${peer}, and let the firewalls of both nodes and between them pass ${clusterCidr} (the probe uses TCP port ${probePort})`,
+    remedy: `run skein status --node ${peer}, and let the firewalls of both nodes and between them pass ${clusterCidr} (the probe uses TCP port ${probePort})`,
   }),
 )

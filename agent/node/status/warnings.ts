@@ -215,7 +215,8 @@ export const nodeRolledBack = defineWarning(
   (node: string) => ({
     subject: node,
     text: `${node} started from an older copy of its disk or from a clone, and has left the cluster`,
-    remedy: "if it does not come back, read its agent's log; if it is the only voter, run skein recover here",
+    remedy:
+      "if it does not come back, read its agent's log; if it is the only voter, run skein recover on another node",
   }),
 )
 

@@ -23,7 +23,7 @@ export const auditLogFlooded = defineWarning(
     causedBy: [],
     summary: 'One user writes so many audit events that the log is rotated away within a day.',
     remedy:
-      'Find the client with skein audit --user, or raise --audit-log-maxbackup. The warning ends an hour after the last rotation.',
+      'Find the client with skein audit, or raise --audit-log-maxbackup. The warning ends an hour after the last rotation.',
   },
   (tenant: string) => ({
     subject: tenant,

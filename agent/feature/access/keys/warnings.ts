@@ -11,6 +11,7 @@ export const nodeQuarantined = defineWarning(
   },
   (name: string) => ({
     subject: name,
+    values: { NAME: name },
     text: `${name} is quarantined: check the machine, then run skein keys admit ${name}`,
   }),
 )

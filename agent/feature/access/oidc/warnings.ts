@@ -20,7 +20,7 @@ export const providerUnreachable = defineWarning(
     causedBy: ['offline', 'clock'],
     summary:
       'The signing keys of an OIDC provider cannot be fetched. Only tokens that were signed with a known key work.',
-    remedy: "Run skein oidc status on this node. Check the provider, its certificate and the node's connection to it.",
+    remedy: "Run skein oidc status. Check the provider, its certificate and the node's connection to it.",
   },
   (url: string, problem: string) => ({
     subject: url,

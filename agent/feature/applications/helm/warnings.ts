@@ -16,6 +16,6 @@ export const helmChartFailed = defineWarning(
   (namespace: string, name: string) => ({
     object: `${namespace}/${name}`,
     text: `the HelmChart ${namespace}/${name} has failed`,
-    remedy: `read the reason with skein kubectl -n ${namespace} describe helmchart ${name}${namespace === trustedNamespace ? '' : tenantAdvice}`,
+    remedy: `read the reason with kubectl describe helmchart ${name} -n ${namespace}${namespace === trustedNamespace ? '' : tenantAdvice}`,
   }),
 )

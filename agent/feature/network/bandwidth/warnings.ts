@@ -9,5 +9,9 @@ export const unknownSiteWarning = defineWarning(
     summary: 'A bandwidth limit names a site that has no node.',
     remedy: 'Set the limit for the right site with skein bandwidth set, and run skein bandwidth remove SITE.',
   },
-  (site: string) => ({ subject: site, text: `the bandwidth limit of ${site} has no effect: no node is in that site` }),
+  (site: string) => ({
+    subject: site,
+    values: { SITE: site },
+    text: `the bandwidth limit of ${site} has no effect: no node is in that site`,
+  }),
 )

@@ -1,3 +1,4 @@
+import { withNeeds } from '../cluster-health/index.ts'
 import { type Alert, publicFields } from './model/alert.ts'
 import type { AlertChanges } from './model/debouncer.ts'
 
@@ -17,7 +18,10 @@ export interface Notification {
 const maxTitleLength = 150
 
 /** Without changes it is the notification of `skein notify test`. Pure. */
-export function notificationOf(cluster: string, { wrong, over }: AlertChanges, nowMs: number): Notification {
+export function notificationOf(cluster: string, changes: AlertChanges, nowMs: number): Notification {
+  const { over } = changes
+  // The first alert becomes the title.
+  const wrong = changes.wrong.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
   const blocks = [
     ...wrong.map((alert) => [
       `Problem: ${lineOf(alert)}`,
@@ -40,8 +44,8 @@ export function notificationOf(cluster: string, { wrong, over }: AlertChanges, n
 
 /** The body of an email: the text, then the code, severity and remedy of each alert that opens. Pure. */
 export function mailText({ text, wrong }: Notification): string {
-  const details = wrong.flatMap(({ code, subject, severity, remedy }) =>
-    code === undefined ? [] : oneLine(`${code}${subject ? ` ${subject}` : ''} (${severity}): ${remedy}`),
+  const details = wrong.flatMap(({ code, subject, severity, remedy = '' }) =>
+    code === undefined ? [] : oneLine(`${code}${subject ? ` ${subject}` : ''} (${severity}): ${withNeeds(remedy)}`),
   )
   if (details.length === 0) return `${text}\n`
   const hint = 'To silence a warning that you know of, run skein status --acknowledge CODE on any node.'

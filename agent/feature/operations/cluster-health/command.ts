@@ -3,7 +3,7 @@ import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../f
 import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { HealthState } from './shared/health.ts'
-import { healthText, pastText, withUnchecked } from './text.ts'
+import { healthText, pastText, withRoles, withUnchecked } from './text.ts'
 
 const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
 
@@ -33,7 +33,8 @@ export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: b
     const health = withUnchecked(await askNode(flags, healthCall, { namespace }))
     if (namespace !== undefined && health.namespace === undefined)
       throw new CommandError(`${health.node} runs an older release, which cannot show the health of a namespace`)
-    printResult(context, health, healthText(health, flags.all))
+    const hasKubeconfig = flags.remote?.isSocket === false
+    printResult(context, health, healthText(hasKubeconfig ? withRoles(health) : health, flags.all))
     return exitStatuses[health.state] ?? exitStatuses.unknown
   },
 }

@@ -7,8 +7,8 @@ export function lossesOf({ symptoms, acknowledged }: Observation): Loss[] {
   return symptoms
     .flatMap(({ id, warning: { code, subject, text, remedy, loss } }): Loss[] => {
       if (!loss || acknowledged.has(warningKey(id))) return []
-      const { volume, from, until } = loss
-      return [{ id: warningName(id), code, subject, volume, from, until, text, remedy }]
+      const { volume, from, until, server, advice, diverged } = loss
+      return [{ id: warningName(id), code, subject, volume, from, until, server, advice, diverged, text, remedy }]
     })
     .sort((a, b) => (b.until ?? '').localeCompare(a.until ?? ''))
 }

@@ -4,6 +4,7 @@ import { factPlurals } from './incident/impact.ts'
 import { namesText } from './incident/observation.ts'
 import type { Outage } from './incident/outages.ts'
 import type { ClusterHealth, Incident, Loss, Risk } from './shared/health.ts'
+import { byUrgency } from './shared/rank.ts'
 import { stateOf } from './summary.ts'
 
 export interface HealthFindings {
@@ -33,7 +34,7 @@ export function namespaceHealth({ health, warnings, outages }: HealthFindings, n
   const listed = health.incidents.flatMap((incident) =>
     incident.details.flatMap(shownOf).map((shown) => incidentOf(shown, incident)),
   )
-  const incidents = [...new Map(listed.map((one) => [one.id, one])).values()]
+  const incidents = [...new Map(listed.map((one) => [one.id, one])).values()].sort(byUrgency)
   const textsOf = (entry: Risk | Loss): Omit<Risk, 'accepted'>[] =>
     shownOf(entry).map(({ code, subject, text, remedy }) => ({
       id: warningName({ code, subject }),

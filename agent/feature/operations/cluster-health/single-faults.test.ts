@@ -146,3 +146,13 @@ test('a workload that fails during another incident is shown', () => {
     'possibly related: the StatefulSet shop/db has no ready pod',
   ])
 })
+
+test('an application that is down ranks above everything that only makes a failure more costly', () => {
+  const now = seen({ o1: [nodeSilent('a2')], a1: [witnessUnusable('w', 'x')] })
+  const down = { warning: workloadUnavailable(db), nodes: ['b1'] }
+  expect(withOutages(incidentsOf(now), [down], now).map(({ code }) => code)).toEqual([
+    'workload-unavailable',
+    'node-silent',
+    'witness-unusable',
+  ])
+})

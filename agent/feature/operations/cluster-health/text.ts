@@ -13,6 +13,8 @@ import {
   type Risk,
   type SiteHealth,
 } from './shared/health.ts'
+import { sitesWithOutage } from './shared/rank.ts'
+import { withNeeds } from './shared/remedy.ts'
 
 const maxSites = 8
 const maxPartLines = 16
@@ -36,6 +38,13 @@ export function withUnchecked(health: ClusterHealth): ClusterHealth {
   return { ...health, unknown: [...health.unknown, note] }
 }
 
+/** For a user with a kubeconfig. Root on a server needs no role. */
+export function withRoles(health: ClusterHealth): ClusterHealth {
+  const named = <Entry extends { remedy: string }>(one: Entry): Entry => ({ ...one, remedy: withNeeds(one.remedy) })
+  const { incidents, risks, losses } = health
+  return { ...health, incidents: incidents.map(named), risks: risks?.map(named), losses: losses?.map(named) }
+}
+
 export function healthText(health: ClusterHealth, isFull = false): string {
   const { cluster, namespace, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
   const nodes = sites.flatMap((site) => site.nodes)
@@ -55,7 +64,7 @@ export function healthText(health: ClusterHealth, isFull = false): string {
       isFull,
     ),
     riskLines(risks, isFull),
-    namespace ? [] : siteLines(sites, isFull),
+    namespace ? [] : siteLines(health, isFull),
     unknown.map((text) => `Unknown: ${text}`),
   ]
     .filter(({ length }) => length > 0)
@@ -116,8 +125,11 @@ function incidentLines(incident: Incident, health: ClusterHealth, isFull: boolea
   ]
 }
 
-function siteLines(sites: SiteHealth[], isFull: boolean): string[] {
-  const sorted = sites.toSorted((a, b) => siteOrder.indexOf(a.state) - siteOrder.indexOf(b.state))
+function siteLines({ sites, incidents }: ClusterHealth, isFull: boolean): string[] {
+  const down = sitesWithOutage(incidents)
+  const placeOf = ({ name, state }: SiteHealth): number =>
+    siteOrder.indexOf(state === 'warning' && down.has(name) ? 'critical' : state)
+  const sorted = sites.toSorted((a, b) => placeOf(a) - placeOf(b))
   const rest = isFull ? [] : sorted.splice(maxSites)
   const rows = sorted.map(({ name, state: severity, status, nodes }) => {
     const state = status && !['up', 'starting'].includes(status.state) ? status.state : severity

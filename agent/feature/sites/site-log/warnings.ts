@@ -3,7 +3,7 @@ import { defineWarning } from '../../../framework/warning.ts'
 /** By the servers that have a copy of the log. */
 const noQuorumRemedies = {
   several: "start the site's other servers; if they are certainly off, run skein site takeover",
-  'only-here': "only this server still has the site's log, so run skein site takeover on it",
+  'only-here': "only this server still has the site's log, so run skein site takeover",
   'not-here':
     "this server's file site-log/log is new or was lost, so start the site's other servers, or restore the site's connection if none has the log",
 }

@@ -12,6 +12,7 @@ export const siteCutOffWarning = defineWarning(
   (site: string) => ({
     subject: site,
     aboutSite: site,
+    values: { NAME: site },
     text: `the site ${site} is cut off: none of its nodes is reachable`,
   }),
 )
@@ -43,6 +44,7 @@ export const siteUnknownWarning = defineWarning(
   },
   (what: string, site: string, object: string, others: number) => ({
     subject: what.replaceAll(' ', '-'),
+    values: { OLD: site },
     text: `the ${what} of ${site} in ${object} has no effect: no node is in that site${others > 0 ? ` (and ${others} more)` : ''}`,
   }),
 )

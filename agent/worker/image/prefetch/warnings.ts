@@ -7,7 +7,7 @@ export const prefetchFailing = defineWarning(
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed', 'offline', 'runtime'],
     summary: 'For five minutes, the node has failed to fetch an image that it needs for a failover in a cut-off site.',
-    remedy: 'Correct the stated cause, or run skein images add on the node.',
+    remedy: 'Correct the stated cause, or run skein images add.',
   },
   (namespace: string, image: string, reason: string) => ({
     object: namespace,

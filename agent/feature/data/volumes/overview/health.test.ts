@@ -131,5 +131,5 @@ test.each([false, true])('the advice to wait ends with the fence (complete: %p)'
 
 test('the remedy for an outdated mirror begins with the resynchronization', () => {
   const [warning] = volumeWarnings(volumeWith({ mirror: { ...mirror, state: 'outdated' } }), [], nodeOf)
-  expect(warning?.remedy).toStartWith("If the mirror's node is up, wait")
+  expect(warning?.remedy).toBe('keep c running until the mirror has resynchronized')
 })

@@ -28,7 +28,7 @@ const diverged = [{ snapshot: 'diverged-1', keptAtMs: 0 }]
 test.each<[string, Partial<VolumeState>, HolderReport[]]>([
   ['do not erase it', {}, []],
   ['do not erase it', {}, [returned]],
-  ['--diverged diverged-1 --to NEW-PVC --node a1', {}, [{ ...returned, diverged }]],
+  ['--diverged diverged-1 --to data-recovered --node a1', {}, [{ ...returned, diverged }]],
   ['nothing to recover', {}, [{ ...returned, lagSeconds: 10 }]],
   ['has left the cluster', { lostWrites: [{ ...lost, from: 'removed' }] }, []],
   ['undelete', { trashedAt: at('11:00:00') }, []],

@@ -15,7 +15,9 @@ export function lossWarnings(
   return [...lostWrites, ...unstored].map((lost) => {
     const own = reports.find(({ node }) => node === lost.from)
     const isRemoved = lost.from !== undefined && !nodeOf(lost.from)
-    return volumeWritesLost(volume, lost, recoveryAdvice(volume, lost, own, isRemoved), own !== undefined)
+    const isReadable = own?.diverged?.length === 1 && !isRemoved && !volume.status.trashedAt
+    const diverged = isReadable ? own.diverged![0]!.snapshot : undefined
+    return volumeWritesLost(volume, lost, recoveryAdvice(volume, lost, own, isRemoved), own !== undefined, diverged)
   })
 }
 
@@ -34,7 +36,7 @@ function recoveryAdvice(
   const [version, ...others] = own?.diverged ?? []
   if (others.length > 0) return `${from} keeps several diverged versions: to read them, see ${show}`
   if (version)
-    return `${from} keeps a diverged version: read it with skein volumes clone ${claim.namespace}/${claim.name} --diverged ${version.snapshot} --to NEW-PVC --node ${from}`
+    return `${from} keeps a diverged version: read it with skein volumes clone ${claim.namespace}/${claim.name} --diverged ${version.snapshot} --to ${claim.name}-recovered --node ${from}`
   if (own && own.epoch >= epoch && hasCaughtUp(own))
     return `${from} has nothing to recover: if its disk was replaced or its diverged version purged, the writes are gone; otherwise none were lost`
   return `only the disk of ${from} has these writes, so do not erase it. If ${from} returns with that disk, it keeps them as a diverged version`

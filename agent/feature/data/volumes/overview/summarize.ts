@@ -5,7 +5,8 @@ import { quantityValue } from '../../../../../api/schema/quantity.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { trashLeftMs } from '../control/trash.ts'
 import { possibleLossSeconds } from '../decision/loss.ts'
-import { whyNotMirrored } from '../decision/mode.ts'
+import { obstacleOn, whyNotMirrored } from '../decision/mode.ts'
+import type { Nodes } from '../decision/node-facts.ts'
 import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
@@ -45,6 +46,15 @@ export function summarizeFolder(
   if (folder.state !== 'missing') return { ...stored, state: 'ready', usedBytes }
   const problem = `the folder of the PVC ${stored.namespace}/${stored.pvc} is missing on ${folder.node}: mount its disk, or restore a backup`
   return { ...stored, state: 'unavailable', problems: [problem] }
+}
+
+/** `holders` lacks the servers without a copy, so it cannot tell whether the network has a second server. */
+function notMirroredReason(status: ReplicatedVolume['status'], holders: Nodes): string | undefined {
+  const obstacle = whyNotMirrored(status, holders)
+  if (obstacle?.code !== 'no-peer') return obstacle?.reason
+  const primary = holders.get(status.primary)
+  const own = primary && obstacleOn(primary, status)
+  return own?.code === 'no-drbd' ? own.reason : 'it has no copy on a second server of its network'
 }
 
 export function summarizeReplicated(
@@ -88,7 +98,7 @@ export function summarizeReplicated(
     movingTo: status.handover?.to,
     epoch: status.epoch,
     policy: { ...spec.policy, copies: wantedCopies(volume) },
-    notMirrored: spec.prefersMirror ? whyNotMirrored(status, nodes)?.reason : undefined,
+    notMirrored: spec.prefersMirror ? notMirroredReason(status, nodes) : undefined,
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,
     copies: [

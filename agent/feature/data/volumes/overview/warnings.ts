@@ -56,6 +56,7 @@ export const volumeMirrorDegraded = defineWarning(
   (pvc: string, peer?: string) => ({
     object: pvc,
     text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
+    remedy: peer ? `keep ${peer} running until the mirror has resynchronized` : 'add a server to the site',
   }),
 )
 
@@ -71,6 +72,7 @@ export const volumeNotMirrored = defineWarning(
   },
   (pvc: string, reason: string) => ({
     object: pvc,
+    values: { NAMESPACE: pvc.split('/')[0]! },
     text: `the PVC ${pvc} has no mirror, so a failover would lose its last writes: ${reason}`,
   }),
 )
@@ -88,7 +90,7 @@ export const volumeMirrorFrozen = defineWarning(
   (pvc: string, node: string) => ({
     object: pvc,
     text: `writes to the PVC ${pvc} wait, because ${node} reaches neither the mirror nor quorum`,
-    remedy: `if the other server is off, run skein volumes promote ${pvc} --to ${node} --force on ${node}`,
+    remedy: `if the other server is off, run skein volumes promote ${pvc} --to ${node} --force --node ${node}`,
   }),
 )
 
@@ -99,9 +101,13 @@ export const volumeSplitBrain = defineWarning(
     scope: 'node',
     causedBy: [],
     summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
-    remedy: 'Wait until the mirror has set its version aside, then see skein volumes show.',
+    remedy: 'Wait until the mirror has set its version aside, then see skein volumes show VOLUME.',
   },
-  (pvc: string) => ({ object: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
+  (pvc: string) => ({
+    object: pvc,
+    values: { VOLUME: pvc },
+    text: `both servers have written to the PVC ${pvc}, so it is not mirrored`,
+  }),
 )
 
 export const volumePrimaryDead = defineWarning(
@@ -120,7 +126,9 @@ export const volumePrimaryDead = defineWarning(
     text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
     remedy:
       hasCopy && siteFailover
-        ? `${siteFailover === 'due' ? `wait a minute for the failover, or start ${node}` : `if the PVC does not fail over, start ${node}, or accept a loss with skein volumes promote ${pvc}`}. If the site has no quorum and ${node} is certainly off, run skein site takeover; otherwise see the PVC's events`
+        ? siteFailover === 'due'
+          ? `wait a minute for the failover, or start ${node}`
+          : `see what delays the failover with skein why pvc/${pvc.split('/')[1]} -n ${pvc.split('/')[0]}. Start ${node}, or accept a loss with skein volumes promote ${pvc}`
         : `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
   }),
 )
@@ -157,7 +165,7 @@ export const volumeWritesLost = defineWarning(
     remedy:
       'Recover the writes from the diverged version if the former primary returns. Then run skein status --acknowledge volume-writes-lost.',
   },
-  (volume: ReplicatedVolume, lost: LostWrites, advice: string, isFirstHand: boolean) => {
+  (volume: ReplicatedVolume, lost: LostWrites, advice: string, isFirstHand: boolean, diverged?: string) => {
     const { code, subject } = lossWarningId(volume, lost)
     const { from, since, until, seconds } = lost
     const pvc = `${volume.spec.claim.namespace}/${volume.spec.claim.name}`
@@ -169,7 +177,7 @@ export const volumeWritesLost = defineWarning(
     return {
       object: pvc,
       subject,
-      loss: { volume: pvc, from: since, until, isFirstHand },
+      loss: { volume: pvc, from: since, until, isFirstHand, server: from, advice, diverged },
       text: `the PVC ${pvc} may have lost ${amount}writes ${period}, when it ${cause}`,
       remedy: `${advice}. Check the data, then run skein status --acknowledge ${code} --subject ${subject}`,
     }
@@ -185,10 +193,11 @@ export const volumeImageMissing = defineWarning(
     summary:
       'The image file of a replicated volume is missing or cannot be mounted on its primary, so its pods do not start.',
     remedy:
-      'Correct the stated cause, and check that the data disk is mounted. If the image is lost, run skein volumes promote.',
+      'Correct the stated cause, and check that the data disk is mounted. If the image is lost, run skein volumes promote VOLUME.',
   },
   (pvc: string, node: string, error?: string) => ({
     object: pvc,
+    values: { VOLUME: pvc },
     text: `the image of the PVC ${pvc} is missing or unusable on ${node}${error ? `: ${error}` : ''}`,
   }),
 )
@@ -256,7 +265,7 @@ export const volumeImageOrphaned = defineWarning(
   (name: string, node: string, pvc?: string) => ({
     subject: name,
     text: `the volume image ${name} on ${node} is orphaned${pvc ? `, and may have the newest data of the PVC ${pvc}` : ''}`,
-    remedy: `${pvc ? `read it with skein volumes clone ${pvc} --from-orphan ${name} --to NEW-PVC on ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
+    remedy: `${pvc ? `read it with skein volumes clone ${pvc} --from-orphan ${name} --to ${pvc.split('/')[1]}-recovered --node ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
   }),
 )
 

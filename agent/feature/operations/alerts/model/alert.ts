@@ -1,6 +1,7 @@
 /** Turns the nodes' reports into alerts, and recognises the alerts that were already sent. Pure. */
 import { nodeSilent } from '../../../../cluster/warnings.ts'
 import { type Severity, type Warning, type WarningId, warningIdOf, warningKey } from '../../../../framework/warning.ts'
+import { fromNode } from '../../cluster-health/index.ts'
 import { isPublished } from '../applications/warnings.ts'
 import { digestOf } from './digest.ts'
 import { legacyAlertId, legacyLine } from './legacy-sentences.ts'
@@ -78,7 +79,14 @@ export function knownSilences(gone: readonly { name: string }[]): Map<string, nu
 
 /** @param reporter undefined for a warning that the coordinator raises itself */
 export function alertOf(warning: Warning, reporter: string | undefined, rules: AlertRules): ActiveAlert {
-  const { code, subject, severity, remedy, line, isHealthCheck = false } = warning
+  const {
+    code,
+    subject,
+    severity,
+    remedy,
+    line,
+    isHealthCheck = false,
+  } = reporter ? fromNode(warning, reporter) : warning
   const warningId = warningIdOf(warning, reporter ?? '')
   const codedId = alertIdOf(warningId)
   const legacyId = reporter === undefined ? codedId : legacyAlertId(reporter, legacyLine(warning))

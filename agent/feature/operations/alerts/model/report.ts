@@ -4,7 +4,7 @@ import { nodeSilent } from '../../../../cluster/warnings.ts'
 import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../../framework/warning.ts'
 import { withinShares } from '../../../../framework/warning-shares.ts'
 import { componentStarting, featureFailed, moreInNamespace } from '../../../../framework/warnings.ts'
-import type { Sighting } from '../../cluster-health/index.ts'
+import { fromNode, type Sighting } from '../../cluster-health/index.ts'
 import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 
@@ -61,7 +61,7 @@ export function silentNodes(reports: readonly Report[], members: readonly string
 export function clusterWarnings(reports: readonly Report[], members: readonly string[]): ClusterWarning[] {
   const byKey = new Map<string, ClusterWarning>()
   for (const { node, warnings = [] } of reports) {
-    for (const warning of warnings) {
+    for (const warning of warnings.map((one) => fromNode(one, node))) {
       const id = warningIdOf(warning, node)
       const known = byKey.getOrInsert(warningKey(id), { id, warning, nodes: [] })
       if (!known.nodes.includes(node)) known.nodes.push(node)

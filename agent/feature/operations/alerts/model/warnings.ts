@@ -23,9 +23,9 @@ export const deliveryFailed = defineWarning(
     causedBy: ['offline'],
     asConsequence: 'redundant',
     summary: 'No node can deliver notifications to a receiver.',
-    remedy: "Check the receiver's address and credentials with skein notify test.",
+    remedy: "Check the receiver's address and credentials with skein notify test NAME.",
   },
-  (receiver: string, reason: string) => ({ subject: receiver, text: reason }),
+  (receiver: string, reason: string) => ({ subject: receiver, values: { NAME: receiver }, text: reason }),
 )
 
 export const statusUnavailable = defineWarning(

@@ -1,6 +1,6 @@
 /** Groups warnings and facts under their causes. Every warning ends up in exactly one incident. Pure. */
 import { type WarningId, warningKey, warningName } from '../../../../framework/warning.ts'
-import type { Incident } from '../shared/health.ts'
+import { rankOf } from '../shared/rank.ts'
 import { type Cause, findCauses } from './causes.ts'
 import { causesOf } from './declared.ts'
 import { describe } from './describe.ts'
@@ -83,9 +83,6 @@ export function groupIncidents(seen: Observation, open: readonly IncidentRecord[
   }
   return groups.sort((a, b) => rankOf(a.incident) - rankOf(b.incident))
 }
-
-export const rankOf = ({ acknowledged, severity }: Incident): number =>
-  acknowledged ? 2 : Number(severity !== 'critical')
 
 /** Recorded causes that have ended recently. The view of the side that had quorum comes first. */
 function endedCauses(records: IncidentRecord[], active: readonly Cause[], { nowMs, nodes }: Observation): Cause[] {

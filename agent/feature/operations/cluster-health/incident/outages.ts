@@ -1,9 +1,9 @@
 /** Adds what the API says about workloads right now, because their warnings come only after minutes. Pure. */
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Incident } from '../shared/health.ts'
+import { rankOf } from '../shared/rank.ts'
 import { faultOf } from './declared.ts'
 import { describeAlone } from './describe.ts'
-import { rankOf } from './group.ts'
 import { namesText, type Observation } from './observation.ts'
 
 /** An application that is down, and the nodes of its pods. */

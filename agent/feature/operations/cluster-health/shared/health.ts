@@ -50,6 +50,12 @@ export interface Loss {
   /** The period of the lost writes. A time that is unknown is absent. */
   from?: string
   until?: string
+  /** The former primary, after a failover. Release 0.5.0 lacks this field and the next two. */
+  server?: string
+  /** Whether the writes can still be read. */
+  advice?: string
+  /** The diverged version on `server` that has the writes. */
+  diverged?: string
   text: string
   remedy: string
 }

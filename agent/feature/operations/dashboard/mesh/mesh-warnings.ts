@@ -1,6 +1,7 @@
 import { nodeSilent } from '../../../../cluster/warnings.ts'
 import type { NodeWarning } from '../../../../framework/status.ts'
 import { warningIdOf, warningKey } from '../../../../framework/warning.ts'
+import { fromNode } from '../../cluster-health/index.ts'
 import type { MeshWarning } from '../model/protocol.ts'
 import type { NodeReport } from './report.ts'
 
@@ -33,7 +34,7 @@ export function meshWarnings(nodes: readonly Reporter[], expectedSilent: readonl
 }
 
 function shown(warning: NodeWarning, node: string): MeshWarning {
-  const { code, subject, severity, text, remedy, acknowledged } = warning
+  const { code, subject, severity, text, remedy, acknowledged } = fromNode(warning, node)
   return {
     key: warningKey(warningIdOf(warning, node)),
     text,

@@ -8,11 +8,12 @@ export const serverYielded = defineWarning(
     causedBy: ['disk-full', 'disk-failed', 'named-node', 'runtime'],
     signals: 'runtime',
     summary: 'A server has given up its protected pods, because its disk or its container runtime has failed.',
-    remedy: 'Read dmesg and skein status on that server, and repair or replace it.',
+    remedy: 'Read skein status --node NODE and dmesg on that server, and repair or replace it.',
   },
   (node: string, reason: string) => ({
     subject: node,
     aboutNodes: [node],
+    values: { NODE: node },
     text: `${node} has yielded its protected pods, because ${reason}`,
   }),
 )

@@ -17,7 +17,19 @@ export function finding(
   text: string,
   severity: Finding['severity'] = 'problem',
 ): Finding {
-  return { code, severity, subject, text, remedy: remedies[code] }
+  const namespace = /^namespace (\S+)|^\w+ ([^/]+)\//.exec(subject)?.slice(1).join('') ?? 'NAMESPACE'
+  return { code, severity, subject, text, remedy: remedies[code].replace('NAMESPACE', namespace) }
+}
+
+export function missingImage(
+  subject: string,
+  node: string,
+  image: string,
+  text: string,
+  severity?: Finding['severity'],
+): Finding {
+  const found = finding('image-missing', subject, text, severity)
+  return { ...found, remedy: found.remedy.replace('IMAGE --node NODE', () => `${image} --node ${node}`) }
 }
 
 /** A reason why the other servers could not take over from `node` now. */

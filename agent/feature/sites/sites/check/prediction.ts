@@ -29,6 +29,8 @@ export interface Outcome {
   /** The finding that explains a stop or a delay. */
   code?: keyof typeof remedies
   reason?: string
+  /** Replaces the usual remedy of `code`. */
+  remedy?: string
 }
 
 /** The outcome is that of the workload's worst affected pod in the site. */

@@ -47,10 +47,11 @@ export function checkSite(site: CheckedSite, facts: ClusterFacts): SiteReport {
 
 const aboutNamespace: Finding['code'][] = ['single-voter', 'failover-disabled', 'not-autonomous', 'no-autonomy']
 
-function findingsOf({ workload, outcome: { code, reason = '' }, images = [] }: Result): Finding[] {
+function findingsOf({ workload, outcome: { code, reason = '', remedy }, images = [] }: Result): Finding[] {
   if (!code || code === 'image-missing') return images
   const subject = aboutNamespace.includes(code) ? `namespace ${workload.namespace}` : subjectOf(workload)
-  return [finding(code, subject, reason, workload.kind === 'Job' ? 'note' : 'problem'), ...images]
+  const found = finding(code, subject, reason, workload.kind === 'Job' ? 'note' : 'problem')
+  return [{ ...found, remedy: remedy ?? found.remedy }, ...images]
 }
 
 function missingLog(site: string, facts: ClusterFacts): Finding[] {

@@ -9,7 +9,7 @@ import { podInfo } from '../../../../control/scheduler/model/node-info.ts'
 import { listsAllImages, placePod, schedulerCache, unlistedImages } from '../../../data/volumes/index.ts'
 import { belongsToNode } from './cut.ts'
 import { type ClusterFacts, nodeNamed, workloadOf } from './facts.ts'
-import { type Finding, finding } from './finding.ts'
+import { type Finding, missingImage } from './finding.ts'
 import { type Failure, type Outcome, stops, subjectOf, type Workload } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { replacementOf } from './replacement.ts'
@@ -65,9 +65,10 @@ function podResult(
   if (!candidates) return { outcome }
   const fitting = placePod(pod, candidates, cluster)
   if ('code' in fitting) {
-    const cordoned = candidates.filter(({ spec }) => spec?.unschedulable).map((node) => `${nameOf(node)} is cordoned`)
-    const reason = (cordoned.length === candidates.length && cordoned.join(', ')) || fitting.reason
-    return { outcome: stops(fitting.code, `no neighbour of ${nodeName} can run it: ${reason}`) }
+    const cordoned = candidates.every(({ spec }) => spec?.unschedulable) ? candidates.map(nameOf) : []
+    const reason = cordoned.map((name) => `${name} is cordoned`).join(', ') || fitting.reason
+    const remedy = cordoned.length > 0 && { remedy: `Run kubectl uncordon ${cordoned.join(' ')}.` }
+    return { outcome: { ...stops(fitting.code, `no neighbour of ${nodeName} can run it: ${reason}`), ...remedy } }
   }
   const images = fitting.flatMap((node) => missingImages(pod, node, subjectOf(workloadOf(pod, facts))))
   return { outcome: lease ?? imageDoubt(images, scenario) ?? outcome, targets: fitting, images }
@@ -86,7 +87,7 @@ function cronJobResult(cronJob: CronJob, scenario: Scenario): Result {
 function missingImages(pod: Pod, node: Node, subject: string): Finding[] {
   const [verb, severity] = listsAllImages(node) ? (['does', 'problem'] as const) : (['may', 'note'] as const)
   return unlistedImages(pod, node).map((image) =>
-    finding('image-missing', subject, `${nameOf(node)} ${verb} not have the image ${image}`, severity),
+    missingImage(subject, nameOf(node), image, `${nameOf(node)} ${verb} not have the image ${image}`, severity),
   )
 }
 

@@ -8,7 +8,7 @@ import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { listsAllImages, unlistedImages } from '../../../data/volumes/index.ts'
 import { type ClusterFacts, isReported, pinsItsNode } from './facts.ts'
-import { type Finding, finding, type StandbyGap } from './finding.ts'
+import { type Finding, finding, missingImage, type StandbyGap } from './finding.ts'
 import { subjectOf } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { type Result, resultsOf } from './results.ts'
@@ -84,7 +84,10 @@ function needsStandby(result: Result, all: Result[], others: Node[], facts: Clus
 const isOnOneOf = ({ pod }: Result, nodes: Node[]): boolean =>
   nodes.some((node) => nameOf(node) === pod.spec?.nodeName && isReady(node))
 
-function gapsOf({ pod, workload, outcome: { code, reason = '' }, targets = [] }: Result, server: Node): Finding[] {
+function gapsOf(
+  { pod, workload, outcome: { code, reason = '', remedy }, targets = [] }: Result,
+  server: Node,
+): Finding[] {
   const subject = subjectOf(workload)
   const lacking = (node: Node): string[] => (listsAllImages(node) ? unlistedImages(pod, node) : [])
   // If the server lacks the image too, the workload loses nothing with that server. Edge nodes do not prefetch.
@@ -93,9 +96,11 @@ function gapsOf({ pod, workload, outcome: { code, reason = '' }, targets = [] }:
     .flatMap((node) =>
       lacking(node)
         .filter((image) => !lacking(server).includes(image))
-        .map((image) => finding('image-missing', subject, `${nameOf(node)} does not have the image ${image}`)),
+        .map((image) => missingImage(subject, nameOf(node), image, `${nameOf(node)} does not have the image ${image}`)),
     )
-  return code && aboutStandby.includes(code) ? [finding(code, subject, reason), ...images] : images
+  return code && aboutStandby.includes(code)
+    ? [{ ...finding(code, subject, reason), ...(remedy && { remedy }) }, ...images]
+    : images
 }
 
 /** Without grants, the server's pods freeze when its agent stops. */

@@ -26,7 +26,7 @@ export const standbyUnknown = defineWarning(
     scope: 'node',
     causedBy: ['disk-full', 'disk-failed', 'neighbour', 'runtime'],
     summary: "For five minutes, this server has failed to check whether the site's other servers could take over.",
-    remedy: 'Run skein site check on this server, and correct the error that it reports.',
+    remedy: 'Run skein site check, and correct the error that it reports.',
   },
   (error: string) => ({ text: `the standby cannot be checked, so a failover may not work: ${error}` }),
 )

@@ -1,0 +1,90 @@
+/** Completes a remedy for a reader who is not root on the node that reported it. Pure. */
+
+/** A role of `skein user add`, or `root` for a command that works only on the server itself. */
+export type Need = 'viewer' | 'view' | 'operator' | 'cluster-admin' | 'root'
+
+const list = (text: string): string[] => text.split(/,\s+/)
+
+/** The commands that remedies name. test/checks/remedies.test.ts compares this with their declarations and their calls. */
+export const commandsByNeed: Record<Need, string[]> = {
+  viewer: list(`kubectl describe, kubectl events, kubectl get, kubectl top, skein bgp list, skein certificate list,
+    skein connect list, skein dns list, skein health, skein ingress list, skein keys status,
+    skein network --traffic, skein node list, skein oidc status, skein pool list, skein rollouts, skein secrets status,
+    skein site check, skein status, skein volumes list, skein volumes show, skein why`),
+  view: list('kubectl logs'),
+  operator: list(`kubectl uncordon, skein backup check, skein backup take, skein node restart, skein notify test,
+    skein status --acknowledge, skein volumes backup, skein volumes promote`),
+  'cluster-admin': list(`kubectl annotate, kubectl create, kubectl describe helmchart, kubectl label, skein audit,
+    skein backup add-destination, skein backup save, skein backup schedule, skein bandwidth remove, skein bandwidth set,
+    skein conflicts, skein dashboard, skein dns add, skein failover enable, skein images pull, skein site home,
+    skein images add, skein images list, skein images remove,
+    skein keys admit,
+    skein keys retire, skein keys rotate, skein lock add, skein lock approve, skein lock enable, skein lock test,
+    skein log, skein manifests apply, skein network check, skein node admit, skein node remove, skein node set,
+    skein node settings, skein notify add, skein protect, skein recover, skein site lost, skein site rename,
+    skein site takeover, skein storage-format switch, skein support-bundle, skein time correct, skein undo,
+    skein upgrade resume, skein user revoke, skein volumes clone, skein volumes forget, skein volumes manifest,
+    skein volumes purge, skein volumes restore, skein volumes undelete, skein witness set`),
+  root: list(`dmesg, skein check, skein import status, skein install, skein rendezvous, skein uninstall, skein unlock,
+    systemctl restart`),
+}
+
+/** These act on the node that serves them. In a warning about a node, they mean that node. */
+export const nodeCommands = list(`skein backup check, skein backup take, skein dashboard, skein images add,
+  skein images list, skein lock add, skein lock enable, skein lock test, skein manifests apply, skein network --traffic,
+  skein network check, skein node restart, skein oidc status, skein site takeover, skein status,
+  skein volumes manifest`)
+
+const needs = new Map(
+  Object.entries(commandsByNeed).flatMap(([need, commands]) => commands.map((command) => [command, need as Need])),
+)
+const longestFirst = [...needs.keys()].sort((a, b) => b.length - a.length)
+const commandPattern = new RegExp(`(?<![\\w-])(?:${longestFirst.join('|')})(?![\\w-])`, 'g')
+
+export const commandsIn = (text: string): string[] => [...new Set(text.match(commandPattern))]
+
+const clauseAt = (text: string, offset: number): string => text.slice(offset).split(/[,;.](?: |$)/)[0]!
+
+/** Adds `--node` to the commands that act on one node, unless their clause already says where they run. */
+export function withNode(remedy: string, node: string): string {
+  return remedy.replace(commandPattern, (command, offset: number) => {
+    const isPlaced = / --node | on /.test(clauseAt(remedy, offset))
+    return nodeCommands.includes(command) && !isPlaced ? `${command} --node ${node}` : command
+  })
+}
+
+interface Advice {
+  remedy: string
+  line: string
+  scope: string
+}
+
+/** A warning of `node` as it is shown on other machines. */
+export function fromNode<Warning extends Advice>(warning: Warning, node: string): Warning {
+  const { scope, remedy: own, line } = warning
+  if (scope !== 'node') return warning
+  const remedy = withNode(own, node)
+  if (remedy === own) return warning
+  return { ...warning, remedy, line: line.endsWith(own) ? line.slice(0, -own.length) + remedy : line }
+}
+
+const needTexts: Partial<Record<Need, string>> = {
+  view: 'the role view in the namespace',
+  operator: 'the role operator',
+  'cluster-admin': 'the role cluster-admin',
+  root: 'root on the server',
+}
+
+/** Says which of the remedy's commands need more than the role `viewer`. */
+export function withNeeds(remedy: string): string {
+  const commands = commandsIn(remedy)
+  const needOf = (command: string): Need | undefined => {
+    const isForced = clauseAt(remedy, remedy.indexOf(command)).includes(' --force')
+    return isForced && needs.get(command) === 'operator' ? 'cluster-admin' : needs.get(command)
+  }
+  const notes = Object.entries(needTexts).flatMap(([need, text]) => {
+    const own = commands.filter((command) => needOf(command) === need)
+    return own.length === 0 ? [] : `${own.join(' and ')} ${own.length === 1 ? 'needs' : 'need'} ${text}`
+  })
+  return notes.length === 0 ? remedy : `${remedy} (${notes.join('; ')})`
+}
