@@ -112,6 +112,8 @@ export type Started<Gives = unknown> = WarningSource & {
   risks?: RiskCheck
   /** Its samples for /metrics. */
   metrics?(): readonly MetricSample[]
+  /** Fetches values from other processes before a scrape. It must settle within about a second. */
+  refreshMetrics?(): Promise<void>
 }
 
 type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
@@ -122,6 +124,8 @@ export interface RunningNode {
   readonly warnings: WarningCollector
   risks(): Promise<Required<RiskFindings>>
   metrics(): readonly MetricSample[]
+  /** Call it before `metrics`. Never rejects. */
+  refreshMetrics(): Promise<void>
   readonly admin: Pick<AdminRegistry, 'call'>
   /** The optional features that do not run, in start order. */
   readonly inactive: readonly InactiveFeature[]

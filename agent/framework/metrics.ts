@@ -31,3 +31,26 @@ export function summary(name: string, help: string, of: Summary): MetricSample[]
     { ...line, suffix: '_count', value: of.count },
   ]
 }
+
+/** Durations in buckets. Each is counted in one bucket only, and the last bound is infinite. */
+export interface Buckets {
+  boundsMs: readonly number[]
+  counts: readonly number[]
+  sumMs: number
+}
+
+/** The samples of a Prometheus histogram, in seconds. */
+export function histogram(name: string, help: string, of: Buckets, labels?: Labels): MetricSample[] {
+  const line = { name, help, type: 'histogram' } as const
+  let count = 0
+  const buckets = of.boundsMs.map((boundMs, index): MetricSample => {
+    count += of.counts[index]!
+    const le = Number.isFinite(boundMs) ? String(boundMs / 1000) : '+Inf'
+    return { ...line, suffix: '_bucket', labels: { ...labels, le }, value: count }
+  })
+  return [
+    ...buckets,
+    { ...line, suffix: '_sum', labels, value: of.sumMs / 1000 },
+    { ...line, suffix: '_count', labels, value: count },
+  ]
+}

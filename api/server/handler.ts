@@ -263,7 +263,7 @@ export class Handler {
     const [, first = '', ...more] = call.info.segments
     if (healthEndpoints.has(first)) return healthResponse(call.info, serving.healthChecks)
     if (more.length === 0 && first === 'metrics') {
-      return textResponse(serving.metrics.text(), 200, 'text/plain; version=0.0.4; charset=utf-8')
+      return textResponse(await serving.metrics.scrape(), 200, 'text/plain; version=0.0.4; charset=utf-8')
     }
     if (first === 'metrics' && more.join('/') === 'slis') return healthMetricsResponse(serving.healthChecks)
     if (first === 'debug' && more[0] === 'api_priority_and_fairness' && more.length === 2) {

@@ -45,14 +45,22 @@ export class Metrics {
   #other = newSeries('verb="other"')
   #gauges: Gauge[] = []
   #sources: (() => readonly MetricSample[])[] = []
+  #refreshers: (() => Promise<void>)[] = []
 
   addGauge(gauge: Gauge): void {
     this.#gauges.push(gauge)
   }
 
   /** Figures of another part of the node, which may come and go. */
-  addSource(read: () => readonly MetricSample[]): void {
+  addSource(read: () => readonly MetricSample[], refresh?: () => Promise<void>): void {
     this.#sources.push(read)
+    if (refresh) this.#refreshers.push(refresh)
+  }
+
+  /** The text after all sources have refreshed their values. */
+  async scrape(): Promise<string> {
+    await Promise.all(this.#refreshers.map((refresh) => refresh()))
+    return this.text()
   }
 
   observe(info: RequestInfo, code: number, seconds: number): void {

@@ -51,7 +51,8 @@ function metricsIn(nodes: readonly SyntaxNode[]): Metric[] {
     const fullName = wrappedName(resolve(callee), text(name))
     if (!/^skein_\w+$/.test(fullName) || help === undefined) return []
     const isSummary = /summary|duration/i.test(nameOf(callee))
-    const type = fullName.endsWith('_total') ? 'counter' : isSummary ? 'summary' : 'gauge'
+    const plainType = fullName.endsWith('_total') ? 'counter' : isSummary ? 'summary' : 'gauge'
+    const type = nameOf(callee) === 'histogram' ? 'histogram' : plainType
     const labels = propertiesOf(resolve(args[3])).map(({ key }) => nameOf(key))
     return { name: fullName, type, help: text(help), labels: labels.filter(Boolean) }
   })

@@ -224,6 +224,10 @@ export class RunningFeatures implements RunningNode {
     this.#board.set(name, 'failed', message)
   }
 
+  async refreshMetrics(): Promise<void> {
+    await Promise.allSettled([...this.#running.values()].map((started) => started.refreshMetrics?.()))
+  }
+
   metrics(): readonly MetricSample[] {
     return [...[...this.#running.values()].flatMap((started) => started.metrics?.() ?? []), ...this.warnings.metrics()]
   }

@@ -106,7 +106,10 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   node.auditFiles.isAdministrator = (user) => isAdministrator(server.authorizer, user)
   if (node.apiEndpoint !== node.edgeApiEndpoint)
     await node.overlayAddress.whenAssigned(() => server.listen(node.apiEndpoint))
-  server.metrics.addSource(() => running.metrics())
+  server.metrics.addSource(
+    () => running.metrics(),
+    () => running.refreshMetrics(),
+  )
   const servers = new Set<ApiServer>([server])
   const serve = (next: ApiServerOptions['serving']) => {
     settings.serving = { ...next, clientAuthorities: clientCas(liveKeyring.current) }

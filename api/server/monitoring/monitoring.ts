@@ -6,7 +6,7 @@ import { ApiServiceMetrics } from './api-service-metrics.ts'
 import { KubeletPort, type KubeletPortOptions, type SharedWithApi } from './kubelet-port.ts'
 
 interface Api extends SharedWithApi {
-  metrics: { addSource(read: () => MetricSample[]): void; text(): string }
+  metrics: { addSource(read: () => MetricSample[]): void; scrape(): Promise<string> }
 }
 
 type Tls = Pick<KubeletPortOptions, 'serving' | 'clientAuthorities' | 'socketDirectory' | 'deadlines'>
@@ -35,8 +35,8 @@ export class ApiMonitoring {
   }
 
   /** What the API answers at /metrics. */
-  text(): string {
-    return this.#api.metrics.text()
+  text(): Promise<string> {
+    return this.#api.metrics.scrape()
   }
 
   /** Of the certificate that is served now. */

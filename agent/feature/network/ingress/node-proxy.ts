@@ -94,7 +94,7 @@ export class NodeProxy {
   #failure: string | undefined
   #hungMs = Number.NEGATIVE_INFINITY
   #reporter: Reporter | undefined
-  readonly #sockets: AgentSockets
+  readonly sockets: AgentSockets
   readonly #names: ExternalNames
   /** Runs until the first plan is served, and then only while the plan has ports. */
   readonly #poller = new Reconciler({
@@ -115,7 +115,7 @@ export class NodeProxy {
       observed: (observation) => this.#observed(observation),
       log,
     })
-    this.#sockets = new AgentSockets(directory, log)
+    this.sockets = new AgentSockets(directory, log)
     this.#names = new ExternalNames(() => this.#replan(), options.lookUp)
     this.#unloadable = new Unloadable(this.#haproxy)
     this.#endpoints = new EndpointUpdates(this.#haproxy, () => this.#replan(), log)
@@ -182,7 +182,7 @@ export class NodeProxy {
     await Promise.all([this.#reconciler.stop(), this.#endpoints.stop()])
     void this.#poller.stop()
     this.#names.want(new Set())
-    await this.#sockets.stop()
+    await this.sockets.stop()
   }
 
   #replan(): void {
@@ -228,6 +228,7 @@ export class NodeProxy {
     this.#used = plans.used
     this.#names.want(plans.own.names)
     this.#endpoints.planned(plans.own)
+    this.sockets.metrics.setObjects(plans.own)
     this.#plannedMs = performance.now()
     return plans
   }
@@ -255,7 +256,7 @@ export class NodeProxy {
       await this.#haproxy.prepare()
       if (await this.#unloadable.findBadPatterns(plan)) return false
       const whole = configure({ ...plan, ports }, this.#machine)
-      this.#sockets.prepare(plan, this.#plans?.own, whole.hasAccessLog)
+      this.sockets.prepare(plan, this.#plans?.own, whole.hasAccessLog)
       configuration = withClosed(whole, this.#unloadable.backendsOf(whole))
       await this.#haproxy.load(configuration)
     }

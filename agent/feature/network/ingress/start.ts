@@ -64,6 +64,8 @@ export async function start({
     runnables: [{ runsOn: 'leader', client, log: log.child('ingress'), start: writeStatuses }],
     stop: () => watch.stop(),
     warnings: () => watch.proxy?.warnings ?? [],
+    refreshMetrics: async () => watch.proxy?.sockets.refreshMetrics(),
+    metrics: () => watch.proxy?.sockets.metrics.samples() ?? [],
     admin: [handle(listRoutesCall, () => watch.proxy?.overview() ?? [])],
   }
 }

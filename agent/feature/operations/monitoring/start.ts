@@ -66,7 +66,10 @@ export async function startOnEdge({
   directory,
 }: Pick<Needs, 'podStreams' | 'directory'> & { running: RunningNode }): Promise<Started> {
   podStreams.offer({
-    metrics: async (ofWorker) => (await ofWorker()) + text(clientMetrics('kubelet'), [...running.metrics()]),
+    async metrics(ofWorker) {
+      await running.refreshMetrics()
+      return (await ofWorker()) + text(clientMetrics('kubelet'), [...running.metrics()])
+    },
     'metrics/apiserver': () => '',
     'metrics/scheduler': () => '',
     'metrics/controller-manager': () => '',

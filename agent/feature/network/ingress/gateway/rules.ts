@@ -78,7 +78,7 @@ export class RouteRules {
       for (const field of Object.keys(rule)) if (!knownFields.has(field)) this.#ignore(`the field ${field} of a rule`)
       return (rule.matches?.length ? rule.matches : [{}]).map((match) => {
         const path = this.#path(match)
-        return { path, values: this.#values(match), targets: this.#targets(rule, path, entrance) }
+        return { path, values: this.#values(match), targets: this.#targets(rule, path, entrance), owner: this.#route }
       })
     })
   }

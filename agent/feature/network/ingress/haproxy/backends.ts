@@ -1,3 +1,4 @@
+import { firstLimitTracker, trackRoute, trackRule } from '../metrics/counting.ts'
 import type { Authority } from '../model/model.ts'
 import { digestOf, type Target, type Upstream } from '../model/model.ts'
 import { isInRange } from '../model/source-address.ts'
@@ -22,6 +23,21 @@ export const endpointsOf = ({ upstream, hasStickyCookie }: Backend): string[] =>
 const luckRange = 1_000_000
 export const drawRandom = `set-var(txn.luck) rand(${luckRange})`
 
+/** Rules that choose among the targets by weight when the condition holds. They must follow `drawRandom`. */
+export function weightedChoice(
+  targets: readonly Target[],
+  condition: string,
+  backendOf: (target: Target) => string,
+): string[] {
+  const total = targets.reduce((sum, { weight }) => sum + weight, 0)
+  let below = 0
+  return targets.map((target) => {
+    below += target.weight
+    const luck = below < total ? ` { var(txn.luck) -m int lt ${Math.round((below / total) * luckRange)} }` : ''
+    return `use_backend ${backendOf(target)} if ${condition}${luck}`
+  })
+}
+
 /** How long a client may be silent in the middle of a request. A route with a longer timeout raises it for its own requests. */
 export const clientTimeoutMs = 300_000
 const setClientTimeout = 'http-request set-timeout client'
@@ -43,21 +59,19 @@ export class Backends {
   }
   readonly #names = new Map<Target, string>()
 
-  nameOf(target: Target, mode: 'http' | 'tcp' = 'http'): string {
-    const name = this.#names.get(target) ?? (mode === 'http' ? this.#http(target) : this.#tcp(target))
+  nameOf(target: Target): string {
+    const name = this.#names.get(target) ?? this.#http(target)
     this.#names.set(target, name)
     return name
   }
 
-  /** Rules that choose among the targets by weight when the condition holds. They must follow `drawRandom`. */
-  choice(targets: readonly Target[], condition: string, mode: 'http' | 'tcp'): string[] {
-    const total = targets.reduce((sum, { weight }) => sum + weight, 0)
-    let below = 0
-    return targets.map((target) => {
-      below += target.weight
-      const luck = below < total ? ` { var(txn.luck) -m int lt ${Math.round((below / total) * luckRange)} }` : ''
-      return `use_backend ${this.nameOf(target, mode)} if ${condition}${luck}`
-    })
+  /** The backend for TLS connections, which are counted under `key`. */
+  streamNameOf({ to, treatment }: Target, key: string): string {
+    const refuse = 'tcp-request content reject'
+    const lines = ['mode tcp', trackRule('tcp-request content', `str(${key})`)]
+    return typeof to === 'number'
+      ? this.#add([...lines, refuse])
+      : this.#add([...lines, ...sourceRules(treatment, refuse)], to)
   }
 
   /** The options of a bind or server that verify the peer with this CA. */
@@ -82,7 +96,7 @@ export class Backends {
   }
 
   #context(): RuleContext {
-    let [names, counters] = [0, 0]
+    let [names, counters] = [0, firstLimitTracker]
     return {
       unique: (prefix) => `${prefix}${names++}`,
       counter: () => counters++,
@@ -100,7 +114,7 @@ export class Backends {
   }
 
   #http({ to, treatment }: Target, more: Lines = []): string {
-    const rules = [...requestPolicyRules(treatment, this.#context()), ...more]
+    const rules = [trackRoute, ...requestPolicyRules(treatment, this.#context()), ...more]
     this.needs.headBytes = Math.max(this.needs.headBytes, treatment.headBytes ?? 0)
     this.needs.accessLog ||= treatment.logsRequests === true
     if (typeof to === 'number') return this.#add([...rules, `http-request deny status ${to}`])
@@ -132,13 +146,6 @@ export class Backends {
       (endpoint) => options + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
       sticky !== undefined,
     )
-  }
-
-  #tcp({ to, treatment }: Target): string {
-    const refuse = 'tcp-request content reject'
-    return typeof to === 'number'
-      ? this.#add(['mode tcp', refuse])
-      : this.#add(['mode tcp', ...sourceRules(treatment, refuse)], to)
   }
 
   #add(given: Lines, upstream?: Upstream, options = (_endpoint: string) => '', hasStickyCookie = false): string {

@@ -1,5 +1,7 @@
 import { ingressPorts } from '../ingresses/planner.ts'
-import { type Certificate, digestOf, maxCounters, type Upstream } from '../model/model.ts'
+import { countTable, trackerCount, trackRoute, trackRule, unroutedKey } from '../metrics/counting.ts'
+import reports from '../metrics/reports.lua' with { type: 'text' }
+import { type Certificate, digestOf, type Upstream } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import { logBuffer } from './access-log.ts'
 import actions from './actions.lua' with { type: 'text' }
@@ -64,6 +66,7 @@ export function configure(
   const head = [
     globalSection(machine, workshop),
     hasAccessLog ? logBuffer : '',
+    countTable,
     defaultsSection(),
     ...frontends,
     section('frontend mirror', [
@@ -74,6 +77,7 @@ export function configure(
       'use_backend %[var(txn.to)]',
     ]),
     section('backend no-route', [
+      trackRule('http-request', `str(${unroutedKey})`),
       'http-request return status 404 content-type text/plain string "no route for this host and path\\n"',
     ]),
   ].join('')
@@ -86,7 +90,7 @@ export function configure(
  */
 export function withClosed(configuration: Configuration, names: readonly string[]): Configuration {
   const backends = new Map(configuration.backends)
-  for (const name of names) backends.set(name, { text: section(`backend ${name}`, []), options: () => '' })
+  for (const name of names) backends.set(name, { text: section(`backend ${name}`, [trackRoute]), options: () => '' })
   return { ...configuration, backends }
 }
 
@@ -133,11 +137,13 @@ function globalSection(machine: Machine, { backends: { needs }, settings, file }
     // Never share a port with another process.
     'noreuseport',
     'stats socket "unix@$ADMIN_SOCKET" mode 600 level admin expose-fd listeners',
+    // The process reads its own counts here.
+    `stats socket "unix@${jailName}/$ADMIN_SOCKET" mode 666 level operator`,
     // After a reload, active clients are asked to reconnect instead of being cut off between two requests.
     'close-spread-time 1s',
     `tune.bufsize ${buffer}`,
     `tune.maxrewrite ${reservedBytes}`,
-    `tune.stick-counters ${maxCounters}`,
+    `tune.stick-counters ${trackerCount}`,
     `h1-case-adjust-file ${file('list', headerSpellings(needs.headerNames, settings.headerSpellings))}`,
     // All binds share this cache, so a session that one CA verified could be resumed at the hosts of another.
     needs.clientCertificates && 'tune.ssl.cachesize 0',
@@ -147,7 +153,7 @@ function globalSection(machine: Machine, { backends: { needs }, settings, file }
     // HAProxy's HTTP client is unused, and would read the machine's CA certificates at every start.
     'httpclient.ssl.verify none',
     'httpclient.resolvers.disabled on',
-    ...[actions, requests, subrequests].map((script) => `lua-load-per-thread ${file('lua', [script])}`),
+    ...[actions, requests, subrequests, reports].map((script) => `lua-load-per-thread ${file('lua', [script])}`),
   ])
 }
 

@@ -1,9 +1,18 @@
+import { countingRules, countKey, unroutedKey } from '../metrics/counting.ts'
 import { anyHost } from '../model/hosts.ts'
-import { type Certificate, digestOf, type Port, respondWith, type Site, type Stream } from '../model/model.ts'
+import {
+  type Certificate,
+  digestOf,
+  type Port,
+  respondWith,
+  type Site,
+  type Stream,
+  type Target,
+} from '../model/model.ts'
 import type { ProxySettings } from '../model/proxy-settings.ts'
 import { logRules } from './access-log.ts'
 import { verifyingBind } from './access-rules.ts'
-import { type Backends, drawRandom } from './backends.ts'
+import { type Backends, drawRandom, weightedChoice } from './backends.ts'
 import { forwardingRules } from './forwarding.ts'
 import { routeByNormalPath } from './path-rules.ts'
 import { entryName, jailName } from './paths.ts'
@@ -97,6 +106,7 @@ export class Frontends {
     const { settings, backends } = this.#workshop
     return [
       ...(settings.logsRequests || backends.needs.accessLog ? logRules(settings.logsRequests === true) : []),
+      ...countingRules,
       'http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)',
       'http-request deny status 421 if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }',
       'http-request deny status 405 if METH_CONNECT',
@@ -171,7 +181,11 @@ export class Frontends {
         backends.needs.clientCertificates = true
         for (const host of hosts) leads.set(host, backend)
       }
-      for (const [host, stream] of site.streams) leads.set(host, this.#stream(`${site.name} ${host}`, stream, choices))
+      for (const [host, stream] of site.streams) {
+        const author = site.authors.get(stream)
+        const key = author && stream.targets.length > 0 ? countKey(author) : unroutedKey
+        leads.set(host, this.#stream(`${site.name} ${host}`, stream, key, choices))
+      }
       return leads
     })
     this.#sections.push(
@@ -191,8 +205,9 @@ export class Frontends {
     return binds
   }
 
-  #stream(place: string, { targets, certificates }: Stream, choices: string[]): string {
+  #stream(place: string, { targets, certificates }: Stream, key: string, choices: string[]): string {
     const { backends, certificateFile, file } = this.#workshop
+    const backendOf = (target: Target) => backends.streamNameOf(target, key)
     if (certificates.length > 0 && targets.length > 0) {
       const { backend, bind } = this.#innerSocket(place)
       const lines = [
@@ -200,12 +215,14 @@ export class Frontends {
         `${bind} ssl crt-list ${file('list', certificates.map(certificateFile))}`,
         `tcp-request content ${drawRandom}`,
       ]
-      this.#sections.push(section(`frontend behind-${backend}`, [...lines, ...backends.choice(targets, 'TRUE', 'tcp')]))
+      this.#sections.push(
+        section(`frontend behind-${backend}`, [...lines, ...weightedChoice(targets, 'TRUE', backendOf)]),
+      )
       return backend
     }
-    if (targets.length <= 1) return backends.nameOf(targets[0] ?? respondWith(500), 'tcp')
+    if (targets.length <= 1) return backendOf(targets[0] ?? respondWith(500))
     const lead = `weighted-${choices.length}`
-    choices.push(...backends.choice(targets, `{ var(txn.lead) -m str ${lead} }`, 'tcp'))
+    choices.push(...weightedChoice(targets, `{ var(txn.lead) -m str ${lead} }`, backendOf))
     return lead
   }
 

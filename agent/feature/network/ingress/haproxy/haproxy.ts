@@ -5,7 +5,7 @@ import { tryProgram } from '../../../../../mesh/program/program.ts'
 import { processesOf, signal } from '../../../../payload/processes.ts'
 import { unpackProxy } from '../../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
-import { configurationName, jailName, logSocket, passwordSocket } from './paths.ts'
+import { configurationName, countsSocket, jailName, logSocket, passwordSocket } from './paths.ts'
 import { killHung, leastBusy, newestProcess } from './processes.ts'
 import { type Observation, Responsiveness } from './responsiveness.ts'
 import { identityOf, resume } from './resume.ts'
@@ -244,8 +244,9 @@ export class Haproxy {
     this.#written = names
     // The directory does not exist before the first start.
     for (const name of await readdir(directory, { recursive: true }).catch(() => [])) {
-      if (names.has(name) || [jailName, passwordSocket, logSocket].includes(name) || head.includes(`unix@${name} `))
-        continue
+      // A process has a second admin socket of the same name in the jail.
+      const isUsed = names.has(basename(name)) || head.includes(`unix@${name} `)
+      if (isUsed || [jailName, passwordSocket, logSocket, countsSocket].includes(name)) continue
       await rm(join(directory, name), { force: true })
     }
   }

@@ -13,6 +13,8 @@ export const passwordSocket = `${jailName}/passwords.sock`
 
 export const logSocket = `${jailName}/log.sock`
 
+export const countsSocket = `${jailName}/counts.sock`
+
 export const accessLogPath = (network: string): string => join(network, 'ingress-access.log')
 
 /** This file exists while any route is served. */

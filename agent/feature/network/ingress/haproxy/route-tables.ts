@@ -1,6 +1,7 @@
-import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../model/model.ts'
+import { countKey, unroutedKey } from '../metrics/counting.ts'
+import { entryOf, type PathMatch, type Rule, type Target, type ValueMatch } from '../model/model.ts'
 import { rangeMatch } from './access-rules.ts'
-import type { Backends } from './backends.ts'
+import { type Backends, weightedChoice } from './backends.ts'
 import { hex, patternMark, regex, word } from './syntax.ts'
 
 /** Appended to a request's path key, so that exact matches and segment boundaries become prefix matches too. */
@@ -25,7 +26,7 @@ const fetches: Record<ValueMatch['of'], (name: string) => string> = {
  * others are tried in order for requests to their hosts, if they rank higher than the map's result.
  */
 export class RouteTables {
-  /** `TABLE-KEY BACKEND:RANK` */
+  /** `TABLE-KEY BACKEND:RANK:COUNT_KEY` */
   readonly paths: string[] = []
   readonly #backends: Backends
   readonly #tables = new Map<Rule[], { id: string; hasChoices: boolean }>()
@@ -63,7 +64,7 @@ export class RouteTables {
         if (rule.path.kind !== 'pattern' && rule.values.length === 0 && rule.targets.length === 1) {
           keys.add(key)
           lengths.add(key.length)
-          this.paths.push(`${table.id}-${key} ${this.#backends.nameOf(rule.targets[0]!)}:${rank}`)
+          this.paths.push(`${table.id}-${key} ${this.#backends.nameOf(rule.targets[0]!)}:${rank}:${countKeyOf(rule)}`)
           continue
         }
         table.hasChoices = true
@@ -73,7 +74,8 @@ export class RouteTables {
     })
   }
 
-  #choice({ path, values, targets }: Rule, key: string, tableTest: string, rank: number): string[] {
+  #choice(rule: Rule, key: string, tableTest: string, rank: number): string[] {
+    const { path, values, targets } = rule
     const named = (test: string) => entryOf(this.#conditions, test, () => `c${this.#conditions.size}`)
     const isPattern = path.kind === 'pattern'
     const pathTest = isPattern
@@ -89,8 +91,16 @@ export class RouteTables {
       isNamed ? named(pathTest + mark) : `{ ${pathTest} }`,
       ...values.map((value) => (value.isNegated ? '!' : '') + named(testOf(value))),
     ]
-    return this.#backends.choice(targets, condition.join(' '), 'http').map((line) => (isNamed ? line : line + mark))
+    // The backend reads the count key from `txn.to`, as it does for a route from the map.
+    const backendOf = (target: Target) =>
+      `%[str(${this.#backends.nameOf(target)}:${rank}:${countKeyOf(rule)}),set-var(txn.to),field(1,:)]`
+    return weightedChoice(targets, condition.join(' '), backendOf).map((line) => (isNamed ? line : line + mark))
   }
+}
+
+function countKeyOf({ owner, router }: Rule): string {
+  const object = owner ?? router?.object
+  return object ? countKey(object) : unroutedKey
 }
 
 /** The key prefix of all matching requests: the decoded path, in hex. */

@@ -38,7 +38,7 @@ export function addAliases(
     const location: Template = [{ of: 'scheme' }, `://${host}`, { of: 'target' }]
     const targets = [{ ...respondWith(500), treatment: { redirect: { status, location } } }]
     add(host.startsWith('www.') ? host.slice(4) : `www.${host}`, host, {
-      rules: [{ path: everyPath, values: [], targets }],
+      rules: [{ path: everyPath, values: [], targets, owner: ingress }],
       fallback: [],
     })
   }

@@ -10,5 +10,10 @@ export function divide(rule: Rule, { to }: Target, { weight, total, switches }: 
     { ...main, weight: total - weight },
     { ...canary, weight },
   ].filter((target) => target.weight > 0)
-  return switches.map(({ when, isOn }) => ({ path: rule.path, values: [when], targets: [isOn ? canary : main] }))
+  return switches.map(({ when, isOn }) => ({
+    path: rule.path,
+    values: [when],
+    targets: [isOn ? canary : main],
+    owner: rule.owner,
+  }))
 }

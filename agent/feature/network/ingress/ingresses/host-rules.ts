@@ -64,6 +64,7 @@ export class HostRules {
       path,
       values: [],
       targets: [target],
+      owner: ingress,
       namespace: ingress.metadata!.namespace,
       router: matching && { priority, object: ingress },
     }

@@ -187,7 +187,8 @@ export class IngressPlanner {
     if (wishes.canary) return
     const backend = ingress.spec?.defaultBackend
     if (backend) {
-      const fallback = [{ path: everyPath, values: [], targets: [this.#target(ingress, wishes, host, backend)] }]
+      const targets = [this.#target(ingress, wishes, host, backend)]
+      const fallback = [{ path: everyPath, values: [], targets, owner: ingress }]
       gathered.fallback ??= fallback
       gathered.fallbackOf ??= ingress
       // The default backend also gets requests that match no host.

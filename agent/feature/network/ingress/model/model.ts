@@ -216,6 +216,8 @@ export interface Rule {
   targets: Target[]
   /** Set for Traefik's routes. A host that has one orders all its rules by priority, the highest first. */
   router?: { priority: number; object: KubernetesObject }
+  /** The Ingress or route for which its requests are counted. By default the router's object. */
+  owner?: KubernetesObject
   /** Of its Ingress. */
   namespace?: string
   /** It applies only if no other rule of the host matches. */
