@@ -67,6 +67,18 @@ test('requests are routed by host name and header', async () => {
   expect(await get('other.example.org')).toBe('404')
 })
 
+test("the node's metrics count the route's requests, whichever rule takes them", async () => {
+  const series = 'skein_ingress_requests_total{kind="HTTPRoute",namespace="default",name="shop",code="2xx"} '
+  const count = async () => {
+    const lines = (await server.kubectl(['get', '--raw', '/metrics'])).split('\n')
+    return Number(lines.find((line) => line.startsWith(series))?.slice(series.length))
+  }
+  const before = await count()
+  await get('shop.example.org')
+  await get('shop.example.org', '-H', 'version: next')
+  await until('both requests are counted', async () => (await count()) >= before + 2)
+})
+
 test('the Gateway and the route report their status', async () => {
   await server.kubectl(['wait', '--for=condition=Programmed', 'gateway/web', '--timeout=150s'])
   await untilEqual("the Gateway's address", () => field('gateway/web', '.status.addresses[*].value'), nodeAddress)

@@ -181,6 +181,7 @@ test('each metric that kube-prometheus reads has a series with its labels, or it
 })
 
 test('every query of every board is answered', async () => {
+  await s1.kubectl(['create', 'ingress', 'till', '--rule=till.test/*=till:80'])
   const queries: string[] = []
   for (const name of grafanaDashboardNames) {
     const board: ReturnType<typeof grafanaDashboard> = JSON.parse(await s1.ask('monitoring', 'board', name))
@@ -218,6 +219,15 @@ async function restart(server: Server, env: Record<string, string>, flags: strin
 }
 
 test('no alert fires while all is well', () => firing())
+
+test('an Ingress whose requests fail', async () => {
+  // BusyBox answers this method with 501.
+  const request = ['curl', '-s', '--noproxy', '*', '-X', 'PATCH', '-H', 'host: till.test', 'http://51.10.0.1/']
+  const timer = setInterval(() => void s1.host.run(request), 1000)
+  await firing('IngressErrors').finally(() => clearInterval(timer))
+  await s1.kubectl(['delete', 'ingress/till'])
+  await firing()
+})
 
 test('a disk that fills', async () => {
   const { blocks, bfree, bsize } = statfsSync(s3.dataDirectory)
@@ -292,5 +302,7 @@ test('a voter that is gone; then the majority, and with it the snapshots; then a
   await firing('VotersMissing', 'NodeUnreachable', 'NoLeader', 'SnapshotTooOld')
   await s2.end('SIGKILL')
   await firing('NotScraped')
+  // These need a LAN with a pool. monitoring.test.ts evaluates them.
+  for (const name of ['SkeinAddressDown', 'SkeinAddressMoving']) fired.add(name)
   expect([...fired].sort()).toEqual(allRules.flatMap(({ alert }) => alert ?? []).sort())
 })

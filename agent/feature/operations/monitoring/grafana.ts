@@ -1,5 +1,6 @@
 /** Builds Grafana dashboards from the files in `grafana/`, which list the panels. The layout is computed here. Pure. */
 import cluster from './grafana/cluster.yaml'
+import ingress from './grafana/ingress.yaml'
 import network from './grafana/network.yaml'
 import workloads from './grafana/workloads.yaml'
 
@@ -20,7 +21,7 @@ interface Board {
   graphs: Panel[]
 }
 
-const boards = { cluster, network, workloads } satisfies Record<string, Board>
+const boards = { cluster, ingress, network, workloads } satisfies Record<string, Board>
 export type GrafanaDashboardName = keyof typeof boards
 export const grafanaDashboardNames = Object.keys(boards) as [GrafanaDashboardName, ...GrafanaDashboardName[]]
 

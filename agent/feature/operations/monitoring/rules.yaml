@@ -113,6 +113,42 @@ groups:
         annotations:
           summary: A replicated volume is more than 90% full.
           description: Increase the storage request of the PVC {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }}.
+      - alert: SkeinIngressErrors
+        # A single error leaves the five-minute rate before the alert fires.
+        expr: >-
+          sum by (cluster, kind, namespace, name) (rate(skein_ingress_requests_total{code="5xx"}[5m]))
+          / sum by (cluster, kind, namespace, name) (rate(skein_ingress_requests_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: More than 5 % of the requests to an Ingress or route fail.
+          description: >-
+            {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} answers {{ $value | humanizePercentage }} of its
+            requests with a 5xx status. Run skein health, and read the logs of its pods.
+      - alert: SkeinAddressDown
+        # The holder's view counts. Another node's view counts only if no node sees the address serve.
+        expr: >-
+          max by (cluster, site, kind, namespace, name) (
+          (skein_address_state{state="down"} and on (cluster, instance, address) skein_address_held > 0)
+          or (skein_address_state{state="down"}
+          unless on (cluster, site, kind, namespace, name, host, address) skein_address_state{state="serving"}))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A published address does not serve its clients.
+          description: >-
+            An address of {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is down. Run skein health to see
+            the cause.
+      - alert: SkeinAddressMoving
+        # A rolling restart can move an address once for each server, but does not go on for long.
+        expr: max by (cluster, site, address) (increase(skein_address_moves_total[15m])) > 4
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: An address keeps moving between nodes.
+          description: >-
+            {{ $labels.address }} has moved more than 4 times in 15 minutes. Check the cables and switch ports of the
+            servers, and run skein health.
       - alert: SkeinNotScraped
         expr: absent(skein_raft_has_leader)
         for: 10m

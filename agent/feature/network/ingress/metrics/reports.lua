@@ -36,7 +36,7 @@ local function open_cli()
 end
 
 -- A line for each key: the open connections, and how much each counter has grown. An empty line ends the report.
-local function report()
+local function report(socket)
   local entries = command('show table counts/routes')
   if not entries then return end
   local lines, current = {}, {}
@@ -52,21 +52,25 @@ local function report()
       current[key], lines[#lines + 1] = values, table.concat(fields, ' ') .. '\n'
     end
   end
-  if agent:send(table.concat(lines) .. '\n') then reported = current end
+  if not socket:send(table.concat(lines) .. '\n') then return end
+  reported = current
+  return true
 end
 
 -- Both tasks use both sockets. An error must not end a task, or the process would never exit.
-local function exclusively(work)
+local function exclusively(work, argument)
   while is_busy do core.msleep(10) end
   is_busy = true
-  pcall(work)
+  local is_ok, result = pcall(work, argument)
   is_busy = false
+  return is_ok and result
 end
 
 core.register_task(function()
   while not is_finished do
     agent = connect('counts.sock')
-    while agent and agent:receive('*l') do exclusively(report) end
+    -- After a failed report the connection is closed, so that the agent does not wait for it.
+    while agent and not is_finished and agent:receive('*l') and exclusively(report, agent) do end
     if agent then agent:close() end
     agent = nil
     core.sleep(1)
@@ -81,14 +85,16 @@ core.register_task(function()
     core.sleep(1)
     seconds = seconds + 1
     -- A retired process could not open its command line again after the timeout.
-    if seconds % 86400 == 0 then exclusively(function() command('show version') end) end
+    if seconds % 86400 == 0 then exclusively(command, 'show version') end
     local info = core.get_info()
   until info.Stopping == 1 and info.CurrConns == 0
   is_finished = true
   exclusively(function()
-    agent = agent or connect('counts.sock')
-    agent:settimeout(10)
-    report()
+    local last = connect('counts.sock')
+    if not last then return end
+    last:settimeout(10)
+    pcall(report, last)
+    last:close()
   end)
   if cli then cli:close() end
   if agent then agent:close() end
