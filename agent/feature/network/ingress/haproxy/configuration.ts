@@ -66,7 +66,7 @@ export function configure(
   const head = [
     globalSection(machine, workshop),
     hasAccessLog ? logBuffer : '',
-    countTable,
+    section('peers counts', countTable),
     defaultsSection(),
     ...frontends,
     section('frontend mirror', [

@@ -1,6 +1,5 @@
 /** The configuration with which HAProxy counts each object's requests in a stick table. Pure. */
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
-import { type Lines, section } from '../haproxy/syntax.ts'
 import { digestOf, maxCounters } from '../model/model.ts'
 
 /** The key of the requests that match no route. */
@@ -23,11 +22,11 @@ const tracker = 0
 export const firstLimitTracker = tracker + 1
 export const trackerCount = firstLimitTracker + maxCounters
 
-/** A retired process empties the tables of its backends, but keeps those of a `peers` section (HAProxy 3.0). */
-export const countTable = section('peers counts', [
+/** A retired process empties the tables of its backends, but keeps those of the section `peers counts` (HAProxy 3.0). */
+export const countTable = [
   'disabled',
   `table routes type string len 16 size 128k nopurge store conn_cur,gpc(${sumIndex + 1})`,
-])
+]
 
 /** Counts a request or connection under the key that the expression gives, and as open until it ends. */
 export const trackRule = (when: 'http-request' | 'tcp-request content', key: string): string =>
@@ -39,7 +38,7 @@ export const trackRoute = trackRule('http-request', 'var(txn.to),field(3,:)')
 const count = (index: number, test: string) => `http-after-response sc-inc-gpc(${index},${tracker}) if { ${test} }`
 
 /** For a frontend, before its other rules. They also see the responses that HAProxy produces itself. */
-export const countingRules: Lines = [
+export const countingRules: string[] = [
   'http-request set-var(txn.began) date(0,ms)',
   'http-after-response allow if { status 100 102:199 }',
   'http-after-response set-var(txn.ms) date(0,ms),sub(txn.began)',

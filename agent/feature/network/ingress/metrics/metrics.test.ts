@@ -93,7 +93,7 @@ test('a scrape returns the known totals while the proxy hangs, and a deleted Ing
 test('objects beyond the limit are summed under one label', () => {
   const objects = Array.from({ length: maxLabelledObjects + 2 }, (_, index) => ({
     ...ingressOf(`app-${1000 + index}`),
-    kind: 'Ingress',
+    kind: 'Ingress' as const,
   }))
   const metrics = new RouteMetrics()
   metrics.setObjects({ ingresses: objects, ingressRoutes: [], routes: [] })
