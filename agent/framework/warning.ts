@@ -125,6 +125,8 @@ interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'abo
   remedy?: string
   /** For the placeholders in the kind's remedy, as in `{ SITE: 'lyon' }`. */
   values?: Record<string, string>
+  /** Raises the severity of a warning that has two stages. */
+  isCritical?: boolean
   /** Between text and remedy in the line; `: ` by default. */
   separator?: string
 }
@@ -154,6 +156,7 @@ export function defineWarning<Args extends unknown[]>(
       remedy,
       values = {},
       separator = ': ',
+      isCritical,
       loss,
       peer,
       aboutNodes,
@@ -165,7 +168,7 @@ export function defineWarning<Args extends unknown[]>(
       code,
       // The end is kept, because paths and keys differ there.
       subject: printable(subject).slice(-maxSubjectLength),
-      severity,
+      severity: isCritical ? 'critical' : severity,
       scope,
       text: printable(text),
       remedy: printable(remedy ?? kind.remedy.replace(/\b[A-Z]+\b/g, (word) => values[word] ?? word)),

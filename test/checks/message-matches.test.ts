@@ -26,6 +26,14 @@ const exceptions: Record<string, [count: number, why: string]> = {
     2,
     "Kubernetes' decoding errors name the field only in the message",
   ],
+  'agent/feature/operations/alerts/applications/diagnosis/objects.ts': [
+    1,
+    "Kubernetes' events and conditions have no code for their cause",
+  ],
+  'agent/feature/operations/alerts/applications/diagnosis/blocked.ts': [
+    2,
+    "a namespace's conditions name what remains only in their message",
+  ],
   'agent/feature/operations/evidence/agent-run.ts': [1, "the kernel's log"],
   'agent/feature/data/disk-health/kernel-log.ts': [3, "the kernel's log"],
   'agent/host/systemd/readiness.ts': [1, "finds the agent's last error in the journal, only to show it"],

@@ -1,7 +1,7 @@
 /** The flags of `skein status` that act on warnings instead of showing the status. */
 
-import type { WarningSelector } from '../../feature/operations/alerts/index.ts'
-import { acknowledgeCall, unacknowledgeCall } from '../../feature/operations/alerts/index.ts'
+import type { WarningSelector } from '../../feature/operations/alerts/light-index.ts'
+import { acknowledgeCall, unacknowledgeCall } from '../../feature/operations/alerts/light-index.ts'
 import { askNode, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, usageStatus } from '../../framework/command.ts'

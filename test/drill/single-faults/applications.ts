@@ -69,6 +69,35 @@ export const applicationFaults: Rows = {
   unschedulable: applying(/web .*cannot be scheduled/, /resource requests/, [
     deployment({ resources: { requests: { cpu: '500' } } }),
   ]),
+  'full-volume': applying(/web .*is full/, /kubectl patch pvc\/web/, [
+    claim('web', { storageClassName: 'copied', resources: { requests: { storage: '32Mi' } } }),
+    deployment(
+      {
+        ...shell('cat /dev/urandom >>/data/orders; sync; exit 1'),
+        volumeMounts: [{ name: 'data', mountPath: '/data' }],
+      },
+      { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'web' } }] },
+    ),
+  ]),
+  'exceeded-quota': applying(/web .*ResourceQuota web/, /raise the quota/, [
+    { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: { pods: '0' } } },
+    deployment({}),
+  ]),
+  'policy-without-proxy': applying(
+    /NetworkPolicy web shuts out/,
+    /kubectl patch networkpolicy\/web/,
+    [
+      deployment({}),
+      service,
+      ingress,
+      {
+        ...ingress,
+        kind: 'NetworkPolicy',
+        spec: { podSelector: { matchLabels: labels }, ingress: [{ from: [{ namespaceSelector: {} }] }] },
+      },
+    ],
+    'ingress/web',
+  ),
   'deleted-deployment': deleting('deployment', /^service-without-workload/, /apply the workload again/),
   'deleted-service': deleting('service', /^ingress-without-service/, /create the Service/),
   'failed-job': applying(

@@ -39,6 +39,7 @@ export async function start(node: Needs): Promise<Started> {
   const { store, decrypt, registry, findEvidence } = sources
   const own: OwnNode = {
     name: node.assignment.nodeName,
+    nodeCidr: node.assignment.nodeCidr,
     admin: node.running.admin,
     peers: { tunnels: node.mesh.tunnels, members: () => node.cluster.membership.nodes },
     siteLogs: node.siteLogs,

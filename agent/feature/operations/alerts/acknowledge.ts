@@ -12,7 +12,7 @@ import {
 } from '../../../framework/warning.ts'
 import { maxAcknowledgements, selects, type WarningSelector } from './acknowledgement.ts'
 import type { AcknowledgementStore } from './acknowledgement-store.ts'
-import { ingressWithoutService, serviceWithoutWorkload } from './applications/warnings.ts'
+import { backendUnreachable, ingressWithoutService, serviceWithoutWorkload } from './applications/warnings.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 
 export interface AcknowledgeSources {
@@ -33,7 +33,9 @@ const maxReporters = 10
 /** Acknowledges the selected warnings that are active anywhere in the cluster now. Throws AdminRefusal if there is none. */
 export async function acknowledge(sources: AcknowledgeSources, selector: WarningSelector): Promise<Acknowledgement[]> {
   await assertQuorum(sources)
-  if ([serviceWithoutWorkload, ingressWithoutService].some(({ kind }) => kind.code === selector.code))
+  if (
+    [backendUnreachable, serviceWithoutWorkload, ingressWithoutService].some(({ kind }) => kind.code === selector.code)
+  )
     throw new AdminRefusal(
       `${selector.code} cannot be acknowledged: to hide it, annotate the object or its namespace with skein.local/alerts=false`,
     )

@@ -1,2 +1,5 @@
-export { acknowledgementsIn, acknowledgementsName, type WarningSelector } from './acknowledgement.ts'
-export { acknowledgeCall, unacknowledgeCall } from './rpc.ts'
+export { blockedDeletion, blockedEviction, unavailableApi } from './applications/diagnosis/blocked.ts'
+export type { Diagnosis, Objects } from './applications/diagnosis/objects.ts'
+export { diagnosePod } from './applications/diagnosis/pod.ts'
+export { diagnoseBackend, diagnosePort, portOf } from './applications/diagnosis/service.ts'
+export { refusedPods } from './applications/diagnosis/workload.ts'

@@ -24,6 +24,8 @@ import { StoredLedger } from './stored-ledger.ts'
 
 interface NotifierOptions extends IncidentOptions {
   clusterName: string
+  /** Adds the causes and problems that this node finds in the cluster's objects. */
+  diagnosed?(reports: Report[]): Report[]
   receivers(): readonly Receiver[]
   status(): Promise<Pick<NodeStatus, 'warnings'>>
   acknowledgements: { list(): Acknowledgement[]; remove(ended: readonly Acknowledgement[]): Promise<void> }
@@ -91,7 +93,8 @@ export class Notifier {
     const receivers = this.#options.receivers()
     const isUnused = receivers.length === 0 && acknowledgements.list().length === 0
     const pauseMs = Math.min(isUnused ? 60_000 : 15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
-    const reports = !this.#exchange.isCheap() && isUnused ? undefined : await this.#exchange.collect(pauseMs)
+    const collected = !this.#exchange.isCheap() && isUnused ? undefined : await this.#exchange.collect(pauseMs)
+    const reports = collected && this.#diagnosed(collected)
     if (reports !== undefined) {
       // An incident is recorded before it is alerted.
       const { groups, written } = this.incidents.track(reports, 2 * Math.min(15_000, pauseMs))
@@ -152,7 +155,7 @@ export class Notifier {
 
   /** The reports of all linked nodes by member number. A node that does not respond is left out. */
   async gather(): Promise<Report[]> {
-    return (await this.#exchange.gather()).responses
+    return this.#diagnosed((await this.#exchange.gather()).responses)
   }
 
   async observe(): ReturnType<HealthSource['observe']> {
@@ -165,6 +168,10 @@ export class Notifier {
       ({ name, version }) => name === reports[0]?.node && (version || name === seen.observer),
     )
     return { seen, open: isRecorded ? this.incidents.open : [] }
+  }
+
+  #diagnosed(reports: Report[]): Report[] {
+    return this.#options.diagnosed?.(reports) ?? reports
   }
 
   #ownWarnings(): Promise<Warning[]> {

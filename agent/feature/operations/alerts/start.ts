@@ -14,6 +14,7 @@ import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-hea
 import type { AcknowledgeSources } from './acknowledge.ts'
 import { acceptedRisksName, acknowledgementsName } from './acknowledgement.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
+import { diagnosed } from './applications/diagnosed.ts'
 import { monitorApplications } from './applications/monitor.ts'
 import { currentOutages } from './applications/outages.ts'
 import { PublishedWarnings } from './applications/published.ts'
@@ -48,7 +49,7 @@ interface Needs extends LocalSigns {
 export async function start({
   running,
   directory,
-  assignment: { clusterName, nodeName },
+  assignment: { clusterName, nodeName, nodeCidr },
   cluster,
   mesh,
   localApi,
@@ -69,6 +70,7 @@ export async function start({
   }
   const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
   const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership, node)
+  const clusterState = () => ({ view: localApi.registry.view(), nowMs: mesh.consensus.clock.nowMs(), nodeCidr })
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     // Other nodes report warnings of features that this node has not loaded, and grouping needs their causes.
@@ -84,6 +86,7 @@ export async function start({
       receivers,
       status,
       published,
+      diagnosed: (reports) => diagnosed(reports, nodeName, clusterState()),
       isQuiet: () => cluster.membership.isQuiet,
       hasLeader: () => mesh.consensus.leadership.leader !== null,
       gone: () => cluster.membership.gone,
@@ -127,7 +130,7 @@ export async function start({
   const healthSource: HealthSource = {
     facts,
     observe: async () => (await open()).observe(),
-    outages: () => currentOutages(localApi.registry.view(), sources.nowMs()),
+    outages: ({ symptoms }) => currentOutages({ ...clusterState(), warnings: symptoms.map(({ warning }) => warning) }),
     open: async () => (await open()).incidents.open,
     acceptedRisks: () => acceptedRisks.list(),
     past: async () => (await open()).incidents.past,

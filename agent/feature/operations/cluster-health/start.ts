@@ -20,7 +20,7 @@ import { clusterHealth } from './summary.ts'
 export interface HealthSource {
   facts: ClusterFacts
   observe(): Promise<{ seen: Observation; open: IncidentRecord[] }>
-  outages(): Outage[]
+  outages(seen: Observation): Outage[]
   open(): Promise<IncidentRecord[]>
   acceptedRisks(): WarningId[]
   past(): Promise<Incident[]>
@@ -47,7 +47,7 @@ export async function start({ running, assignment, mesh, localApi, healthSource 
       observing = undefined
     })
     const [{ seen, open }, found] = await Promise.all([observing, running.risks()])
-    const outages = healthSource.outages()
+    const outages = healthSource.outages(seen)
     const health = clusterHealth(assignment.clusterName, seen, open, outages)
     const warnings = [...seen.symptoms.map(({ warning }) => warning), ...found.risks]
     return { health: withRisks(health, found, healthSource.acceptedRisks()), warnings, outages }

@@ -12,6 +12,7 @@ import type { Permissions } from './permissions.ts'
 /** What `skein why` needs of the running node. */
 export interface OwnNode {
   name: string
+  nodeCidr?: string
   admin: Pick<AdminRegistry, 'call'>
   peers?: Omit<Peers, 'links'>
   siteLogs?: SiteLogs

@@ -7,6 +7,7 @@ import { healthCall } from '../../../operations/cluster-health/index.ts'
 import { nodeStatusCall } from '../../../operations/node-control/index.ts'
 import { volumeOverviewCall } from '../../volumes/index.ts'
 import type { OwnNode, QueryContext } from '../model/query-context.ts'
+import { claimFullness } from './state/claim.ts'
 import type { Facts, ObjectFacts } from './state/facts.ts'
 
 const timeoutMs = 5000
@@ -43,7 +44,7 @@ export async function withLiveFacts<T>(
   const overview = onDemand(timeoutMs, ({ admin }, name) => admin.call(volumeOverviewCall, { node: name }))
   const health = onDemand(healthTimeoutMs, ({ admin }) => admin.call(healthCall))
   const seesHealth = rights.may('get', { resource: `calls.${adminGroup}`, namespace: '', name: healthCall.name })
-  const live: Omit<Facts, keyof ObjectFacts> = {
+  const live: Omit<Facts, keyof ObjectFacts | 'fullness'> = {
     report: onDemand<ReturnType<Facts['report']>>(
       timeoutMs,
       (own, name) => statusOf(own, name, rights.user.name),
@@ -55,7 +56,8 @@ export async function withLiveFacts<T>(
   }
   for (let round = 0; ; round++) {
     // A server's state can change during a round, and must match the remedy from health.
-    const result = explain({ ...(await readObjects()), ...live })
+    const facts: Facts = { ...(await readObjects()), ...live, fullness: (claim) => claimFullness(facts, claim) }
+    const result = explain(facts)
     if (wanted.length === 0 || round === maxRounds) return result
     await Promise.all(wanted.splice(0).map((load) => load()))
   }

@@ -38,6 +38,7 @@ export async function objectFacts(
   const lists = new Map<ResourceRef, unknown>()
   return {
     nowMs: view.nowMs,
+    nodeCidr: node?.nodeCidr,
     get: (ref, name) => (may('get', ref, name) || may('list', ref) ? read(ref, name) : 'hidden'),
     list<T extends KubernetesObject>(ref: ResourceRef<T>): T[] | undefined {
       if (ref.namespaced && !namespace) return []

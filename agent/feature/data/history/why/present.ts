@@ -20,7 +20,7 @@ const withStop = (text: string): string => `${shortened(text.trim(), maxTextLeng
 
 export async function presentSentences(context: QueryContext, key: string): Promise<Sentence[]> {
   const { node, registry } = context
-  const { resource, namespace } = nameOf(key)!
+  const { resource, namespace, name } = nameOf(key)!
   const branch = node?.branchView()
   const view = branch ?? registry.view()
   const object = objectIn(view, key)
@@ -28,7 +28,7 @@ export async function presentSentences(context: QueryContext, key: string): Prom
     const isDeleted = objectIn(registry.view(), key) !== undefined
     return isDeleted ? [{ text: 'It was deleted in this cut-off site.', depth: 0, part: 'state', level: 0 }] : []
   }
-  const objects = (): Promise<ObjectFacts> => objectFacts(context, view, namespace)
+  const objects = (): Promise<ObjectFacts> => objectFacts(context, view, resource === 'namespaces' ? name : namespace)
   const { findings, own } = await withLiveFacts(context, objects, (facts) => {
     const findings = explainState(facts, resource, object)
     return { findings, own: node && findings.length > 0 ? facts.report(node.name) : undefined }

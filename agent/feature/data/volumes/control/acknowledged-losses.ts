@@ -6,7 +6,7 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { keyFor, keyOf, nameOf } from '../../../../control/object/meta.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
 import { warningKey } from '../../../../framework/warning.ts'
-import { acknowledgementsIn, acknowledgementsName } from '../../../operations/alerts/index.ts'
+import { acknowledgementsIn, acknowledgementsName } from '../../../operations/alerts/light-index.ts'
 import { lossWarningId } from '../decision/loss-record.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 

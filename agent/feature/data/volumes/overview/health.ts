@@ -17,6 +17,7 @@ import { nodesOf } from '../control/node-view.ts'
 import { isStale } from '../decision/loss.ts'
 import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
+import { fullnessOf } from '../shared/fullness.ts'
 import { periodText } from '../shared/text.ts'
 import { lossWarnings } from './losses.ts'
 import * as warn from './warnings.ts'
@@ -109,7 +110,8 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: 
   if (mayRun && isStale(volume, (report.currentAgoMs ?? 0) / 1000))
     found.push(warn.volumePrimaryUnresponsive(pvc, volume.status.primary))
   if (!isPrimary) return found
-  if (capacityBytes > 0 && usedBytes > 0.9 * capacityBytes) found.push(warn.volumeNearlyFull(pvc))
+  const fullness = fullnessOf(usedBytes, capacityBytes)
+  if (fullness) found.push(warn.volumeNearlyFull(pvc, fullness))
   for (const copy of report.copies ?? []) {
     const { lagSeconds } = copy
     if (lagSeconds === undefined ? !copy.error || copy.isStarting : lagSeconds <= staleAfterSeconds(volume)) continue

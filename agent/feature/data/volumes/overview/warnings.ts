@@ -1,6 +1,7 @@
 import type { LostWrites, ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { defineWarning } from '../../../../framework/warning.ts'
 import { lossWarningId } from '../decision/loss-record.ts'
+import { enlargement, type Fullness } from '../shared/fullness.ts'
 import { periodText } from '../shared/text.ts'
 
 export const volumeWithoutCopy = defineWarning(
@@ -275,12 +276,13 @@ export const volumeNearlyFull = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: [],
-    summary: 'A replicated volume is more than 90% full.',
+    summary: 'A replicated volume is more than 90% full. From 99% it is critical.',
     remedy: 'Increase spec.resources.requests.storage of the PVC, or delete files.',
   },
-  (pvc: string) => ({
+  (pvc: string, fullness: Fullness) => ({
     object: pvc,
-    text: `the PVC ${pvc} is more than 90% full`,
-    remedy: 'increase its storage request, or delete files',
+    isCritical: fullness.isFull,
+    text: `the PVC ${pvc} is ${fullness.isFull ? 'full, so writes fail' : 'more than 90% full'}`,
+    remedy: `${enlargement(pvc, fullness)}, or delete files`,
   }),
 )

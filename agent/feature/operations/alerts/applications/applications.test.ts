@@ -14,7 +14,6 @@ import type { ContainerState, Pod } from '../../../../../api/schema/generated/ty
 import { createCa } from '../../../../../mesh/identity/certificate.ts'
 import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { until } from '../../../../../test/lab/until.ts'
-import { diagnose } from './diagnosis.ts'
 import { missingBackends } from './missing-backends.ts'
 import { monitorApplications } from './monitor.ts'
 import { PublishedWarnings } from './published.ts'
@@ -198,12 +197,15 @@ test('a nearly full PVC is reported until it has clearly recovered', async () =>
 test('a deleted Deployment or Service is a missing backend, but a Deployment that is scaled to zero is not', async () => {
   const [metadata, labels] = [{ name: 'front' }, { app: 'front' }]
   const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'front' }] } }
-  const codesAfter = (ms: number) => missingBackends(api.api.registry.view(), Date.now() + ms).map(({ code }) => code)
+  const codesAfter = (ms: number) =>
+    missingBackends({ view: api.api.registry.view(), nowMs: Date.now() + ms }).map(({ code }) => code)
   await client.resource(namespaces).create({ metadata })
   await client
     .resource(deployments, 'front')
     .create({ metadata, spec: { replicas: 0, selector: { matchLabels: labels }, template } })
-  await client.resource(services, 'front').create({ metadata, spec: { selector: labels, clusterIP: 'None' } })
+  await client
+    .resource(services, 'front')
+    .create({ metadata, spec: { selector: labels, clusterIP: 'None', ports: [{ port: 80 }] } })
   const defaultBackend = { service: { name: 'front', port: { number: 80 } } }
   await client.resource(ingresses, 'front').create({ metadata, spec: { defaultBackend } })
   expect(codesAfter(60_000)).toEqual([])
@@ -211,24 +213,4 @@ test('a deleted Deployment or Service is a missing backend, but a Deployment tha
   expect(codesAfter(60_000)).toEqual(['service-without-workload'])
   await client.resource(services, 'front').delete('front')
   expect(codesAfter(60_000)).toEqual(['ingress-without-service'])
-})
-
-test.each([
-  ['ImagePullBackOff', 'Error', 'its image cannot be pulled'],
-  ['CrashLoopBackOff', 'OOMKilled', 'its container runs out of memory'],
-  ['CrashLoopBackOff', 'Completed', 'its container keeps exiting'],
-  ['ContainerCreating', 'Error', undefined],
-])('the diagnosis of %s after %s', (reason, last, because) => {
-  const containerStatuses = [{ state: { waiting: { reason } }, lastState: { terminated: { reason: last } } }]
-  expect(diagnose([{ status: { containerStatuses } } as Pod], api.api.registry.view())?.because).toBe(because)
-})
-
-test('the diagnosis names a missing Secret and a failing probe', async () => {
-  const metadata = { namespace: 'default', name: 'login' }
-  const spec = { containers: [{ name: 'main', envFrom: [{ secretRef: metadata }], readinessProbe: {} }] }
-  const because = (status: object) => diagnose([{ metadata, spec, status }], api.api.registry.view())?.because
-  expect(because({ phase: 'Pending' })).toBe('a Secret that it needs does not exist')
-  await client.resource(secrets, 'default').create({ metadata })
-  expect(because({ phase: 'Pending' })).toBeUndefined()
-  expect(because({ containerStatuses: [{ name: 'main', state: { running: {} } }] })).toContain('readiness probe')
 })

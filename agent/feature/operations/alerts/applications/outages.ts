@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import {
   daemonsets,
   deployments,
@@ -8,33 +8,40 @@ import {
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { type Outage, workloadOf } from '../../cluster-health/index.ts'
-import { diagnose } from './diagnosis.ts'
+import type { Outage } from '../../cluster-health/index.ts'
+import { type Objects, ownerOf } from './diagnosis/objects.ts'
+import { diagnoseWorkload } from './diagnosis/workload.ts'
 import { missingBackends } from './missing-backends.ts'
 import { hasNoReadyPod, named, type Workload } from './rules.ts'
 import { isMuted } from './selection.ts'
 import { isStarting } from './starting.ts'
+import { type ClusterState, objectsIn } from './view-objects.ts'
 import { workloadUnavailable } from './warnings.ts'
 
 /** The applications that are down in this node's copy of the state. */
-export function currentOutages(view: ClusterView, nowMs: number): Outage[] {
-  const unserved = missingBackends(view, nowMs).map((warning): Outage => ({ warning, nodes: [], isOwnFault: true }))
-  return [...workloadOutages(view, nowMs), ...unserved]
+export function currentOutages(state: ClusterState): Outage[] {
+  const unserved = missingBackends(state).map((warning): Outage => ({ warning, nodes: [], isOwnFault: true }))
+  return [...workloadOutages(state), ...unserved]
 }
 
-function workloadOutages(view: ClusterView, nowMs: number): Outage[] {
+export function podsOf(objects: Objects, kind: string, { metadata }: KubernetesObject): Pod[] {
+  const owner = `${kind.toLowerCase()}/${metadata?.name}`
+  return objects.list(pods)!.filter((pod) => ownerOf(pod) === owner)
+}
+
+function workloadOutages(state: ClusterState): Outage[] {
+  const { view, nowMs } = state
   const down = [deployments, statefulsets, daemonsets].flatMap((ref) =>
     (view.list(ref) as Workload[])
       .filter((one) => hasNoReadyPod(one) && !isMuted(one, view.get(namespaces, '', named(one).namespace)?.object))
       .map((one) => ({ ...named(one), kind: ref.kind, object: one })),
   )
-  if (down.length === 0) return []
-  const podsByWorkload = Map.groupBy(view.list(pods) as unknown as Pod[], workloadOf)
   const nodeOf = (name: string) => view.get(nodesRef, '', name)?.object as Node | undefined
   return down.map(({ object, ...workload }) => {
-    const own = podsByWorkload.get(`${workload.kind} ${workload.namespace}/${workload.name}`) ?? []
+    const objects = objectsIn(state, workload.namespace)
+    const own = podsOf(objects, workload.kind, object)
     const nodes = [...new Set(own.flatMap(({ spec }) => spec?.nodeName ?? []))]
-    const diagnosis = diagnose(own, view)
+    const diagnosis = diagnoseWorkload(objects, workload.kind, object, own)
     return {
       warning: workloadUnavailable(workload, diagnosis),
       nodes,

@@ -1,10 +1,9 @@
 /** Separates a workload that is starting from one that has failed. Pure. */
 import type { ContainerStatus, Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { maxStartMs } from './diagnosis/objects.ts'
 
 /** For a pod to be created and scheduled, which includes provisioning its volumes. */
 const maxSchedulingMs = 45_000
-/** From a pod's creation or its node's return, until the pod is ready. */
-const maxStartMs = 2 * 60_000
 const normalWaits = ['ContainerCreating', 'PodInitializing', 'WaitingForSiteLog']
 
 /**

@@ -78,8 +78,10 @@ export class VolumeMonitor {
       const minFree = this.warnings.some(({ subject }) => subject === pvc) ? 0.12 : 0.1
       const lacksSpace = stat('available_bytes') < minFree * stat('capacity_bytes')
       const lacksInodes = stat('inodes_free') < minFree * stat('inodes')
+      const isFull =
+        stat('available_bytes') < 0.01 * stat('capacity_bytes') || stat('inodes_free') < 0.01 * stat('inodes')
       if ((lacksSpace || lacksInodes) && (await this.#isReported(pvc)))
-        found.push(pvcNearlyFull(pvc, lacksSpace ? 'space' : 'inodes'))
+        found.push(pvcNearlyFull(pvc, lacksSpace ? 'space' : 'inodes', isFull))
     }
     // A measurement is skipped while a disk is slow or a scrape is running. That is no recovery.
     for (const warning of this.warnings)

@@ -1,5 +1,5 @@
 import { defineWarning, type Warning } from '../../../../framework/warning.ts'
-import type { Diagnosis } from './diagnosis.ts'
+import type { Diagnosis } from './diagnosis/objects.ts'
 
 /** Alerts contain only names and dates, so that a tenant cannot write messages to the administrators. */
 export interface Named {
@@ -14,6 +14,19 @@ const about = (object: Named, problem: string) => ({
   object: subjectOf(object),
   text: `the ${object.kind} ${object.namespace}/${object.name} ${problem}`,
   remedy: `see kubectl describe -n ${object.namespace} ${object.kind.toLowerCase()}/${object.name}`,
+})
+
+const explained = (text: string, { because, remedy }: Diagnosis) => ({ text: `${text}, because ${because}`, remedy })
+
+export function withDiagnosis(warning: Warning, diagnosis?: Diagnosis): Warning {
+  if (!diagnosis) return warning
+  const { text, remedy } = explained(warning.text, diagnosis)
+  return { ...warning, text, remedy, line: `${text}: ${remedy}` }
+}
+
+const aboutCause = (object: Named, problem: string, diagnosis: Diagnosis) => ({
+  object: subjectOf(object),
+  ...explained(about(object, problem).text, diagnosis),
 })
 
 export const crashLoop = defineWarning(
@@ -44,13 +57,94 @@ export const workloadUnavailable = defineWarning(
     summary: 'A Deployment, StatefulSet or DaemonSet has had no ready pod for five minutes.',
     remedy: 'Read the events of the workload and its pods.',
   },
-  (workload: Named, diagnosis?: Diagnosis) => {
-    const why = `see skein why ${workload.kind.toLowerCase()}/${workload.name} -n ${workload.namespace}`
-    return {
-      ...about(workload, `has no ready pod${diagnosis ? `, because ${diagnosis.because}` : ''}`),
-      remedy: diagnosis ? `${diagnosis.remedy}; ${why}` : why,
-    }
+  (workload: Named, diagnosis?: Diagnosis) =>
+    diagnosis
+      ? aboutCause(workload, 'has no ready pod', diagnosis)
+      : {
+          ...about(workload, 'has no ready pod'),
+          remedy: `see skein why ${workload.kind.toLowerCase()}/${workload.name} -n ${workload.namespace}`,
+        },
+)
+
+export const workloadStuck = defineWarning(
+  {
+    code: 'workload-stuck',
+    isForTenants: true,
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: ['any-node'],
+    plural: 'workloads cannot start all their pods',
+    summary: 'A rollout, a replica or a Job cannot start, for a known reason. Only health and alerts show it.',
+    remedy: 'Correct the stated cause.',
   },
+  (workload: Named, diagnosis: Diagnosis) =>
+    aboutCause(workload, workload.kind === 'Job' ? 'cannot run' : 'cannot start all its pods', diagnosis),
+)
+
+export const deletionStuck = defineWarning(
+  {
+    code: 'deletion-stuck',
+    isForTenants: true,
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: ['any-node'],
+    summary:
+      'A namespace or PVC stays Terminating, because of a finalizer, a pod or an APIService. Only health and alerts show it.',
+    remedy: 'Correct the stated cause.',
+  },
+  (object: Named, diagnosis: Diagnosis) =>
+    object.namespace
+      ? aboutCause(object, 'stays Terminating', diagnosis)
+      : {
+          object: subjectOf({ ...object, namespace: object.name }),
+          ...explained(`the namespace ${object.name} stays Terminating`, diagnosis),
+        },
+)
+
+export const drainBlocked = defineWarning(
+  {
+    code: 'drain-blocked',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: ['any-node'],
+    summary:
+      'A PodDisruptionBudget keeps a pod on a cordoned node, and waiting will not help. Only health and alerts show it.',
+    remedy: 'Delete the pod, change the budget, or uncordon the node.',
+  },
+  (node: string, diagnosis: Diagnosis) => ({
+    subject: node,
+    ...explained(`the cordoned node ${node} cannot be drained`, diagnosis),
+  }),
+)
+
+export const apiExtensionUnavailable = defineWarning(
+  {
+    code: 'api-extension-unavailable',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: ['any-node'],
+    summary:
+      'An APIService is unavailable, or a required admission webhook has no Service. Only health and alerts show it.',
+    remedy: 'Repair its server, or delete the APIService or the webhook configuration.',
+  },
+  (kind: string, name: string, diagnosis: Diagnosis) => ({
+    subject: `${kind} ${name}`,
+    ...explained(`the ${kind} ${name} ${kind === 'APIService' ? 'is unavailable' : 'makes writes fail'}`, diagnosis),
+  }),
+)
+
+export const backendUnreachable = defineWarning(
+  {
+    code: 'backend-unreachable',
+    isForTenants: true,
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary:
+      'A port, an IngressClass or a NetworkPolicy keeps a Service or Ingress from its pods. Only skein health and the dashboard show it.',
+    remedy: 'Correct the stated cause. A container that does listen on the targetPort should declare it.',
+  },
+  (object: Named, diagnosis: Diagnosis) => aboutCause(object, 'may not reach its pods', diagnosis),
 )
 
 export const serviceWithoutWorkload = defineWarning(
@@ -64,10 +158,12 @@ export const serviceWithoutWorkload = defineWarning(
     remedy:
       'Apply the workload again, or correct the selector. If this is intended, annotate the Service with skein.local/alerts=false.',
   },
-  (service: Named) => ({
-    ...about(service, 'has no backend, because no pod or workload matches its selector'),
-    remedy:
-      'apply the workload again if it was deleted, or correct the selector; if this is intended, annotate the Service with skein.local/alerts=false',
+  /** @param intended the selector of the workload that has the Service's name */
+  (service: Named, selector: string = '', intended: string = '') => ({
+    ...about(service, `has no backend, because no pod or workload matches its selector ${selector}`),
+    remedy: intended
+      ? `select the workload ${service.name} with kubectl set selector service/${service.name} ${intended} -n ${service.namespace}`
+      : `apply the workload again, correct the selector, or hide this with kubectl annotate service/${service.name} skein.local/alerts=false -n ${service.namespace}`,
   }),
 )
 
@@ -135,12 +231,13 @@ export const pvcNearlyFull = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['volume-disk'],
-    summary: 'The file system of a mounted PVC has less than 10% of its space or inodes left.',
+    summary: 'The file system of a mounted PVC has less than 10% of its space or inodes left. Below 1% it is critical.',
     remedy: 'Delete files, or expand the volume or its disk.',
   },
-  (pvc: string, resource: string) => ({
+  (pvc: string, resource: string, isFull?: boolean) => ({
     object: pvc,
-    text: `the file system of the PVC ${pvc} is running out of ${resource}`,
+    isCritical: isFull,
+    text: `the file system of the PVC ${pvc} ${isFull ? 'has run' : 'is running'} out of ${resource}`,
     remedy: 'delete files, or expand the volume or its disk',
   }),
 )

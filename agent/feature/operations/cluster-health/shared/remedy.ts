@@ -1,7 +1,7 @@
 /** Completes a remedy for a reader who is not root on the node that reported it. Pure. */
 
 /** A role of `skein user add`, or `root` for a command that works only on the server itself. */
-export type Need = 'viewer' | 'view' | 'operator' | 'cluster-admin' | 'root'
+export type Need = 'viewer' | 'view' | 'edit' | 'operator' | 'cluster-admin' | 'root'
 
 const list = (text: string): string[] => text.split(/,\s+/)
 
@@ -12,9 +12,12 @@ export const commandsByNeed: Record<Need, string[]> = {
     skein network --traffic, skein node list, skein oidc status, skein pool list, skein rollouts, skein secrets status,
     skein site check, skein status, skein volumes list, skein volumes show, skein why`),
   view: list('kubectl logs'),
+  edit: list('kubectl delete, kubectl edit, kubectl patch, kubectl set'),
   operator: list(`kubectl uncordon, skein backup check, skein backup take, skein node restart, skein notify test,
     skein status --acknowledge, skein volumes backup, skein volumes promote`),
-  'cluster-admin': list(`kubectl annotate, kubectl create, kubectl describe helmchart, kubectl label, skein audit,
+  'cluster-admin': list(`kubectl delete apiservice, kubectl delete mutatingwebhookconfiguration,
+    kubectl delete validatingwebhookconfiguration, kubectl edit resourcequota, kubectl taint,
+    kubectl annotate, kubectl create, kubectl describe helmchart, kubectl label, skein audit,
     skein backup add-destination, skein backup save, skein backup schedule, skein bandwidth remove, skein bandwidth set,
     skein conflicts, skein dashboard, skein dns add, skein failover enable, skein images pull, skein site home,
     skein images add, skein images list, skein images remove,
@@ -70,6 +73,7 @@ export function fromNode<Warning extends Advice>(warning: Warning, node: string)
 
 const needTexts: Partial<Record<Need, string>> = {
   view: 'the role view in the namespace',
+  edit: 'the role edit in the namespace',
   operator: 'the role operator',
   'cluster-admin': 'the role cluster-admin',
   root: 'root on the server',

@@ -23,6 +23,7 @@ function explained(volume: Partial<VolumeState>, facts: Partial<Facts>): string 
     report: () => 'silent',
     volumeSummary: () => undefined,
     incidents: () => [],
+    fullness: () => undefined,
     ...facts,
   }
   return JSON.stringify(explainClaim(all, { metadata: { name: 'data', uid: 'pvc' }, status: { phase: 'Bound' } }))
@@ -49,6 +50,7 @@ test('a cut-off server is a cause only from outside its site', () => {
 test("a starting pod is explained by its server's fault, and not by another application's outage", () => {
   const codes = ['workload-unavailable', podsCannotStart.kind.code]
   const facts = {
+    get: () => 'hidden',
     list: () => [],
     server: () => ({ state: 'up' }),
     report: () => undefined,

@@ -2,7 +2,8 @@ import { persistentvolumes, pods, storageclasses } from '../../../../../../api/s
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
-import type { VolumeSummary } from '../../../volumes/index.ts'
+import { blockedDeletion, type Objects } from '../../../../operations/alerts/index.ts'
+import { enlargement, fullnessOf, type VolumeSummary } from '../../../volumes/index.ts'
 import type { Facts, Finding } from './facts.ts'
 import { ifMissing, lastEvent, missing } from './finding.ts'
 import { isSilent, silentServer } from './server.ts'
@@ -16,7 +17,7 @@ export function explainClaim(facts: Facts, claim: PersistentVolumeClaim, explain
   if (deletionTimestamp)
     return {
       text: `PVC ${name} is being deleted${user ? `, and waits until pod ${user.metadata!.name} is gone` : ''}`,
-      action: 'if you still need its data, see skein undo before you stop its pods',
+      action: blockedDeletion(facts, 'persistentvolumeclaims', claim)?.remedy,
     }
   const stored = explainVolume(facts, claim)
   if (stored) return stored
@@ -40,6 +41,19 @@ export function explainClaim(facts: Facts, claim: PersistentVolumeClaim, explain
     isHealthy: true,
     causes: user && explainUser ? [explainUser(user)] : [],
   }
+}
+
+/** Asks only the volume's primary if it can, because health asks every node. */
+export function claimFullness(facts: Facts, claim: PersistentVolumeClaim): ReturnType<Objects['fullness']> {
+  const volume = facts.volumeOf(claim)
+  const pvc = `${claim.metadata!.namespace}/${claim.metadata!.name}`
+  if (volume?.replicated) {
+    const { usedBytes = 0, sizeBytes = 0 } = facts.volumeSummary(volume.primary, volume.name) ?? {}
+    const fullness = fullnessOf(usedBytes, sizeBytes)
+    return fullness && { isFull: fullness.isFull, remedy: enlargement(pvc, fullness) }
+  }
+  const incident = facts.incidents().find(({ code, subject }) => code === 'pvc-nearly-full' && subject === pvc)
+  return incident && { isFull: incident.severity === 'critical', remedy: incident.remedy }
 }
 
 function explainVolume(facts: Facts, claim: PersistentVolumeClaim): Finding | undefined {
@@ -75,6 +89,7 @@ function explainVolume(facts: Facts, claim: PersistentVolumeClaim): Finding | un
     .map((node) => ({ text: `Its replica on server ${node} cannot be reached`, causes: [silentServer(facts, node)] }))
   return {
     text: `${subject} is ${claim.status?.phase}, and its data is on server ${primary}`,
+    action: claimFullness(facts, claim)?.remedy,
     isHealthy: true,
     notes: [...transfers, ...silent, ...problems],
   }

@@ -5,27 +5,21 @@ import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
 import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { NodeStatus } from '../../../../../framework/status.ts'
+import type { Objects } from '../../../../operations/alerts/index.ts'
 import type { Incident } from '../../../../operations/cluster-health/index.ts'
 import type { VolumeSummary } from '../../../volumes/index.ts'
 import type { Setting } from './problem.ts'
 
-/** The objects of one namespace and the cluster-scoped objects, as far as the user may read them. */
-export interface ObjectFacts {
-  nowMs: number
-  /** `hidden` says nothing about whether the object exists. */
-  get<T extends KubernetesObject>(ref: ResourceRef<T>, name: string): T | 'hidden' | undefined
-  /** Undefined without the permission. */
-  list<T extends KubernetesObject>(ref: ResourceRef<T>): T[] | undefined
+export interface ObjectFacts extends Omit<Objects, 'fullness'> {
   /** Directly or through other objects. */
   isControlledBy(object: KubernetesObject, owner: KubernetesObject): boolean
-  /** Undefined for a volume that is not stored on a particular server. */
   volumeOf(claim: PersistentVolumeClaim): { name: string; primary: string; replicated?: VolumeState } | undefined
   /** Not filtered by permissions. */
   server(name: string): ServerStatus
 }
 
 /** Each of these sends requests to other nodes, so call them only if the explanation depends on the result. */
-export interface Facts extends ObjectFacts {
+export interface Facts extends ObjectFacts, Pick<Objects, 'fullness'> {
   /** Not filtered by permissions. Undefined if the node was not asked. */
   report(node: string): Pick<NodeStatus, 'pulls' | 'fencing' | 'quorum'> | 'silent' | undefined
   volumeSummary(primary: string, name: string): VolumeSummary | undefined

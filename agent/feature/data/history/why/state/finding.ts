@@ -2,6 +2,7 @@ import type { KubernetesObject } from '../../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
 import { events } from '../../../../../../api/schema/generated/resources.ts'
 import type { Event } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import type { Diagnosis } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
 
 /** The limit for the pods, backends or incidents that are listed for one object. */
@@ -24,7 +25,7 @@ export function missing(ref: ResourceRef, name: string): Finding {
   const called = `${ref.kind} ${name}`
   return {
     text: `It needs ${called}, which does not exist`,
-    action: `create ${called}, or correct the name. If it was deleted, see skein undo`,
+    action: `create ${called}, or correct the name`,
     missing: { ref, name },
   }
 }
@@ -56,3 +57,13 @@ export function actionsOf({ causes = [], action }: Finding): string[] {
   const deeper = causes.flatMap(actionsOf)
   return deeper.length > 0 || !action ? deeper : [action]
 }
+
+export const findingsOf = (diagnosis?: Diagnosis): Finding[] =>
+  diagnosis
+    ? [
+        {
+          text: diagnosis.because.replace(/^(its?|the) /, (word) => word[0]!.toUpperCase() + word.slice(1)),
+          action: diagnosis.remedy,
+        },
+      ]
+    : []

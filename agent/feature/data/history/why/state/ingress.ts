@@ -1,7 +1,8 @@
 import { ingressclasses, secrets, services } from '../../../../../../api/schema/generated/resources.ts'
 import type { Ingress, IngressServiceBackend } from '../../../../../../api/schema/generated/types/networking-v1.ts'
+import { diagnoseBackend, portOf } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
-import { hidden, ifMissing, lastEvent, limited, missing, unhealthy } from './finding.ts'
+import { findingsOf, hidden, ifMissing, lastEvent, limited, missing, unhealthy } from './finding.ts'
 import { explainService } from './service.ts'
 
 const maxBackends = 20
@@ -12,7 +13,10 @@ export function explainIngress(facts: Facts, ingress: Ingress): Finding {
   const backends = [
     ...new Map(named.flatMap((one) => one?.service ?? []).map((one) => [JSON.stringify(one), one])).values(),
   ]
-  const causes = limited(unhealthy(backends.slice(0, maxBackends).map((one) => explainBackend(facts, one))), 'backends')
+  const causes = limited(
+    unhealthy(backends.slice(0, maxBackends).map((one) => explainBackend(facts, ingress, one))),
+    'backends',
+  )
   // The built-in proxy also serves some classes that have no IngressClass.
   if (!ingress.status?.loadBalancer?.ingress?.length)
     causes.push({
@@ -28,15 +32,12 @@ export function explainIngress(facts: Facts, ingress: Ingress): Finding {
   return { text: `Ingress ${ingress.metadata!.name} ${state}`, isHealthy: causes.length === 0, causes, notes }
 }
 
-function explainBackend(facts: Facts, { name, port: wanted = {} }: IngressServiceBackend): Finding {
+function explainBackend(facts: Facts, ingress: Ingress, backend: IngressServiceBackend): Finding {
+  const { name } = backend
   const service = facts.get(services, name)
   if (!service) return missing(services, name)
   if (service === 'hidden') return hidden(`Service ${name}`)
-  const { ports = [], externalName } = service.spec!
-  const port = ports.find((one) => (wanted.name ? one.name === wanted.name : one.port === wanted.number))
-  if (port || externalName) return explainService(facts, service, port)
-  return {
-    text: `Service ${name} has no port ${wanted.name || wanted.number}; it has ${ports.map((one) => one.port).join(', ') || 'none'}`,
-    action: 'correct the port in the Ingress',
-  }
+  const fault = diagnoseBackend(facts, ingress, backend)
+  const hasPort = portOf(service, backend) || service.spec!.externalName
+  return hasPort ? explainService(facts, service, { fault }) : findingsOf(fault)[0]!
 }

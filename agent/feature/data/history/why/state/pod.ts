@@ -1,9 +1,11 @@
+import { nodes } from '../../../../../../api/schema/generated/resources.ts'
 import type { ContainerStatus, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { isReady } from '../../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
+import { blockedDeletion, blockedEviction, diagnosePod } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
-import { ageText, lastEvent } from './finding.ts'
+import { ageText, findingsOf, lastEvent } from './finding.ts'
 import { placementObstacles, unmetNeeds } from './pod-needs.ts'
 import { podProblems } from './problem.ts'
 import { incidentsOn, isServerFault, isSilent, serverObstacles, silentServer } from './server.ts'
@@ -20,8 +22,10 @@ export function explainPod(facts: Facts, pod: Pod): Finding {
   const place = node ? ` on server ${node}` : ''
   const problems = ownProblems(facts, pod)
   if (pod.status?.phase === 'Succeeded') return { text: `${subject} has completed${place}`, isHealthy: true }
-  if (pod.status?.phase === 'Failed') return { text: `${subject} has failed${place}`, causes: problems }
-  if (!node) return { text: `${subject} waits for a server`, causes: schedulingCauses(facts, pod, problems) }
+  if (pod.status?.phase === 'Failed')
+    return { text: `${subject} has failed${place}`, ...diagnosed(facts, pod, problems) }
+  if (!node)
+    return { text: `${subject} waits for a server`, ...diagnosed(facts, pod, schedulingCauses(facts, pod, problems)) }
 
   // A fenced pod still looks ready in the API. The servers of other ready pods are not asked.
   const mayBeFenced = claimNamesOf(pod).length > 0 || ownerReferences.some(({ kind }) => kind === 'StatefulSet')
@@ -40,20 +44,45 @@ export function explainPod(facts: Facts, pod: Pod): Finding {
     return { text: `${subject} is paused${place}, so that it cannot run twice`, causes: [fencingCause(facts, node)] }
   if (deletionTimestamp) {
     const awaited = finalizers.length > 0 ? `the finalizers ${finalizers.join(', ')}` : 'its containers to stop'
-    return { text: `${subject} is terminating${place}, and waits for ${awaited}`, notes: problems }
+    return {
+      text: `${subject} is terminating${place}, and waits for ${awaited}`,
+      action: blockedDeletion(facts, 'pod', pod)?.remedy,
+      notes: problems,
+    }
   }
-  if (isReady(pod)) return { text: `${subject} is running and ready${place}`, isHealthy: true, notes: problems }
+  if (isReady(pod)) {
+    const action = problems.length > 0 ? diagnosePod(facts, pod)?.remedy : undefined
+    const server = facts.get(nodes, node)
+    const drain = typeof server === 'object' && server.spec?.unschedulable ? blockedEviction(facts, pod) : undefined
+    const notes = [...problems.map((one) => ({ ...one, action })), ...findingsOf(drain)]
+    return { text: `${subject} is running and ready${place}`, isHealthy: true, notes }
+  }
 
   const isWaiting = pod.status?.phase !== 'Running' || statusesOf(pod).some(({ state }) => state?.waiting)
   const needs = isWaiting ? [...unmetNeeds(facts, pod), ...pulls(facts, pod, node)] : []
   const causes = [...needs, ...problems]
-  return { text: `${subject} is not ready${place}`, causes: causes.length > 0 ? causes : otherCauses(facts, pod, node) }
+  return {
+    text: `${subject} is not ready${place}`,
+    ...diagnosed(facts, pod, causes.length > 0 ? causes : otherCauses(facts, pod, node)),
+  }
+}
+
+/** Adds the remedy that health gives. If the pod's status shows only symptoms, their cause comes first and replaces their actions. */
+function diagnosed(facts: Facts, pod: Pod, causes: Finding[]): Pick<Finding, 'causes' | 'action'> {
+  const diagnosis = diagnosePod(facts, pod)
+  if (!diagnosis) return { causes }
+  if (!diagnosis.isIndirect && causes.length > 0) return { causes, action: diagnosis.remedy }
+  const withoutAction = (one: Finding): Finding => ({
+    ...one,
+    action: undefined,
+    causes: one.causes?.map(withoutAction),
+  })
+  return { causes: [...findingsOf(diagnosis), ...causes.map(withoutAction)] }
 }
 
 function ownProblems(facts: Facts, pod: Pod): Finding[] {
-  return podProblems(pod).map(({ text, setting, action, detail, probed }) => ({
+  return podProblems(pod).map(({ text, setting, detail, probed }) => ({
     text,
-    action,
     setting: setting && { ...setting, pod },
     causes: [
       ...(detail ? [{ text: detail }] : []),
@@ -75,8 +104,7 @@ function schedulingCauses(facts: Facts, pod: Pod, problems: Finding[]): Finding[
   const [first = { text: `The scheduler ${pod.spec!.schedulerName} has not placed it yet` }, ...others] = problems
   const isStorage = ({ missing }: Finding): boolean => !missing || missing.ref.kind === 'PersistentVolumeClaim'
   const causes = needs.some(isStorage) ? needs.filter(isStorage) : placementObstacles(facts, pod)
-  const action = causes.length > 0 ? undefined : first.action
-  return [{ ...first, causes, action }, ...others, ...needs.filter((one) => !isStorage(one))]
+  return [{ ...first, causes }, ...others, ...needs.filter((one) => !isStorage(one))]
 }
 
 function fencingCause(facts: Facts, node: string): Finding {
@@ -108,17 +136,11 @@ function pulls(facts: Facts, { spec }: Pod, node: string): Finding[] {
 
 /** For a pod whose status names no problem. */
 function otherCauses(facts: Facts, pod: Pod, node: string): Finding[] {
-  const { metadata, spec, status } = pod
+  const { spec, status } = pod
   const held = statusesOf(pod).find(({ state }) => state?.waiting?.message)
   if (held) return [{ text: `Container ${held.name} waits: ${held.state!.waiting!.message}` }]
   const init = status?.initContainerStatuses?.find(({ state, ready }) => state?.running && !ready)
-  if (init)
-    return [
-      {
-        text: `Init container ${init.name} has not finished`,
-        action: `read kubectl logs ${metadata!.name} -c ${init.name} -n ${metadata!.namespace}`,
-      },
-    ]
+  if (init) return [{ text: `Init container ${init.name} has not finished` }]
   const isTrue = (type: string): boolean =>
     !!status?.conditions?.some((one) => one.type === type && one.status === 'True')
   const gate = spec!.readinessGates?.find(({ conditionType }) => !isTrue(conditionType))

@@ -12,7 +12,6 @@ export interface Setting {
 export interface ObjectProblem {
   text: string
   setting?: Setting
-  action?: string
   /** The runtime's message. */
   detail?: string
   /** The container whose failed probes may be the cause. */
@@ -30,7 +29,6 @@ export function podProblems({ metadata, spec, status = {} }: Pod): ObjectProblem
     if (type === 'PodScheduled' && holds === 'False')
       troubles.push({
         text: told('It cannot be scheduled', message),
-        action: "change the pod's requests or placement rules, or add a server that fits",
       })
   }
   return troubles
@@ -61,12 +59,11 @@ function probeProblem({ name, state, ready, started }: ContainerStatus, spec: Po
         text: `Container ${name} is running but not ready`,
         setting,
         probed: name,
-        action: "if it is not just starting, check the probe's port and path, and read kubectl logs",
       }
     : undefined
 }
 
-function containerTrouble({ name, state, lastState, ready, restartCount }: ContainerStatus): ObjectProblem | undefined {
+function containerTrouble({ name, state, lastState, restartCount }: ContainerStatus): ObjectProblem | undefined {
   const image = containerSetting(name, 'the image', ({ image }) => image)
   const { reason = '', message } = state?.waiting ?? {}
   const ended = state?.terminated ?? lastState?.terminated
@@ -75,16 +72,13 @@ function containerTrouble({ name, state, lastState, ready, restartCount }: Conta
       text: `Container ${name} cannot pull its image`,
       setting: image,
       detail: message,
-      action: "check the image's name, its pull secret and the connection to the registry",
     }
   if (reason.endsWith('Error')) return { text: told(`Container ${name} cannot start`, message ?? reason) }
-  const action = ready ? undefined : 'read kubectl logs --previous. If a change caused the exits, see skein undo'
   if (ended?.reason === 'OOMKilled') {
     const limit = containerSetting(name, 'the limit', ({ resources }) => resources?.limits?.memory)
     return {
       text: `Container ${name} was OOM-killed`,
       setting: limit,
-      action: 'raise the memory limit, or make the application use less memory',
     }
   }
   if (reason === 'CrashLoopBackOff' && ended?.exitCode === 0)
@@ -92,14 +86,12 @@ function containerTrouble({ name, state, lastState, ready, restartCount }: Conta
       text: `Container ${name} keeps exiting with status 0, but is expected to keep running`,
       setting: image,
       probed: name,
-      action,
     }
   const restarts = restartCount > 0 ? ` (restarts: ${restartCount})` : ''
   return ended?.exitCode
     ? {
         text: `Container ${name} exited with status ${ended.exitCode}${restarts}`,
         setting: image,
-        action,
         probed: ended.exitCode > 128 ? name : undefined,
       }
     : undefined

@@ -57,7 +57,7 @@ export function serverObstacles(facts: Facts, name: string): Finding[] {
   if (node.spec?.unschedulable)
     found.push({
       text: `Server ${name} is cordoned`,
-      action: `if its maintenance is over, run kubectl uncordon ${name}`,
+      action: `end its maintenance with kubectl uncordon ${name}`,
     })
   return found
 }
@@ -68,8 +68,12 @@ export function isServerFault({ kind, code }: Incident): boolean {
   return kind !== 'other' || isHealthCheck === true || (signals !== undefined && signals !== 'workload')
 }
 
+const isDrainOf = ({ code, subject }: Incident, name: string): boolean => code === 'drain-blocked' && subject === name
+
 export function incidentsOn(facts: Facts, name: string, matches: (one: Incident) => boolean = () => true): Finding[] {
-  const found = facts.incidents().filter((one) => one.nodes.includes(name) && !one.acknowledged && matches(one))
+  const found = facts
+    .incidents()
+    .filter((one) => (one.nodes.includes(name) || isDrainOf(one, name)) && !one.acknowledged && matches(one))
   return limited(
     found.map(({ title, remedy }) => ({ text: `An incident is open: ${title}`, action: remedy })),
     'incidents',

@@ -7,14 +7,15 @@ import {
   pods,
   statefulsets,
 } from '../../../../../../api/schema/generated/resources.ts'
-import type { Pod, Service, ServicePort } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import type { Pod, Service } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { isActive } from '../../../../../control/object/pod.ts'
+import { type Diagnosis, diagnosePort } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
-import { hidden, limited, unhealthy } from './finding.ts'
+import { findingsOf, hidden, limited, unhealthy } from './finding.ts'
 import { explainPods, explainWorkload, type Workload } from './workload.ts'
 
-/** @param usedPort the port to which an Ingress sends requests; the Service's other ports and its external address do not matter then */
-export function explainService(facts: Facts, service: Service, usedPort?: ServicePort): Finding {
+/** @param route the Ingress that sends requests to one of its ports; its other ports and its external address do not matter then */
+export function explainService(facts: Facts, service: Service, route?: { fault?: Diagnosis }): Finding {
   const { selector = {}, ports = [], externalName } = service.spec!
   const subject = `Service ${service.metadata!.name}`
   if (externalName) return { text: `${subject} is a DNS alias of ${externalName}`, isHealthy: true }
@@ -40,13 +41,10 @@ export function explainService(facts: Facts, service: Service, usedPort?: Servic
       text: `No pod matches its selector ${Object.entries(selector)
         .map((pair) => pair.join('='))
         .join()}`,
-      action: 'compare the selector with kubectl get pods --show-labels. If the workload was deleted, see skein log',
+      action: `compare the selector with kubectl get pods --show-labels -n ${service.metadata!.namespace}, or apply the workload again`,
     })
-  const wrongPorts = limited(
-    (usedPort ? [usedPort] : ports).flatMap((port) => wrongPort(port, active)),
-    'ports',
-  )
-  const own = [...wrongPorts, ...(usedPort ? [] : addressProblems(service))]
+  const wrongPorts = (): Finding[] => ports.flatMap((port) => findingsOf(diagnosePort(facts, service, port)))
+  const own = route ? findingsOf(route.fault) : [...limited(wrongPorts(), 'ports'), ...addressProblems(service)]
   if (ready === 0) return { text: `${subject} has no pod that is known to be ready`, causes: backends, notes: own }
   const text = `${subject} has ${ready} ready ${ready === 1 ? 'pod' : 'pods'}`
   return own.length > 0
@@ -66,24 +64,6 @@ function withoutSelector(facts: Facts, name: string): Finding {
     text: `${text}, and ${ready.length > 0 ? 'has ready endpoints' : 'no ready endpoint'}`,
     isHealthy: ready.length > 0,
   }
-}
-
-/** A container may listen on a port that it does not declare, so a number is suspect only if other ports are declared. */
-function wrongPort({ port, targetPort = port }: ServicePort, backends: Pod[]): Finding[] {
-  const declared = backends
-    .flatMap(({ spec }) => [...spec!.containers, ...(spec!.initContainers ?? [])])
-    .flatMap(({ ports = [] }) => ports)
-  if (backends.length === 0 || (declared.length === 0 && typeof targetPort === 'number')) return []
-  if (declared.some(({ name, containerPort }) => targetPort === name || targetPort === containerPort)) return []
-  const names = new Set(
-    declared.map(({ name, containerPort }) => (name ? `${containerPort} (${name})` : containerPort)),
-  )
-  return [
-    {
-      text: `Its port ${port} has the targetPort ${targetPort}, but its pods declare ${[...names].join(', ') || 'no port'}`,
-      action: 'set targetPort to the port on which the container listens',
-    },
-  ]
 }
 
 function addressProblems({ spec, status }: Service): Finding[] {

@@ -2,6 +2,7 @@ import type { ApiObject, KubernetesObject } from '../../../../../../api/object/o
 import { jobs, pods, replicasets } from '../../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { isActive } from '../../../../../control/object/pod.ts'
+import { refusedPods } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
 import { hidden, lastEvent, limited, unhealthy } from './finding.ts'
 import { explainPod } from './pod.ts'
@@ -35,19 +36,23 @@ const podsOf = (facts: Facts, owner: KubernetesObject): Pod[] | undefined =>
 export function explainWorkload(facts: Facts, kind: string, workload: Workload): Finding {
   const { metadata, spec, status } = workload
   const subject = `${kind} ${metadata!.name}`
+  const target = `${kind.toLowerCase()}/${metadata!.name} -n ${metadata!.namespace}`
   const wanted = spec?.replicas ?? status?.desiredNumberScheduled ?? 0
   const conditions = conditionProblems(workload as ApiObject)
   const own = podsOf(facts, workload)
   if (!own) return { text: `The state of ${subject} is unknown`, causes: [hidden('its pods')], notes: conditions }
   if (wanted === 0 && kind === 'DaemonSet')
-    return { text: `${subject} matches no server`, action: 'check its node selector and tolerations' }
+    return {
+      text: `${subject} matches no server`,
+      action: `correct its node selector or tolerations with kubectl edit ${target}`,
+    }
   if (wanted === 0)
-    return { text: `${subject} is scaled to 0`, action: 'if it should run, scale it up with kubectl scale' }
+    return { text: `${subject} is scaled to 0`, action: `to start it, run kubectl scale ${target} --replicas=1` }
   const { ready, causes } = explainPods(facts, own)
   const active = own.filter(isActive)
   const text = `${subject} has ${ready} of ${Math.max(wanted, active.length)} pods ready`
   const notes: Finding[] = spec?.paused
-    ? [{ text: 'Its rollout is paused', action: 'to continue, run kubectl rollout resume' }]
+    ? [{ text: 'Its rollout is paused', action: `to continue, run kubectl rollout resume ${target}` }]
     : []
   if (ready >= wanted && ready === active.length) {
     const restarts = active.flatMap((pod) =>
@@ -55,19 +60,20 @@ export function explainWorkload(facts: Facts, kind: string, workload: Workload):
     )
     return { text, isHealthy: true, notes: [...notes, ...conditions, ...limited(restarts, 'problems')] }
   }
-  if (active.length < wanted) causes.unshift(...refusedCreation(facts, workload))
+  if (active.length < wanted) causes.unshift(...refusedCreation(facts, kind, workload))
   return causes.length > 0
     ? { text, causes, notes: [...notes, ...conditions] }
     : { text, causes: [...notes, ...conditions] }
 }
 
-function refusedCreation(facts: Facts, owner: KubernetesObject): Finding[] {
+function refusedCreation(facts: Facts, kind: string, owner: Workload): Finding[] {
   const owned = [...(facts.list(replicasets) ?? []), ...(facts.list(jobs) ?? [])].filter((one) =>
     facts.isControlledBy(one, owner),
   )
   return lastEvent(facts, [owner, ...owned], ({ reason }) => reason === 'FailedCreate').map((one) => ({
     ...one,
-    action: 'change the pod template, or the quota or policy that refuses it',
+    action:
+      refusedPods(facts, kind, owner)?.remedy ?? 'change the pod template, or the quota or policy that refuses it',
   }))
 }
 
@@ -75,12 +81,16 @@ function refusedCreation(facts: Facts, owner: KubernetesObject): Finding[] {
 export function explainJob(facts: Facts, kind: string, job: Workload): Finding {
   const subject = `${kind} ${job.metadata!.name}`
   if (job.status?.completionTime) return { text: `${subject} has completed`, isHealthy: true }
-  if (job.spec?.suspend) return { text: `${subject} is suspended`, action: 'to continue, set spec.suspend to false' }
+  if (job.spec?.suspend)
+    return {
+      text: `${subject} is suspended`,
+      action: `to continue, run kubectl patch ${kind.toLowerCase()}/${job.metadata!.name} -n ${job.metadata!.namespace} -p '{"spec":{"suspend":false}}'`,
+    }
   const own = podsOf(facts, job)
   const notes = explainOther(facts, job)
   if (!own) return { text: `The state of ${subject} is unknown`, causes: [hidden('its pods')], notes }
   const { ready } = explainPods(facts, own)
-  const causes = own.some(isActive) ? [] : refusedCreation(facts, job)
+  const causes = own.some(isActive) ? [] : refusedCreation(facts, kind, job)
   return { text: `${subject} has ${ready} running ${ready === 1 ? 'pod' : 'pods'}`, causes, notes }
 }
 

@@ -1,0 +1,44 @@
+/**
+ * Completes the warnings that a node has gathered, for health and alerts. The leader cannot publish the causes, because only
+ * the reports say which volumes are full, and a changing cause would be a write to every site. Pure.
+ */
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { daemonsets, deployments, jobs, pods, statefulsets } from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { firstOf, readable } from './diagnosis/objects.ts'
+import { diagnosePod } from './diagnosis/pod.ts'
+import { diagnoseWorkload, type PodOwner } from './diagnosis/workload.ts'
+import { obstacles } from './obstacles.ts'
+import { podsOf } from './outages.ts'
+import { type ClusterState, objectsIn } from './view-objects.ts'
+import { crashLoop, jobFailed, withDiagnosis, workloadUnavailable } from './warnings.ts'
+
+const explained = [crashLoop, workloadUnavailable, jobFailed].map(({ kind }) => kind.code)
+const owners = [deployments, statefulsets, daemonsets, jobs] as ResourceRef<PodOwner>[]
+
+export function diagnosed<Report extends { node: string; warnings?: Warning[] }>(
+  reports: readonly Report[],
+  ownNode: string,
+  given: ClusterState,
+): Report[] {
+  const warnings = reports.flatMap((report) => report.warnings ?? [])
+  const state = { ...given, warnings }
+  return reports.map((report) => {
+    if (report.node !== ownNode || !report.warnings) return report
+    const own = report.warnings.map((one) => (explained.includes(one.code) ? withCause(one, state) : one))
+    return { ...report, warnings: [...own, ...obstacles(state)] }
+  })
+}
+
+function withCause(warning: Warning, state: ClusterState): Warning {
+  const [namespace = '', kind, name = ''] = warning.subject.split('/')
+  const objects = objectsIn(state, namespace)
+  const ofPod = (pod?: Pod) => pod && diagnosePod(objects, pod)
+  const ref = owners.find((one) => one.kind.toLowerCase() === kind)
+  const owner = ref && readable(objects, ref, name)
+  if (!owner) return withDiagnosis(warning, kind === 'pod' ? ofPod(readable(objects, pods, name)) : undefined)
+  const own = podsOf(objects, ref.kind, owner)
+  // A crashing pod is often ready for a moment.
+  return withDiagnosis(warning, diagnoseWorkload(objects, ref.kind, owner, own) ?? firstOf(own, ofPod))
+}

@@ -1,0 +1,198 @@
+import { expect, test } from 'bun:test'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import type { Warning } from '../../../../framework/warning.ts'
+import { volumeNearlyFull } from '../../../data/volumes/overview/warnings.ts'
+import { fullnessOf } from '../../../data/volumes/shared/fullness.ts'
+import { diagnosed } from './diagnosed.ts'
+import { currentOutages } from './outages.ts'
+import { crashLoop } from './warnings.ts'
+
+/** Objects by their resource, each an hour old. */
+type Scene = Record<string, object[]>
+
+const past = '2030-01-01T00:00:00Z'
+const nowMs = Date.parse(past) + 3600_000
+const labels = { app: 'web' }
+const meta = (name: string, more: object = {}) => ({
+  metadata: { name, namespace: 'shop', uid: name, creationTimestamp: past, ...more },
+})
+const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: past }] }
+const node = (name: string, spec: object = {}) => ({
+  ...meta(name),
+  spec,
+  status: { ...ready, addresses: [{ type: 'InternalIP', address: '10.44.0.9' }] },
+})
+const ownerReferences = [{ kind: 'StatefulSet', name: 'web', controller: true }]
+const pod = (status: object, spec: object = {}, container: object = {}, name = 'web-0') => ({
+  ...meta(name, { ownerReferences, labels: { ...labels, 'controller-revision-hash': 'old' } }),
+  spec: { nodeName: 'a', containers: [{ name: 'main', ...container }], ...spec },
+  status: { phase: 'Pending', ...status },
+})
+const inState = (state: object, terminated?: object) => ({
+  containerStatuses: [{ name: 'main', restartCount: 0, state, lastState: { terminated } }],
+})
+const waiting = (reason: string, message = '') => inState({ waiting: { reason, message } })
+const crashing = (reason = 'Error', exitCode = 1) =>
+  inState({ waiting: { reason: 'CrashLoopBackOff' } }, { reason, exitCode })
+const unscheduled = (message: string, spec: object = {}) =>
+  pod({ conditions: [{ type: 'PodScheduled', status: 'False', message }] }, { nodeName: undefined, ...spec })
+const event = (uid: string, reason: string, message: string): Scene => ({
+  events: [{ ...meta('e'), involvedObject: { uid }, reason, message }],
+})
+const web = (status: object, replicas = 1): Scene => ({
+  statefulsets: [{ ...meta('web'), spec: { replicas }, status }],
+})
+const mounts = (...names: string[]) => ({
+  volumes: names.map((claimName) => ({ persistentVolumeClaim: { claimName } })),
+})
+const storedOn = (...servers: string[]): Scene => ({
+  persistentvolumeclaims: servers.map((one) => ({
+    ...meta(`on-${one}`),
+    spec: { volumeName: one },
+    status: { phase: 'Bound' },
+  })),
+  persistentvolumes: servers.map((one) => meta(one)),
+  volumes: servers.map((primary) => ({ ...meta(primary), status: { primary } })),
+})
+
+function linesOf(scene: Scene, warnings: Warning[] = []): string {
+  const all: Scene = { namespaces: [meta('shop')], nodes: [node('a'), node('b')], ...web({}), ...scene }
+  const list = ({ resource }: { resource: string }) => (all[resource] ?? []) as ApiObject[]
+  const view: ClusterView = {
+    nowMs,
+    list,
+    get: (ref, _, name) =>
+      list(ref).flatMap((object) => (object.metadata.name === name ? { object, key: '', revision: 0 } : []))[0],
+    index: (ref, valuesOf) => ({ has: (value) => list(ref).flatMap(valuesOf).includes(value) }),
+  }
+  const state = { view, nowMs, nodeCidr: '10.44.0.0/16', warnings }
+  const [report] = diagnosed([{ node: 'a', linked: [], warnings }], 'a', state)
+  return [...currentOutages(state).map(({ warning }) => warning), ...report!.warnings!]
+    .map(({ line }) => line)
+    .join('\n')
+}
+
+const serving = (targetPort: number, from?: object[]): Scene => ({
+  ...web({ readyReplicas: 1 }),
+  pods: [pod(ready, {}, { ports: [{ containerPort: 8080 }] })],
+  services: [{ ...meta('web'), spec: { selector: labels, ports: [{ port: 80, targetPort }] } }],
+  ingresses: [{ ...meta('web'), spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } } }],
+  networkpolicies: from ? [{ ...meta('only'), spec: { policyTypes: ['Ingress'], ingress: [{ from }] } }] : [],
+})
+const draining = (currentHealthy: number, ...others: object[]): Scene => ({
+  ...web({ readyReplicas: 1 }, 2),
+  ...storedOn('a'),
+  nodes: [node('a', { unschedulable: true }), node('b')],
+  pods: [pod(ready, mounts('on-a'), {}, 'web-1'), ...others],
+  poddisruptionbudgets: [
+    { ...meta('keep'), spec: { selector: {} }, status: { disruptionsAllowed: 0, currentHealthy, expectedPods: 2 } },
+  ],
+})
+const terminating = (type: string, message: string): Scene => ({
+  namespaces: [
+    {
+      ...meta('shop', { namespace: undefined, deletionTimestamp: past }),
+      status: { conditions: [{ type, status: 'True', message }] },
+    },
+  ],
+})
+const finalizing = (finalizer: string): Scene => ({
+  ...terminating('NamespaceContentRemaining', 'Some resources are remaining: orders.acme.io has 1 resource instances'),
+  orders: [meta('one', { deletionTimestamp: past, finalizers: [finalizer] })],
+})
+const secretKeyRef = { name: 'login', key: 'password' }
+const needsKey = [pod({}, {}, { env: [{ valueFrom: { secretKeyRef } }] })]
+const unavailable = { type: 'Available', status: 'False', reason: 'ServiceNotFound', lastTransitionTime: past }
+
+test.each<[string, Scene, RegExp]>([
+  ['an unknown tag', { pods: [pod(waiting('ErrImagePull', 'x: not found'))] }, /lacks that name or tag/],
+  ['a missing Secret', { pods: needsKey }, /Secret login that it needs does not exist/],
+  ['a missing key', { pods: needsKey, secrets: [meta('login')] }, /Secret login has no key password/],
+  ['a name that is a message', { pods: [pod({}, mounts('call me; reboot'))] }, /the PVC \? that/],
+  [
+    'a memory limit',
+    { pods: [pod(crashing('OOMKilled'), {}, { resources: { limits: { memory: '1Gi' } } })] },
+    /set resources statefulset\/web -n shop -c main --limits=memory=2048Mi/,
+  ],
+  [
+    'a liveness probe',
+    { pods: [pod(crashing('Error', 137))], ...event('web-0', 'Killing', 'Container main failed liveness probe') },
+    /fails its liveness probe/,
+  ],
+  [
+    'a quota',
+    event('web', 'FailedCreate', 'forbidden: exceeded quota: small, requested: x'),
+    /edit resourcequota\/small -n shop/,
+  ],
+  [
+    'a taint',
+    { pods: [unscheduled('')], nodes: [node('a', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })] },
+    /kubectl taint node a gpu-/,
+  ],
+  ['a request', { pods: [unscheduled('1 Insufficient memory.')] }, /enough free memory: lower/],
+  [
+    'an outdated pod',
+    { pods: [pod(crashing())], ...web({ updateRevision: 'new' }) },
+    /outdated template.*delete pod web-0 -n shop/,
+  ],
+  [
+    'a stuck replica',
+    { pods: [pod(waiting('InvalidImageName'))], ...web({ readyReplicas: 1 }, 2) },
+    /cannot start all its pods, because its image/,
+  ],
+  [
+    'volumes on two servers',
+    { ...storedOn('a', 'b'), pods: [unscheduled('', mounts('on-a', 'on-b'))] },
+    /on-a is stored on a, and its PVC on-b is stored on b/,
+  ],
+  [
+    'a drain with a shared volume',
+    draining(1, unscheduled('', mounts('on-a'))),
+    /held by the pod web-1 on a.*delete pod web-1.*\n.*Budget shop\/keep forbids/,
+  ],
+  ['a wrong targetPort', serving(81), /targetPort 81, but its pods declare 8080.*"value":8080/],
+  ['a policy for Traefik', serving(8080, [{ namespaceSelector: {} }]), /NetworkPolicy only shuts out.*10.44.0.0\/16/],
+  ['a finalizer', finalizing('acme.io/cleanup'), /orders.acme.io\/one waits for the finalizer acme.io\/cleanup/],
+  [
+    'a dead APIService',
+    {
+      ...terminating('NamespaceDeletionDiscoveryFailure', 'list of server APIs: acme.io/v1: stale'),
+      apiservices: [{ ...meta('v1.acme.io'), spec: { service: {} }, status: { conditions: [unavailable] } }],
+    },
+    /Terminating.*delete apiservice\/v1.acme.io\nthe APIService v1.acme.io is unavailable/,
+  ],
+])('health names %s', (_, scene, expected) => {
+  expect(linesOf(scene)).toMatch(expected)
+})
+
+test.each<[string, Scene]>([
+  ['a policy that admits the nodes', serving(8080, [{ ipBlock: { cidr: '10.44.0.0/16' } }])],
+  ['a policy on the only node', { ...serving(8080, [{ podSelector: {} }]), nodes: [node('a')] }],
+  ['a drain whose replacement is starting', draining(1, pod({}))],
+  ['a finalizer that protects data', finalizing('kubernetes.io/pvc-protection')],
+  [
+    'a standby pod',
+    {
+      ...web({ readyReplicas: 1 }, 2),
+      pods: [pod({ phase: 'Running', ...inState({ running: {} }) }, {}, { readinessProbe: {} })],
+    },
+  ],
+])('%s is no problem', (_, scene) => {
+  expect(linesOf(scene)).toBe('')
+})
+
+test('no remedy deletes a pod on a server that does not respond', () => {
+  const nodes = [{ ...node('a', { unschedulable: true }), status: {} }]
+  expect(linesOf({ ...draining(1, unscheduled('', mounts('on-a'))), nodes })).not.toContain('delete')
+  expect(linesOf({ pods: [pod(crashing())], ...web({ updateRevision: 'new' }), nodes })).not.toContain('delete')
+})
+
+test("the alert of a crash loop names the full volume from another node's report", () => {
+  const loop = crashLoop({ kind: 'StatefulSet', namespace: 'shop', name: 'web' }, 'web-0', 'main')
+  const lines = linesOf({ ...storedOn('a'), pods: [pod(crashing(), mounts('on-a'))] }, [
+    loop,
+    volumeNearlyFull('shop/on-a', fullnessOf(2 ** 30, 2 ** 30)!),
+  ])
+  expect(lines).toMatch(/crash loop, because its PVC on-a is full: enlarge it with kubectl patch pvc\/on-a .*1536Mi/)
+})

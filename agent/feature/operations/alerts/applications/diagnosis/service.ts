@@ -1,0 +1,117 @@
+/** Why a Service or an Ingress does not reach pods that are ready. */
+import { matchesLabelSelector } from '../../../../../../api/resource/selection/selector.ts'
+import { ingressclasses, pods, services } from '../../../../../../api/schema/generated/resources.ts'
+import type { Pod, Service, ServicePort } from '../../../../../../api/schema/generated/types/core-v1.ts'
+import type { Ingress, IngressServiceBackend } from '../../../../../../api/schema/generated/types/networking-v1.ts'
+import { isActive } from '../../../../../control/object/pod.ts'
+import { isOurIngress } from '../../../../network/ingress/light-index.ts'
+import { containersOf } from './container.ts'
+import { type Diagnosis, firstOf, type Objects, ownFault, readable, safe } from './objects.ts'
+import { blockedPort } from './policy.ts'
+
+export function backendsOf({ spec }: Ingress): IngressServiceBackend[] {
+  const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((one) => one?.service ?? [])
+}
+
+/** Charts often list ports of features that are turned off, so a Service is unreachable only if all its ports are. */
+export function diagnoseService(objects: Objects, service: Service): Diagnosis | undefined {
+  const found = (service.spec?.ports ?? []).map((port) => diagnosePort(objects, service, port))
+  return found.every(Boolean) ? found[0] : undefined
+}
+
+export function diagnosePort(
+  objects: Objects,
+  service: Service,
+  port: ServicePort,
+  isFromProxy = false,
+): Diagnosis | undefined {
+  const { selector = {}, externalName } = service.spec ?? {}
+  if (externalName || Object.keys(selector).length === 0) return undefined
+  const isSelected = (pod: Pod) =>
+    isActive(pod) && matchesLabelSelector({ matchLabels: selector }, pod.metadata?.labels)
+  const selected = objects.list(pods)?.filter(isSelected) ?? []
+  const found = selected.map((pod) => wrongPort(service, port, pod) ?? shutPort(objects, port, pod, isFromProxy))
+  return found.every(Boolean) ? found[0] : undefined
+}
+
+const declaredBy = (pod: Pod) => containersOf(pod).flatMap(({ ports = [] }) => ports)
+
+function shutPort(objects: Objects, used: ServicePort, pod: Pod, isFromProxy: boolean): Diagnosis | undefined {
+  const { port, targetPort = port, protocol = 'TCP' } = used
+  const declared = declaredBy(pod).find((one) => one.name === targetPort || one.containerPort === targetPort)
+  const number = declared?.containerPort ?? Number(targetPort)
+  return pod.spec?.hostNetwork
+    ? undefined
+    : blockedPort(objects, pod, { number, name: declared?.name, protocol }, isFromProxy)
+}
+
+/** A container may listen on a port that it does not declare, so a number is suspect only if other ports are declared. */
+function wrongPort({ metadata, spec }: Service, used: ServicePort, pod: Pod): Diagnosis | undefined {
+  const { port, targetPort = port, protocol = 'TCP' } = used
+  const declared = declaredBy(pod)
+  const target = `service/${metadata!.name} -n ${metadata!.namespace}`
+  const set = (field: string, value: unknown): string =>
+    `kubectl patch ${target} --type=json -p '${JSON.stringify([{ op: 'add', path: `/spec/ports/${spec!.ports!.indexOf(used)}/${field}`, value }])}'`
+  const matching = declared.filter(({ name, containerPort }) => targetPort === name || targetPort === containerPort)
+  if (matching.length > 0) {
+    // TCP is also the default of a declaration, which many leave out for a UDP port.
+    const isWrong = protocol !== 'TCP' && matching.every((one) => one.protocol === 'TCP') && isProbed(pod, targetPort)
+    if (!isWrong) return undefined
+    return ownFault(`its port ${port} uses ${protocol}, but its pods serve TCP`, `run ${set('protocol', 'TCP')}`)
+  }
+  // Clients of a headless Service connect to the pods directly.
+  const mayListen = declared.length === 0 || isProbed(pod, targetPort) || spec?.clusterIP === 'None'
+  if (typeof targetPort === 'number' && mayListen) return undefined
+  const names = declared.map(({ name, containerPort }) => (name ? `${containerPort} (${name})` : containerPort))
+  return ownFault(
+    `its port ${port} has the targetPort ${targetPort}, but its pods declare ${names.join(', ') || 'no port'}`,
+    declared.length === 1
+      ? `run ${set('targetPort', declared[0]!.containerPort)}`
+      : `correct targetPort with kubectl edit ${target}`,
+  )
+}
+
+const isProbed = (pod: Pod, port: string | number): boolean =>
+  containersOf(pod)
+    .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
+    .some((probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port === port)
+
+export function diagnoseIngress(objects: Objects, ingress: Ingress): Diagnosis | undefined {
+  const { ingressClassName } = ingress.spec ?? {}
+  const isOurs = isOurIngress(ingress, objects.list(ingressclasses) ?? [])
+  const hasAddress = ingress.status?.loadBalancer?.ingress?.length
+  if (!isOurs && !hasAddress && ingressClassName && !objects.get(ingressclasses, ingressClassName))
+    return ownFault(
+      `its IngressClass ${ingressClassName} does not exist`,
+      `choose a class from kubectl get ingressclass, and set it with ${editOf(ingress)}`,
+    )
+  return firstOf(backendsOf(ingress), (backend) => diagnoseBackend(objects, ingress, backend))
+}
+
+const editOf = ({ metadata }: Ingress): string => `kubectl edit ingress/${metadata!.name} -n ${metadata!.namespace}`
+
+export function portOf({ spec }: Service, { port: wanted = {} }: IngressServiceBackend): ServicePort | undefined {
+  return spec?.ports?.find((one) => (wanted.name ? one.name === wanted.name : one.port === wanted.number))
+}
+
+export function diagnoseBackend(
+  objects: Objects,
+  ingress: Ingress,
+  backend: IngressServiceBackend,
+): Diagnosis | undefined {
+  const service = readable(objects, services, backend.name)
+  if (!service || service.spec?.externalName) return undefined
+  const port = portOf(service, backend)
+  if (!port) {
+    const ports = service.spec?.ports?.map((one) => one.port).join(', ') || 'none'
+    return ownFault(
+      `the Service ${backend.name} has no port ${safe(backend.port?.name || backend.port?.number)}; it has ${ports}`,
+      `correct the port with ${editOf(ingress)}`,
+    )
+  }
+  const found = diagnosePort(objects, service, port, isOurIngress(ingress, objects.list(ingressclasses) ?? []))
+  return (
+    found && { ...found, because: found.because.replace(/^its port (\d+)/, `port $1 of the Service ${backend.name}`) }
+  )
+}
