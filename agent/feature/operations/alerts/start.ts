@@ -17,6 +17,7 @@ import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { diagnosed } from './applications/diagnosed.ts'
 import { monitorApplications } from './applications/monitor.ts'
 import { currentOutages } from './applications/outages.ts'
+import { PortMonitor } from './applications/port-monitor.ts'
 import { PublishedWarnings } from './applications/published.ts'
 import { VolumeMonitor } from './applications/volume-monitor.ts'
 import type { Notifier } from './notifier.ts'
@@ -71,6 +72,7 @@ export async function start({
   const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
   const facts = clusterFacts(localApi.registry.view(), mesh, cluster.membership, node)
   const clusterState = () => ({ view: localApi.registry.view(), nowMs: mesh.consensus.clock.nowMs(), nodeCidr })
+  const ports = new PortMonitor({ client, nodeName, state: clusterState, log })
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     // Other nodes report warnings of features that this node has not loaded, and grouping needs their causes.
@@ -147,10 +149,11 @@ export async function start({
       acceptedRisks.stop()
       applications.informer.stop()
       await volumes.stop()
+      await ports.stop()
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
-    warnings: async () => [...(await warnings()), ...published(), ...volumes.warnings],
+    warnings: async () => [...(await warnings()), ...published(), ...volumes.warnings, ...ports.warnings],
     risks: () => Promise.all([stored.synced(), acceptedRisks.synced()]).then(() => alertRisks(receivers())),
     admin: [
       handle(acknowledgeCall, async (selector) => (await import('./acknowledge.ts')).acknowledge(sources, selector)),

@@ -5,6 +5,8 @@ import type { Warning } from '../../../../framework/warning.ts'
 import { volumeNearlyFull } from '../../../data/volumes/overview/warnings.ts'
 import { fullnessOf } from '../../../data/volumes/shared/fullness.ts'
 import { diagnosed } from './diagnosed.ts'
+import { closedPort } from './diagnosis/service.ts'
+import { listenersOf } from './listeners.ts'
 import { currentOutages } from './outages.ts'
 import { crashLoop } from './warnings.ts'
 
@@ -73,7 +75,7 @@ function linesOf(scene: Scene, warnings: Warning[] = []): string {
     .join('\n')
 }
 
-const serving = (targetPort: number, from?: object[]): Scene => ({
+const serving = (targetPort: number | string, from?: object[]): Scene => ({
   ...web({ readyReplicas: 1 }),
   pods: [pod(ready, {}, { ports: [{ containerPort: 8080 }] })],
   services: [{ ...meta('web'), spec: { selector: labels, ports: [{ port: 80, targetPort }] } }],
@@ -151,7 +153,7 @@ test.each<[string, Scene, RegExp]>([
     draining(1, unscheduled('', mounts('on-a'))),
     /held by the pod web-1 on a.*delete pod web-1.*\n.*Budget shop\/keep forbids/,
   ],
-  ['a wrong targetPort', serving(81), /targetPort 81, but its pods declare 8080.*"value":8080/],
+  ['a wrong targetPort', serving('http'), /targetPort http, but its pods declare 8080.*"value":8080/],
   ['a policy for Traefik', serving(8080, [{ namespaceSelector: {} }]), /NetworkPolicy only shuts out.*10.44.0.0\/16/],
   ['a finalizer', finalizing('acme.io/cleanup'), /orders.acme.io\/one waits for the finalizer acme.io\/cleanup/],
   [
@@ -168,6 +170,7 @@ test.each<[string, Scene, RegExp]>([
 
 test.each<[string, Scene]>([
   ['a policy that admits the nodes', serving(8080, [{ ipBlock: { cidr: '10.44.0.0/16' } }])],
+  ['a port that is only undeclared', serving(81)],
   ['a policy on the only node', { ...serving(8080, [{ podSelector: {} }]), nodes: [node('a')] }],
   ['a drain whose replacement is starting', draining(1, pod({}))],
   ['a finalizer that protects data', finalizing('kubernetes.io/pvc-protection')],
@@ -195,4 +198,16 @@ test("the alert of a crash loop names the full volume from another node's report
     volumeNearlyFull('shop/on-a', fullnessOf(2 ** 30, 2 ** 30)!),
   ])
   expect(lines).toMatch(/crash loop, because its PVC on-a is full: enlarge it with kubectl patch pvc\/on-a .*1536Mi/)
+})
+
+test("a Service's port is compared with the real sockets of a process", async () => {
+  using server = Bun.listen({ hostname: '127.0.0.1', port: 0, socket: { data() {} } })
+  const found = (await listenersOf(process.pid)).filter(({ port }) => port === server.port)
+  const service = { ...meta('web'), spec: { selector: labels, ports: [{ port: server.port }] } }
+  const because = (listeners: typeof found) =>
+    closedPort({ list: () => [] } as never, service, pod(ready), listeners)?.because
+  expect(because(found)).toContain('only at localhost')
+  expect(because([{ port: 1, isLoopback: false }])).toContain('listens on port 1, and not')
+  expect(because([{ port: server.port, isLoopback: false }])).toBeUndefined()
+  expect(because([])).toBeUndefined()
 })

@@ -50,7 +50,7 @@ function podLabelsOf({ metadata, spec }: PodSource): Record<string, string | und
  * Operators and monitoring charts create Services that select nothing for good reasons. Those have an owner, are headless or
  * are in kube-system, and count only behind an Ingress.
  */
-function expectsPods({ metadata, spec }: Service, isBehindIngress: boolean): boolean {
+export function expectsPods({ metadata, spec }: Service, isBehindIngress: boolean): boolean {
   if (spec?.type === 'ExternalName' || Object.keys(spec?.selector ?? {}).length === 0) return false
   const isAuxiliary =
     metadata?.ownerReferences?.length || spec?.clusterIP === 'None' || metadata?.namespace === 'kube-system'
@@ -81,7 +81,7 @@ export function missingBackends(state: ClusterState): Warning[] {
     const names = new Set(ownServices.map((one) => named(one).name))
     const objects = objectsIn(state, named(namespace).name)
     const unreachable = (kind: string, one: KubernetesObject, diagnosis?: Diagnosis) =>
-      diagnosis ? backendUnreachable({ ...named(one), kind }, diagnosis) : []
+      diagnosis?.isOwnFault ? backendUnreachable({ ...named(one), kind }, diagnosis) : []
     const ofName = ({ metadata }: Service) =>
       [deployments, statefulsets, daemonsets]
         .flatMap((ref) => list<Workload>(ref))

@@ -133,6 +133,19 @@ export const apiExtensionUnavailable = defineWarning(
   }),
 )
 
+export const servicePortClosed = defineWarning(
+  {
+    code: 'service-port-closed',
+    isForTenants: true,
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary: "A ready pod listens on none of its Service's target ports, or only at localhost.",
+    remedy: "Correct the Service's targetPort, or the address on which the application listens.",
+  },
+  (service: Named, diagnosis: Diagnosis) => aboutCause(service, 'has its connections refused', diagnosis),
+)
+
 export const backendUnreachable = defineWarning(
   {
     code: 'backend-unreachable',
@@ -142,9 +155,9 @@ export const backendUnreachable = defineWarning(
     causedBy: [],
     summary:
       'A port, an IngressClass or a NetworkPolicy keeps a Service or Ingress from its pods. Only skein health and the dashboard show it.',
-    remedy: 'Correct the stated cause. A container that does listen on the targetPort should declare it.',
+    remedy: 'Correct the stated cause.',
   },
-  (object: Named, diagnosis: Diagnosis) => aboutCause(object, 'may not reach its pods', diagnosis),
+  (object: Named, diagnosis: Diagnosis) => aboutCause(object, 'cannot reach its pods', diagnosis),
 )
 
 export const serviceWithoutWorkload = defineWarning(

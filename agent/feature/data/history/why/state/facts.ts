@@ -21,7 +21,7 @@ export interface ObjectFacts extends Omit<Objects, 'fullness'> {
 /** Each of these sends requests to other nodes, so call them only if the explanation depends on the result. */
 export interface Facts extends ObjectFacts, Pick<Objects, 'fullness'> {
   /** Not filtered by permissions. Undefined if the node was not asked. */
-  report(node: string): Pick<NodeStatus, 'pulls' | 'fencing' | 'quorum'> | 'silent' | undefined
+  report(node: string): Pick<NodeStatus, 'pulls' | 'fencing' | 'quorum' | 'warnings'> | 'silent' | undefined
   volumeSummary(primary: string, name: string): VolumeSummary | undefined
   /** Empty without the permission for `skein health`. */
   incidents(): Incident[]

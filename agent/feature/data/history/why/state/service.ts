@@ -8,10 +8,11 @@ import {
   statefulsets,
 } from '../../../../../../api/schema/generated/resources.ts'
 import type { Pod, Service } from '../../../../../../api/schema/generated/types/core-v1.ts'
-import { isActive } from '../../../../../control/object/pod.ts'
+import { isActive, isReady } from '../../../../../control/object/pod.ts'
 import { type Diagnosis, diagnosePort } from '../../../../operations/alerts/index.ts'
 import type { Facts, Finding } from './facts.ts'
 import { findingsOf, hidden, limited, unhealthy } from './finding.ts'
+import { isSilent } from './server.ts'
 import { explainPods, explainWorkload, type Workload } from './workload.ts'
 
 /** @param route the Ingress that sends requests to one of its ports; its other ports and its external address do not matter then */
@@ -44,7 +45,9 @@ export function explainService(facts: Facts, service: Service, route?: { fault?:
       action: `compare the selector with kubectl get pods --show-labels -n ${service.metadata!.namespace}, or apply the workload again`,
     })
   const wrongPorts = (): Finding[] => ports.flatMap((port) => findingsOf(diagnosePort(facts, service, port)))
-  const own = route ? findingsOf(route.fault) : [...limited(wrongPorts(), 'ports'), ...addressProblems(service)]
+  const closed = closedPort(facts, service, active)
+  const suspected = closed.length > 0 ? closed : route ? findingsOf(route.fault) : limited(wrongPorts(), 'ports')
+  const own = [...suspected, ...(route ? [] : addressProblems(service))]
   if (ready === 0) return { text: `${subject} has no pod that is known to be ready`, causes: backends, notes: own }
   const text = `${subject} has ${ready} ready ${ready === 1 ? 'pod' : 'pods'}`
   return own.length > 0
@@ -64,6 +67,19 @@ function withoutSelector(facts: Facts, name: string): Finding {
     text: `${text}, and ${ready.length > 0 ? 'has ready endpoints' : 'no ready endpoint'}`,
     isHealthy: ready.length > 0,
   }
+}
+
+/** Only a pod's node knows on which ports it listens. One node is asked. */
+function closedPort(facts: Facts, { metadata }: Service, backends: Pod[]): Finding[] {
+  const node = backends.find((pod) => isReady(pod) && pod.spec!.nodeName && !isSilent(facts, pod.spec!.nodeName))?.spec
+    ?.nodeName
+  const report = node ? facts.report(node) : undefined
+  return ((typeof report === 'object' && report.warnings) || [])
+    .filter(
+      ({ code, subject }) =>
+        code === 'service-port-closed' && subject === `${metadata!.namespace}/service/${metadata!.name}`,
+    )
+    .map(({ text, remedy }) => ({ text: `Server ${node} reports that ${text}`, action: remedy }))
 }
 
 function addressProblems({ spec, status }: Service): Finding[] {

@@ -6,7 +6,7 @@ import type { Ingress, IngressServiceBackend } from '../../../../../../api/schem
 import { isActive } from '../../../../../control/object/pod.ts'
 import { isOurIngress } from '../../../../network/ingress/light-index.ts'
 import { containersOf } from './container.ts'
-import { type Diagnosis, firstOf, type Objects, ownFault, readable, safe } from './objects.ts'
+import { type Diagnosis, firstOf, inTemplate, type Objects, ownerOf, ownFault, readable, safe } from './objects.ts'
 import { blockedPort } from './policy.ts'
 
 export function backendsOf({ spec }: Ingress): IngressServiceBackend[] {
@@ -28,10 +28,12 @@ export function diagnosePort(
 ): Diagnosis | undefined {
   const { selector = {}, externalName } = service.spec ?? {}
   if (externalName || Object.keys(selector).length === 0) return undefined
-  const isSelected = (pod: Pod) =>
-    isActive(pod) && matchesLabelSelector({ matchLabels: selector }, pod.metadata?.labels)
+  const isSelected = (pod: Pod) => isActive(pod) && selects(service, pod)
   const selected = objects.list(pods)?.filter(isSelected) ?? []
-  const found = selected.map((pod) => wrongPort(service, port, pod) ?? shutPort(objects, port, pod, isFromProxy))
+  const found = selected.map((pod) => {
+    const wrong = wrongPort(service, port, pod)
+    return wrong?.isOwnFault ? wrong : (shutPort(objects, port, pod, isFromProxy) ?? wrong)
+  })
   return found.every(Boolean) ? found[0] : undefined
 }
 
@@ -47,30 +49,84 @@ function shutPort(objects: Objects, used: ServicePort, pod: Pod, isFromProxy: bo
 }
 
 /** A container may listen on a port that it does not declare, so a number is suspect only if other ports are declared. */
-function wrongPort({ metadata, spec }: Service, used: ServicePort, pod: Pod): Diagnosis | undefined {
+function wrongPort(service: Service, used: ServicePort, pod: Pod): Diagnosis | undefined {
   const { port, targetPort = port, protocol = 'TCP' } = used
   const declared = declaredBy(pod)
-  const target = `service/${metadata!.name} -n ${metadata!.namespace}`
-  const set = (field: string, value: unknown): string =>
-    `kubectl patch ${target} --type=json -p '${JSON.stringify([{ op: 'add', path: `/spec/ports/${spec!.ports!.indexOf(used)}/${field}`, value }])}'`
   const matching = declared.filter(({ name, containerPort }) => targetPort === name || targetPort === containerPort)
   if (matching.length > 0) {
     // TCP is also the default of a declaration, which many leave out for a UDP port.
     const isWrong = protocol !== 'TCP' && matching.every((one) => one.protocol === 'TCP') && isProbed(pod, targetPort)
     if (!isWrong) return undefined
-    return ownFault(`its port ${port} uses ${protocol}, but its pods serve TCP`, `run ${set('protocol', 'TCP')}`)
+    return ownFault(
+      `its port ${port} uses ${protocol}, but its pods serve TCP`,
+      setPort(service, used, 'protocol', 'TCP'),
+    )
   }
   // Clients of a headless Service connect to the pods directly.
-  const mayListen = declared.length === 0 || isProbed(pod, targetPort) || spec?.clusterIP === 'None'
+  const mayListen = declared.length === 0 || isProbed(pod, targetPort) || service.spec?.clusterIP === 'None'
   if (typeof targetPort === 'number' && mayListen) return undefined
   const names = declared.map(({ name, containerPort }) => (name ? `${containerPort} (${name})` : containerPort))
+  return {
+    because: `its port ${port} has the targetPort ${targetPort}, but its pods declare ${names.join(', ') || 'no port'}`,
+    remedy: retarget(
+      service,
+      used,
+      declared.map((one) => one.containerPort),
+    ),
+    // Only the pod's node can tell whether a number is wrong; see closedPort.
+    isOwnFault: typeof targetPort === 'string',
+  }
+}
+
+const targetOf = ({ metadata }: Service): string => `service/${metadata!.name} -n ${metadata!.namespace}`
+
+function setPort(service: Service, used: ServicePort, field: string, value: string | number): string {
+  const patch = JSON.stringify([
+    { op: 'add', path: `/spec/ports/${service.spec!.ports!.indexOf(used)}/${field}`, value },
+  ])
+  return `run kubectl patch ${targetOf(service)} --type=json -p '${patch}'`
+}
+
+const retarget = (service: Service, used: ServicePort, ports: number[]): string =>
+  ports.length === 1
+    ? setPort(service, used, 'targetPort', ports[0]!)
+    : `correct targetPort with kubectl edit ${targetOf(service)}`
+
+/** Whether the pod accepts connections on none of the Service's ports. A pod without any listener may still be starting. */
+export function closedPort(
+  objects: Objects,
+  service: Service,
+  pod: Pod,
+  listeners: readonly { port: number; isLoopback: boolean }[],
+): Diagnosis | undefined {
+  const { ports = [] } = service.spec!
+  const numbers = ports.map(
+    ({ port, targetPort = port }) =>
+      declaredBy(pod).find(({ name }) => name === targetPort)?.containerPort ?? targetPort,
+  )
+  const open = [...new Set(listeners.flatMap(({ port, isLoopback }) => (isLoopback ? [] : port)))].sort((a, b) => a - b)
+  const mayServe = ports.some(
+    ({ protocol = 'TCP' }, index) => protocol !== 'TCP' || open.includes(Number(numbers[index])),
+  )
+  if (mayServe || typeof numbers[0] !== 'number') return undefined
+  const subject = `the pod ${pod.metadata!.name} listens on`
+  const local = listeners.find(({ port }) => numbers.includes(port))
+  if (local)
+    return ownFault(`${subject} port ${local.port} only at localhost`, `make it listen on 0.0.0.0 ${inTemplate(pod)}`)
+  if (open.length === 0) return undefined
+  const isMixed = objects
+    .list(pods)
+    ?.some((one) => isActive(one) && selects(service, one) && ownerOf(one) !== ownerOf(pod))
   return ownFault(
-    `its port ${port} has the targetPort ${targetPort}, but its pods declare ${names.join(', ') || 'no port'}`,
-    declared.length === 1
-      ? `run ${set('targetPort', declared[0]!.containerPort)}`
-      : `correct targetPort with kubectl edit ${target}`,
+    `${subject} port ${open.slice(0, 5).join(', ')}, and not on the targetPort ${numbers[0]}`,
+    isMixed
+      ? `its selector matches other pods too: correct it or targetPort with kubectl edit ${targetOf(service)}`
+      : retarget(service, ports[0]!, open),
   )
 }
+
+export const selects = ({ spec }: Service, { metadata }: Pod): boolean =>
+  matchesLabelSelector({ matchLabels: spec?.selector }, metadata?.labels)
 
 const isProbed = (pod: Pod, port: string | number): boolean =>
   containersOf(pod)
