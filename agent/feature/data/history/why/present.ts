@@ -2,6 +2,7 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { shortened } from '../../../../../api/object/short-text.ts'
 import { objectKey } from '../../../../../api/resource/cache/key.ts'
+import { withNeeds } from '../../../operations/cluster-health/index.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { keyOf, nameOf } from '../model/stored-object.ts'
 import type { Sentence } from '../shared/kinds.ts'
@@ -47,8 +48,9 @@ export async function presentSentences(context: QueryContext, key: string): Prom
     for (const cause of finding.causes ?? []) await add(cause, level + 1)
   }
   for (const finding of findings) await add(finding, 0)
+  const isRoot = context.rights.user.groups?.includes('system:masters')
   for (const action of [...new Set(findings.flatMap(actionsOf))].slice(0, maxListed))
-    sentences.push({ text: `What to do: ${withStop(action)}`, depth: 0, part: 'action' })
+    sentences.push({ text: `What to do: ${withStop(isRoot ? action : withNeeds(action))}`, depth: 0, part: 'action' })
   return sentences
 }
 
