@@ -11,7 +11,7 @@ import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
 import { type NodeLookup, volumeWarnings } from './health.ts'
-import { volumeWritesLost } from './warnings.ts'
+import { volumeNearlyFull, volumeWritesLost } from './warnings.ts'
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
@@ -68,7 +68,9 @@ export function summarizeReplicated(
   const primary = reports.find(({ node }) => node === status.primary)
   const warnings = volumeWarnings(volume, reports, nodeOf, nowMs)
   const stateOf = (): VolumeSummary['state'] => {
-    if (warnings.some(({ severity }) => severity === 'critical')) return 'unavailable'
+    // A full volume is still served.
+    if (warnings.some(({ severity, code }) => severity === 'critical' && code !== volumeNearlyFull.kind.code))
+      return 'unavailable'
     if (!status.populated || status.provisioning) return 'creating'
     if (!stored) return 'retained'
     if (!primary) return 'unknown'
