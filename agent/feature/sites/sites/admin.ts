@@ -117,7 +117,7 @@ export async function renameSite(client: Client, settings: SiteSettings, from: s
   if (phase === 'CutOff' || phase === 'Lost')
     throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
   if (!isResumed && exists(to)) throw new AdminRefusal(`the site ${to} already exists: choose another name`)
-  if (moving.length > 0 || old) await assertUnbound(client, from)
+  if (moving.length > 0 || old) await assertUnbound(client, from, old?.spec?.protectsNamespaces)
   const api = client.resource(sites)
   if (old !== undefined && !isResumed) {
     const annotations = { ...old.metadata?.annotations, [renamedFromAnnotation]: from }
@@ -138,11 +138,11 @@ export async function renameSite(client: Client, settings: SiteSettings, from: s
 }
 
 /** The site's log and the selectors of its pods have the site's name. */
-async function assertUnbound(client: Client, site: string): Promise<void> {
+async function assertUnbound(client: Client, site: string, protectsAll = false): Promise<void> {
   const bound = namespacesBoundTo(site, (await client.resource(namespaces).list()).items).join(' ')
   if (bound)
     throw new AdminRefusal(
-      `the site ${site} has protected namespaces: run kubectl label namespace ${bound} ${siteLabel}-, rename the site, label them with the new name, and restart their pods`,
+      `the site ${site} has protected namespaces: run ${protectsAll ? 'skein protect --all --off and ' : ''}kubectl label namespace ${bound} ${siteLabel}-, rename the site, label them with the new name, and restart their pods`,
     )
   const volumes = (await client.resource(replicatedVolumes).list().catch(unless('NotFound')))?.items
   const claim = volumes?.find((volume) => siteOwnerOf(volume)?.site === site)?.spec.claim

@@ -202,6 +202,7 @@ test('protect --all covers new namespaces, also those of a tenant, until they de
   }
   await expect(all({})).rejects.toThrow('the servers are in the sites site-a, site-c: choose one with --site')
   expect(await create('local', { [protectLabel]: 'false' })).toBeUndefined()
+  await create('skein-stack-old')
   expect(await all({ site: 'site-a' })).toMatchObject({ namespaces: ['till'], unprotected: [] })
   expect(await all({}, '0.5.0')).toMatchObject({ steps: [], unprotected: [expect.stringContaining('through b')] })
 
@@ -210,6 +211,15 @@ test('protect --all covers new namespaces, also those of a tenant, until they de
   await expect(create('other', { [siteLabel]: 'site-c' })).rejects.toThrow('needs the verb "use"')
   await expect(create('typo', { [protectLabel]: 'no' })).rejects.toThrow('can only be "false"')
   expect(await create('kube-addon')).toBeUndefined()
+  expect(await create('skein-stack-new')).toBeUndefined()
+  expect(await create('project', { 'skein.local/compose-project': 'project' })).toBeUndefined()
+  expect(await all({})).toMatchObject({
+    namespaces: ['new', 'till'],
+    unprotected: [expect.stringContaining('namespace project: a Compose project')],
+  })
+  await expect(renameSite(client, new SiteSettings([], registry.view()), 'site-a', 'office')).rejects.toThrow(
+    'run skein protect --all --off',
+  )
   expect(await create('declined', { [protectLabel]: 'false' })).toBeUndefined()
   expect(boundSiteOf(await label({ [siteLabel]: null }, 'new'))).toBe('site-a')
   expect(boundSiteOf(await label({ [siteLabel]: 'site-c' }, 'new'))).toBe('site-c')
@@ -219,4 +229,6 @@ test('protect --all covers new namespaces, also those of a tenant, until they de
   // As after applying the export of another cluster.
   await client.resource(sites).create({ metadata: { name: 'gone' }, spec: { protectsNamespaces: true } })
   expect(await create('later')).toBeUndefined()
+  await label({ [siteLabel]: 'gone' })
+  await expect(all({})).rejects.toThrow(`kubectl label node --all --overwrite ${siteLabel}=gone`)
 }, 30_000)

@@ -1,8 +1,10 @@
 import { expect, test } from 'bun:test'
-import { autonomyLabel, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
+import { autonomyLabel, bindingLabels, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { removeMember } from '../../../../mesh/identity/admission.ts'
+import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
 import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
 import { siteLab } from './test/site-lab.ts'
 
@@ -39,6 +41,18 @@ test('an upgraded cluster gets labels at once, the CRD with its first autonomous
   await crds.delete('sites.skein.local')
   await lab.until(async () => (await crds.list()).items.some((crd) => crd.metadata!.uid !== metadata!.uid))
   await lab.untilSites('site-a:a,b site-c:c,d')
+}, 30_000)
+
+test('a node that restores a cluster of one protected site under a new name joins that site', async () => {
+  await using lab = await siteLab()
+  const { client, membership } = lab
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  await client.resource(namespaces).create({ metadata: { name: 'till', labels: bindingLabels('site-c') } })
+  for (const name of 'bcd') await membership.change('restore', () => removeMember(membership, name))
+  for (const name of 'ab') await client.resource(nodes).delete(name)
+  await addNodes(client, [fakeNode('a')])
+  await lab.until(async () => (await lab.labelsOf('a'))[siteLabel])
+  expect((await lab.labelsOf('a'))[siteLabel]).toBe('site-c')
 }, 30_000)
 
 test('a member that has rejoined a restored cluster still counts as the oldest of its network', async () => {

@@ -153,7 +153,7 @@ export class SiteController {
     this.#unconfirmed = new Map()
     const [edges, bound] = [this.#members(membership.edges), this.#boundSites]
     const unplaced = new Set(edges.flatMap(({ name, label, site }) => ((label ?? site) === undefined ? name : [])))
-    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(this.#members(membership.members), edges)) {
+    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(this.#peers(), edges)) {
       const node = this.#nodes.get(name)
       // The node itself reports its flag and its neighbours, and the site would give it Secrets.
       if (unplaced.has(name) && bound.has(assignment.site)) {
@@ -181,6 +181,16 @@ export class SiteController {
       if (site === undefined) return []
       return membership.change(`node ${edge.name} is in site ${site}`, () => placeEdge(membership, edge.key, site))
     })
+  }
+
+  /** A cluster of one site that is restored under a new node name would otherwise have no server for its protected namespaces. */
+  #peers(): EdgeMember[] {
+    const { members } = this.#options.membership
+    const peers = this.#members(members)
+    const [site, ...others] = new Set(this.#nodes.list().flatMap((node) => validSiteOf(node) ?? []))
+    const isInherited = members.length === 1 && site !== undefined && others.length === 0 && this.#boundSites.has(site)
+    if (!isInherited) return peers
+    return peers.map((peer) => (peer.label ? peer : { ...peer, label: site, isBound: true, assigned: { site } }))
   }
 
   /** The members that have announced themselves, oldest first. */

@@ -9,9 +9,11 @@ import type { NodeDetails } from '../../../cluster/rpc.ts'
 import { isDeleting, nameOf } from '../../../control/object/meta.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { readSites, siteNamed, untilStored } from './admin.ts'
+import { namespacesBoundTo } from './bindings.ts'
 import { serverCount } from './check/readiness.ts'
+import { composeRemedy } from './check/risks.ts'
 import type { AllProtection, protectAllCall } from './protect/rpc.ts'
-import { isSystemNamespace } from './site-admission/binding-rules.ts'
+import { isComposeProject, isSystemNamespace } from './site-admission/binding-rules.ts'
 
 const merge = { type: 'merge' } as const
 
@@ -24,6 +26,7 @@ export async function protectAll(
   const { nodes, summaries, stored } = await readSites(client, [], false)
   const marked = [...stored].flatMap(([name, { spec }]) => (spec?.protectsNamespaces ? name : []))
   const before = marked.find((name) => serverCount(name, nodes) > 0)
+  if (!off && (wanted ?? before) === undefined) await assertNoneStranded(client, marked)
   const site = off ? undefined : siteNamed(summaries, wanted ?? before ?? onlySite(nodes)).name
   const plan: AllProtection = { site, steps: [], namespaces: [], unprotected: [] }
   if (site !== undefined && serverCount(site, nodes) < 2)
@@ -43,10 +46,13 @@ export async function protectAll(
   }
   if (site === undefined) return plan
   // Listed after the change, so that no namespace is created between the two unnoticed.
-  plan.namespaces = (await client.resource(namespaces).list()).items
-    .filter((one) => !isDeleting(one) && !declinesProtection(one) && (boundSiteOf(one) ?? site) === site)
-    .map(nameOf)
-    .filter((name) => !isSystemNamespace(name))
+  for (const one of (await client.resource(namespaces).list()).items) {
+    const name = nameOf(one)
+    if (isDeleting(one) || declinesProtection(one) || isSystemNamespace(name)) continue
+    if ((boundSiteOf(one) ?? site) !== site) continue
+    if (isComposeProject(one)) plan.unprotected.push(`namespace ${name}: ${composeRemedy(name)}`)
+    else plan.namespaces.push(name)
+  }
   const isServer = (name: string): boolean => nodes.some((node) => nameOf(node) === name && !isEdgeNode(node))
   const old = details.filter(({ name, version = '' }) => isServer(name) && Bun.semver.satisfies(version, '<=0.5.0'))
   if (old.length > 0)
@@ -54,6 +60,16 @@ export async function protectAll(
       `namespaces that are created through ${old.map(({ name }) => name).join(', ')}: upgrade these nodes, and run this command again`,
     )
   return plan
+}
+
+/** An export names the site of its own cluster. Protecting another site would leave its namespaces without servers. */
+async function assertNoneStranded(client: Client, emptySites: readonly string[]): Promise<void> {
+  const { items } = await client.resource(namespaces).list()
+  const site = emptySites.find((name) => namespacesBoundTo(name, items).length > 0)
+  if (site !== undefined)
+    throw new AdminRefusal(
+      `the namespaces are protected in the site ${site}, which has no servers. If this cluster's servers replace them, run kubectl label node --all --overwrite ${siteLabel}=${site}. Otherwise choose a site with --site`,
+    )
 }
 
 /** The site of all full peers. An edge node elsewhere, such as a kiosk, leaves no doubt. */

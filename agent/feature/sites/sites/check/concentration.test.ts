@@ -38,6 +38,11 @@ function factsOf(hosts: string, labels = {}, more: Partial<ClusterFacts> = {}): 
 test.each<[string, ClusterFacts, string]>([
   ['a database', factsOf('A'), 'data-on-one-server: run skein protect --all'],
   ['one in a fleet', factsOf('A', {}, { nodes: nodesIn('---', 'rrs') }), 'data-on-one-server: run skein protect app'],
+  [
+    'a Compose project',
+    factsOf('A', { 'skein.local/compose-project': 'app' }),
+    'data-on-one-server: a Compose project stays on its server',
+  ],
   ['one without a neighbour', factsOf('A', {}, { nodes: nodesIn('---', 'rss') }), ''],
   ['one that replicates itself', factsOf('AB'), ''],
   ['one that declines', factsOf('A', { [protectLabel]: 'false' }), ''],

@@ -5,11 +5,11 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
 import type { RiskFindings } from '../../../../framework/warning.ts'
-import { isSystemNamespace } from '../site-admission/binding-rules.ts'
+import { isComposeProject, isSystemNamespace } from '../site-admission/binding-rules.ts'
 import { type ClusterFacts, nodeNamed, type Storage, storageOf, workloadOf } from './facts.ts'
 import { subjectOf, type Workload } from './prediction.ts'
 import { isReady } from './readiness.ts'
-import { dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
+import { composeRemedy, dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
 import { serversOf } from './scenario.ts'
 
 type Risks = RiskFindings['risks']
@@ -56,7 +56,10 @@ export function serverRisks(facts: ClusterFacts): Risks {
       one.volume ? one.volume.spec.policy.failover !== 'auto' : nodesWith(one, facts)?.length === 1
     // The site's check reports the data of a protected namespace.
     const tied = !boundSiteOf(namespace) && !declinesProtection(namespace) && storage.find(isTied)
-    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), isOneSite)
+    const remedy = isComposeProject(namespace)
+      ? composeRemedy(workload.namespace)
+      : `run skein protect ${isOneSite ? '--all' : workload.namespace}`
+    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), remedy)
     // Pods that share a volume of one node cannot be spread, and a rollout has two pods of one replica.
     const sharesVolume = storage.some((one, at) => storage.indexOf(one) !== at && nodesWith(one, facts))
     const revisions = new Set(pods.map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid))

@@ -1,4 +1,5 @@
 /** Turns the problems that `skein site check` finds into risks. Pure. */
+import { protectLabel } from '../../../../../api/object/site.ts'
 import { defineRisk, type RiskFindings } from '../../../../framework/warning.ts'
 import type { Finding, SiteReport, StandbyGap } from './finding.ts'
 import { subjectOf, type Workload } from './prediction.ts'
@@ -52,16 +53,19 @@ const aboutWorkload = ({ kind, namespace, name }: Workload) => ({
   object: `${namespace}/${name}`,
 })
 
+export const composeRemedy = (namespace: string): string =>
+  `a Compose project stays on its server, so deploy it with manifests, or accept that with kubectl label namespace ${namespace} ${protectLabel}=false`
+
 export const dataOnOneServer = defineRisk(
   {
     code: 'data-on-one-server',
     summary: "A workload's volume does not fail over, although its site has a second server.",
     remedy: 'Run skein protect --all, or skein protect NAMESPACE.',
   },
-  (workload: Workload, node: string, pvc: string, isOneSite: boolean) => ({
+  (workload: Workload, node: string, pvc: string, remedy: string) => ({
     ...aboutWorkload(workload),
     text: `if ${node} dies, the ${subjectOf(workload)} stops, because its PVC ${pvc} does not fail over`,
-    remedy: `run skein protect ${isOneSite ? '--all' : workload.namespace}`,
+    remedy,
   }),
 )
 

@@ -16,8 +16,13 @@ type View = Pick<ClusterView, 'get' | 'list'>
 
 const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease', 'metallb-system']
 
-/** What `skein protect --all` leaves out. Kubernetes reserves the prefix `kube-`. */
-export const isSystemNamespace = (name: string): boolean => name.startsWith('kube-') || systemNamespaces.includes(name)
+/** What `skein protect --all` leaves out. Kubernetes reserves the prefix `kube-`, and a stack's own namespace serves all its sites. */
+export const isSystemNamespace = (name: string): boolean =>
+  name.startsWith('kube-') || name.startsWith('skein-stack-') || systemNamespaces.includes(name)
+
+/** Its pods run only on the server of `skein up`, which may be in any site, and its volumes have no size that could be enforced. */
+export const isComposeProject = (namespace: KubernetesObject | undefined): boolean =>
+  namespace?.metadata?.labels?.['skein.local/compose-project'] !== undefined
 
 export const hasAllNodes = (site: string, all: readonly KubernetesObject[]): boolean =>
   all.length > 0 && all.every((node) => siteOf(node) === site)

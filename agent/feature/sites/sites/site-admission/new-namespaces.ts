@@ -14,7 +14,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resou
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { bindingRefusal, isSystemNamespace } from './binding-rules.ts'
+import { bindingRefusal, isComposeProject, isSystemNamespace } from './binding-rules.ts'
 
 /** The site of `skein protect --all`. A Site without nodes, as from another cluster's export, would strand every new pod. */
 export function protectingSite(view: Pick<ClusterView, 'list'>): string | undefined {
@@ -57,8 +57,9 @@ function staysProtected({ current, context }: AdmissionRequest, site: string): b
 
 function startsProtected({ object, context, view }: AdmissionRequest, site: string): boolean {
   const name = nameOf(object!)
+  if (isSystemNamespace(name) || isComposeProject(object)) return false
   // An autonomous namespace is meant for several sites.
-  if (isSystemNamespace(name) || object!.metadata.labels?.[autonomyLabel] !== undefined) return false
+  if (object!.metadata.labels?.[autonomyLabel] !== undefined) return false
   const refusal = bindingRefusal(view, name, site)
   if (refusal) context.warn(`the namespace is not protected: ${refusal}, and run skein protect --all`)
   else if (view.list(nodes).some((node) => (siteOf(node) ?? site) !== site))
