@@ -73,7 +73,8 @@ export const bindingWarning = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'A namespace names a site, but the site has no node, or the label is from before the upgrade.',
-    remedy: 'Add a node to the site, confirm the label as the message says, or remove the label skein.local/site.',
+    remedy:
+      'Add a node to the site, or give a node that site in its label skein.local/site. Otherwise confirm the label as the message says, or remove it from the namespace.',
   },
   (namespace: string, problem: string) => ({ subject: namespace, text: `the namespace ${namespace} ${problem}` }),
 )

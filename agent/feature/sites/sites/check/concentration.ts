@@ -9,7 +9,7 @@ import { isComposeProject, isSystemNamespace } from '../site-admission/binding-r
 import { type ClusterFacts, nodeNamed, type Storage, storageOf, workloadOf } from './facts.ts'
 import { subjectOf, type Workload } from './prediction.ts'
 import { isReady } from './readiness.ts'
-import { composeRemedy, dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
+import { dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
 import { serversOf } from './scenario.ts'
 
 type Risks = RiskFindings['risks']
@@ -56,10 +56,8 @@ export function serverRisks(facts: ClusterFacts): Risks {
       one.volume ? one.volume.spec.policy.failover !== 'auto' : nodesWith(one, facts)?.length === 1
     // The site's check reports the data of a protected namespace.
     const tied = !boundSiteOf(namespace) && !declinesProtection(namespace) && storage.find(isTied)
-    const remedy = isComposeProject(namespace)
-      ? composeRemedy(workload.namespace)
-      : `run skein protect ${isOneSite ? '--all' : workload.namespace}`
-    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), remedy)
+    const scope = isComposeProject(namespace) ? 'compose' : isOneSite ? 'all' : 'namespace'
+    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), scope)
     // Pods that share a volume of one node cannot be spread, and a rollout has two pods of one replica.
     const sharesVolume = storage.some((one, at) => storage.indexOf(one) !== at && nodesWith(one, facts))
     const revisions = new Set(pods.map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid))

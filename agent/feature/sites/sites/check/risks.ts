@@ -62,10 +62,13 @@ export const dataOnOneServer = defineRisk(
     summary: "A workload's volume does not fail over, although its site has a second server.",
     remedy: 'Run skein protect --all, or skein protect NAMESPACE.',
   },
-  (workload: Workload, node: string, pvc: string, remedy: string) => ({
+  (workload: Workload, node: string, pvc: string, scope: 'all' | 'namespace' | 'compose') => ({
     ...aboutWorkload(workload),
     text: `if ${node} dies, the ${subjectOf(workload)} stops, because its PVC ${pvc} does not fail over`,
-    remedy,
+    remedy:
+      scope === 'compose'
+        ? composeRemedy(workload.namespace)
+        : `run skein protect ${scope === 'all' ? '--all' : workload.namespace}`,
   }),
 )
 
