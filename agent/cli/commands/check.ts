@@ -35,10 +35,14 @@ async function clusterCidrOf(assignmentFile: string): Promise<string> {
 }
 
 /** Throws for a value in the configuration that the start would refuse. Other obstacles become a row. */
-async function checkStart(options: NodeOptions, entries: ConfigEntry[]): Promise<RequirementResult[]> {
+async function checkStart(
+  options: NodeOptions,
+  own: NodeOptions,
+  entries: ConfigEntry[],
+): Promise<RequirementResult[]> {
   if (isLocked(options.dataDirectory)) return []
   try {
-    await plannedStart(options)
+    await plannedStart(options, own)
     return []
   } catch (error) {
     const { message, code } = error as NodeJS.ErrnoException
@@ -69,7 +73,7 @@ export const command: CommandModule<{ dataDir: string }> = {
     const own = { ...checkedOptions(entries, given), dataDirectory: directories.root }
     if (isSameDirectory(directories.root, dataDirectoryOf(settings))) own.configFile = file
     const { options, startSettings } = await withClusterSettings(entries, given, own)
-    const start = [...(await checkStart(options, entries)), ...clusterSettingsRows(startSettings)]
+    const start = [...(await checkStart(options, own, entries)), ...clusterSettingsRows(startSettings)]
     try {
       mkdirSync(directories.root, { recursive: true, mode: 0o700 })
     } catch (error) {

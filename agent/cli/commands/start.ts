@@ -28,6 +28,7 @@ import {
   settingKeys,
   unitSettings,
 } from '../flags/node-settings.ts'
+import { assertFitsRole } from '../flags/planned-start.ts'
 
 export const command: CommandModule<NodeFlags> = {
   description:
@@ -129,6 +130,7 @@ async function completeOptions(
 ): Promise<void> {
   // The token file that the configuration names may be deleted once the node has joined.
   if (flags.join === undefined && isMember(dataDirectoryAt(options.dataDirectory))) options.join.token = undefined
+  await assertFitsRole(options)
   // A unit of an earlier release names the data directory by a flag.
   const unit = unitSettings()
   const configured = dataDirectoryOf(new Map([...settings, ...(unit?.settings ?? [])]))
