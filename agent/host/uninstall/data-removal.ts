@@ -1,5 +1,5 @@
-import { existsSync, lstatSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { existsSync, lstatSync, readdirSync, readlinkSync, rmdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.ts'
 import { recordName } from '../../cluster/node-record.ts'
@@ -38,11 +38,26 @@ export function wasReset({ root }: DataDirectory): boolean {
   return existsSync(join(root, resetName))
 }
 
-/** The folders of this node's local-path volumes, their trash, and the images of replicated volumes. */
-export function localVolumes({ volumes }: DataDirectory): string[] {
+/** Where the images of replicated volumes are, if a link leads there, as with `--replica-dir`. */
+export function linkedImages({ volumes, volumeImages }: DataDirectory): string | undefined {
+  const isLink = lstatSync(volumeImages, { throwIfNoEntry: false })?.isSymbolicLink()
+  return isLink ? resolve(volumes, readlinkSync(volumeImages)) : undefined
+}
+
+/** A message unless the second disk is known to hold no image. An absent disk may hold some. */
+export function keptImages(folder: string | undefined): string[] {
+  if (folder === undefined || (existsSync(folder) && namesIn(folder).length === 0)) return []
+  return [`${folder} is kept: skein uninstall deletes no replicated volumes on a second disk, not even with --volumes`]
+}
+
+/** The folders of this node's local-path volumes, their trash, and the images of replicated volumes in the data directory. */
+export function localVolumes(directory: DataDirectory): string[] {
+  const { volumes } = directory
   return namesIn(volumes)
     .filter(holdsVolumeData)
-    .filter((name) => name !== volumeImagesName || namesIn(join(volumes, name)).length > 0)
+    .filter(
+      (name) => name !== volumeImagesName || (!linkedImages(directory) && namesIn(join(volumes, name)).length > 0),
+    )
     .sort((a, b) => Number(a === trashName) - Number(b === trashName))
     .map((name) => join(volumes, name))
 }

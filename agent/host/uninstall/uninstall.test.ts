@@ -109,3 +109,17 @@ test('a directory behind a link is emptied, and the link leads to it still', () 
   expect(uninstall(['--data', '--data-dir', data])).toMatchObject({ exitCode: 0, out: '' })
   expect(existsSync(data)).toBe(false)
 }, 120_000)
+
+test('the replicated volumes on a second disk are kept, and are not listed as deleted', () => {
+  const second = join(root, 'second')
+  fill(second, '.images/pvc-1.1/image')
+  fill(data, 'identity/node.json', `${volume}/file`)
+  symlinkSync(`${second}/./.images`, join(data, 'worker/storage/.images'))
+  for (const flags of [['--data'], ['--data', '--volumes']]) {
+    const { exitCode, out } = uninstall([...flags, '--data-dir', data])
+    expect([exitCode, files(second)]).toEqual([0, ['.images/pvc-1.1/image']])
+    expect(out).toContain(`${second}/.images is kept`)
+    expect(out).not.toContain('storage/.images')
+  }
+  expect(existsSync(join(data, 'worker'))).toBe(false)
+}, 120_000)

@@ -19,7 +19,7 @@ import { nameInUse } from '../../node/storage/data-directory-path.ts'
 import { DiskReserve } from '../../node/storage/disk-reserve.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
 import { removeWorker } from '../../worker/remove.ts'
-import { hasNode, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
+import { hasNode, keptImages, linkedImages, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
 
 export interface UninstallOptions {
   /** Also remove the keys and the cluster state. Images and the audit log stay for the next node. */
@@ -41,10 +41,13 @@ export async function uninstall(options: CoreOptions, wishes: UninstallOptions, 
   if (isLocked(directory.root)) return uninstallLocked(directory, wishes)
   const removesState = wishes.state || wishes.data
   const volumes = localVolumes(directory)
+  const secondDisk = linkedImages(directory)
+  // Only the link to a second disk is deleted.
+  const deletable = secondDisk ? [...volumes, directory.volumeImages] : volumes
   const hasLock = existsSync(join(directory.root, lockNames.boot))
   const isNode = hasNode(directory)
   // Volumes, images and the audit log may be all that an earlier removal left.
-  if (!isNode && !(removesState && (volumes.length > 0 || wasReset(directory) || hasLock))) {
+  if (!isNode && !(removesState && (deletable.length > 0 || wasReset(directory) || hasLock))) {
     if (removesState && (await forgetNode(options.dataDirectory))) {
       return [
         `${directory.root} no longer holds a node: its record was removed, and the next start there creates a new node`,
@@ -62,7 +65,8 @@ export async function uninstall(options: CoreOptions, wishes: UninstallOptions, 
   await wishes.listed(volumes)
   // First, while the directory still resolves. Until the data is gone, the record inside it stops a start.
   await forgetNode(options.dataDirectory)
-  const stays = await (wishes.data ? removeData(directory, wishes.volumes ? volumes : []) : removeState(directory))
+  const stays = await (wishes.data ? removeData(directory, wishes.volumes ? deletable : []) : removeState(directory))
+  stays.push(...keptImages(secondDisk))
   return hasLock ? [...stays, ...(await (await loadLockRemoval()).removeUnusedLock(directory.root))] : stays
 }
 
