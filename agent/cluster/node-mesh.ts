@@ -144,6 +144,11 @@ export abstract class NodeMesh {
     return this.#multicast.peers
   }
 
+  /** For the host's firewall, which drops the neighbours' first answers until the pod network has opened it. */
+  get lanDiscovery(): Pick<Multicast, 'groups' | 'ask'> {
+    return this.#multicast
+  }
+
   /** How others find this node. */
   get finding(): MemberDiscovery {
     const { publicAddress, rendezvous } = this.swarm

@@ -2,6 +2,7 @@ import type { Client } from '../../api/client/client.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { ClusterRanges } from './address/cluster-ranges.ts'
+import type { AllowRule } from './host-firewall/chain.ts'
 import type { MemberRange } from './inter-node/member-ranges.ts'
 import type { NetworkLinks } from './inter-node/network-links.ts'
 import type { TransportKind } from './inter-node/peer.ts'
@@ -36,6 +37,8 @@ export interface NetworkOptions {
   log: Logger
   /** Names the node's nftables table: several nodes on one host never share one. Letters, digits and `-`. */
   instance: string
+  /** What else the host's firewall must let in. */
+  inputRules?: AllowRule[]
   mtu?: number
   /** The way to the other nodes' pods; without it ways are chosen by Node objects alone, and no NAT is crossed. */
   links?: NetworkLinks

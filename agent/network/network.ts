@@ -245,10 +245,10 @@ class NodeNetwork implements Network {
 
   /** Pods get to other nodes and to the outside, and from there; and like the other nodes to API and DNS of this one. */
   async #openFirewall(nftables: Nftables): Promise<void> {
-    const { instance, log } = this.#options
+    const { instance, log, inputRules = [] } = this.#options
     // Of VXLAN our own rules have let in what members send, and nothing else.
     const overlay = { protocol: 'udp', port: vxlanPort } as const
-    const input = [...this.#ownServices.allowRulesFrom(this.#facts.clusterCidrs), overlay]
+    const input = [...this.#ownServices.allowRulesFrom(this.#facts.clusterCidrs), overlay, ...inputRules]
     const forward = forwardRules(this.#options)
     this.#firewall = new HostFirewall({ nftables, instance, forward, input, log: log.child('firewall') })
     await this.#firewall.start()

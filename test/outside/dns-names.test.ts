@@ -1,18 +1,21 @@
 /** One node with BIND on its router, Avahi beside it, and Avahi on a laptop. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 import { type Avahi, type Bind, NameServers } from './name-servers.ts'
 
 const timeoutMs = 300_000
-/** Skein must open it for mDNS. */
+/** Skein must open it for mDNS and for the discovery of nodes. The second chain sees what the first has accepted. */
 const firewall = `table ip host {
   chain input { type filter hook input priority 0; policy drop; iif lo accept; ct state established,related accept; }
+  chain accepted { type filter hook input priority 10; ip saddr 192.168.1.9 udp dport 49736 counter; }
 }\n`
 let lab: Lab
 let servers: NameServers
 let node: Server
+let laptop: Host
 let bind: Bind
 let beside: Avahi
 let overIpv6: Avahi
@@ -23,7 +26,7 @@ beforeAll(async () => {
   const segment = await lab.segment()
   const { router } = await segment.network('home', 1, 'plain')
   node = await lab.networkServer('node', router, 1, 2, { images: [], flags: ['--dht', 'none', '--site', 'home'] })
-  const laptop = await segment.networkHost('laptop', router, 1, 9)
+  laptop = await segment.networkHost('laptop', router, 1, 9)
   await node.host.output(['nft', '-f', '-'], { stdin: firewall })
   await node.up()
   // The filler makes a zone transfer span several messages.
@@ -55,6 +58,17 @@ const annotate = (...pairs: string[]) =>
     'service/mqtt',
     ...pairs.map((pair) => `external-dns.kubernetes.io/${pair}`),
   ])
+
+test(
+  "the neighbours' discovery passes the server's firewall",
+  async () => {
+    await until('a datagram is accepted', async () => {
+      await laptop.output(['bash', '-c', 'echo hello >/dev/udp/239.255.83.107/49736'])
+      return /counter packets [1-9]/.test(await node.host.output(['nft', 'list chain ip host accepted']))
+    })
+  },
+  timeoutMs,
+)
 
 test(
   'a zone is checked before it is stored',

@@ -1,4 +1,5 @@
 import type { SiteSwitch } from '../../../api/client/site-switch.ts'
+import { multicastPort } from '../../../mesh/swarm/lan/multicast.ts'
 import { memberRanges } from '../../cluster/assignment/member-ranges.ts'
 import type { ClusterView } from '../../cluster/cluster.ts'
 import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
@@ -56,7 +57,9 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     },
     isStoreStopped: () => store?.failure !== undefined,
     ports: node.ownPorts,
+    inputRules: mesh.lanDiscovery.groups.map((destination) => ({ destination, protocol: 'udp', port: multicastPort })),
   })
+  mesh.lanDiscovery.ask()
   const probes = new PathProbes({
     ...networkOptions(node),
     ports: node.ownPorts,

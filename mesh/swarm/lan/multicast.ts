@@ -107,6 +107,16 @@ export class Multicast {
     this.#announceAgain()
   }
 
+  /** The groups on which it listens. */
+  get groups(): string[] {
+    return [...this.#sockets.keys()].map((type) => (type === 'udp4' ? multicastGroup : multicastGroup6))
+  }
+
+  /** Makes all neighbours announce themselves now, as a joining node does. They answer other announcements only once. */
+  ask(): void {
+    this.#announce('query')
+  }
+
   close(): void {
     clearTimeout(this.#timer)
     for (const socket of this.#sockets.values()) socket.close()
@@ -128,23 +138,23 @@ export class Multicast {
   }
 
   /** From each address after the other: a datagram leaves by the interface that is set when it is sent, not when `send` is called. */
-  #announce(notice?: string): void {
+  #announce(message: Message = 'self'): void {
     const { isInside = () => false } = this.#options
     const sources = lanSources(isInside)
     this.#sending = this.#sending.then(async () => {
-      for (const source of sources) await this.#announceFrom(source, notice)
+      for (const source of sources) await this.#announceFrom(source, message)
     })
   }
 
-  async #announceFrom(source: Source, notice: string | undefined): Promise<void> {
+  async #announceFrom(source: Source, message: Message): Promise<void> {
     const { type, host, group, device } = source
     const socket = this.#sockets.get(type)
     if (socket === undefined) return
     const nonce = randomBytes(nonceBytes)
     const datagram =
-      notice === undefined
-        ? encryptAnnouncement(this.#key, nonce, { host, self: this.#options.self?.() })
-        : encryptNotice(this.#key, nonce, notice)
+      typeof message === 'string'
+        ? encryptAnnouncement(this.#key, nonce, { host, self: message === 'self' ? this.#options.self?.() : undefined })
+        : encryptNotice(this.#key, nonce, message.notice)
     try {
       if (!this.#joined.has(host)) this.#join(socket, source)
       socket.setMulticastInterface(device)
@@ -187,7 +197,7 @@ export class Multicast {
     const notice = this.#options.notices?.met(peer, host, true)
     if (notice === undefined || nowMs - this.#noticeSentMs < noticePauseMs) return
     this.#noticeSentMs = nowMs
-    this.#announce(notice)
+    this.#announce({ notice })
   }
 
   #names(): string {
@@ -199,6 +209,8 @@ export class Multicast {
     this.#options.changed()
   }
 }
+
+type Message = 'self' | 'query' | { notice: string }
 
 /** An address to announce, and how to send from its interface. */
 interface Source {
