@@ -2,8 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { kernelSettings, sysctlPath } from '../../../agent/host/settings/kernel-settings.ts'
 
 /**
- * The servers of a lab share one kernel, which none of them may change. If its limits are too low for all of them
- * together, this sets the values that a single node sets on its own server, and no more. Returns a function that restores them.
+ * A node raises the limits of its own server, and one-network-guide.long.ts shows that on real hosts. The servers of a lab share one
+ * kernel instead, which none of them may change. Only if a limit is too low for all of them together, this adds their share to it, up
+ * to the value that a node would set. Returns a function that restores the limits.
  */
 export function raiseMachineLimits(nodes: number, podsPerNode: number): () => void {
   const pods = nodes * (podsPerNode + 1)
@@ -21,7 +22,8 @@ export function raiseMachineLimits(nodes: number, podsPerNode: number): () => vo
     if (!(name in needed) || !existsSync(file)) continue
     const current = readFileSync(file, 'utf8')
     if (Number(current) >= Math.min(value, needed[name]!)) continue
-    writeFileSync(file, String(value))
+    // The present limit stays available to the labs that run beside this one.
+    writeFileSync(file, String(Math.min(value, Number(current) + needed[name]!)))
     original.set(file, current)
   }
   return () => {
