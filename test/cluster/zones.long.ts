@@ -4,6 +4,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { join } from 'node:path'
 import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
 import { zoneLabel } from '../../api/object/site.ts'
+import type { ReplicatedVolume } from '../../api/object/volume-kind.ts'
 import { postgresChart } from '../fixtures/postgres-chart.ts'
 import type { Server } from '../lab/server.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
@@ -44,7 +45,23 @@ async function untilCopied(server: Server, what: string, timeoutMs?: number): Pr
   return holders
 }
 
-test('a zone loses power: writes resume, the database keeps its commits, and gets a second replica again', async () => {
+/** A copy lacks the last commits. Each acknowledged commit that is gone must be in the period that Skein reports as lost. */
+async function expectLossReported(server: Server, copiedBeforeMs: number): Promise<void> {
+  const acknowledged = till.sold.size
+  const lostAtMs = await till.takeLost(server)
+  const { items } = JSON.parse(await server.kubectl(['get', 'volumes', '-o', 'json'])) as { items: ReplicatedVolume[] }
+  const reports = items.flatMap(({ status }) => status.lostWrites ?? [])
+  console.log(
+    `${lostAtMs.length} of ${acknowledged} acknowledged commits were lost; Skein reports ${JSON.stringify(reports)}`,
+  )
+  expect(reports).toHaveLength(1)
+  const { since, until, seconds } = reports[0]!
+  const isReported = (atMs: number) => atMs >= Math.max(copiedBeforeMs, Date.parse(since!)) && atMs <= Date.parse(until)
+  expect(lostAtMs.filter((atMs) => !isReported(atMs))).toEqual([])
+  expect(Math.max(...lostAtMs) - Math.min(...lostAtMs)).toBeLessThanOrEqual(seconds! * 1000)
+}
+
+test('a zone loses power: writes resume, the database loses only what Skein reports, and gets a second replica again', async () => {
   shop = await Shop.open('zones', { nodes: 6, perSite: 6, siteNames: [], images: tillImages })
   till = new LanTill(shop)
   const { cluster, office: first, servers } = shop
@@ -65,17 +82,21 @@ test('a zone loses power: writes resume, the database keeps its commits, and get
     expect(await first.skein(['helm', 'install', 'db', chart, ...flags])).toMatchObject({ exitCode: 0 })
     await until('the database accepts commits', () => till.sell(first))
     for (let order = 0; order < 100; order++) await till.sell(first)
-    const committed = [...till.sold.keys()].map(String)
+    const copiedBeforeMs = Date.now()
     const [primary] = await untilCopied(first, 'the copy is in another zone')
     expect(await zoneRisks(first)).toEqual([])
 
     const lost = servers.filter(({ name }) => zoneOf(name) === zoneOf(primary!))
     const survivor = servers.find((server) => !lost.includes(server))!
-    await Promise.all(lost.map((server) => shop.powerOff(server)))
-    console.log(new Date().toISOString(), `${zoneOf(primary!)} has lost power`)
+    {
+      await using _customers = till.keepSelling()
+      await till.untilSold(30)
+      await Promise.all(lost.map((server) => shop.powerOff(server)))
+      console.log(new Date().toISOString(), `${zoneOf(primary!)} has lost power`)
+    }
     await until('API writes resume', () => survivor.kubectl(['create', 'namespace', 'later']).then(Boolean))
     await until('the database accepts commits again', () => till.sell(survivor))
-    expect(await till.query(survivor, 'select number from orders')).toEqual(expect.arrayContaining(committed))
+    await expectLossReported(survivor, copiedBeforeMs)
 
     const holders = await untilCopied(survivor, 'the volume has a second replica again', 900_000)
     expect(holders.map(zoneOf)).not.toContain(zoneOf(primary!))
