@@ -138,23 +138,23 @@ export class Multicast {
   }
 
   /** From each address after the other: a datagram leaves by the interface that is set when it is sent, not when `send` is called. */
-  #announce(message: Message = 'self'): void {
+  #announce(content: Content = 'self'): void {
     const { isInside = () => false } = this.#options
     const sources = lanSources(isInside)
     this.#sending = this.#sending.then(async () => {
-      for (const source of sources) await this.#announceFrom(source, message)
+      for (const source of sources) await this.#announceFrom(source, content)
     })
   }
 
-  async #announceFrom(source: Source, message: Message): Promise<void> {
+  async #announceFrom(source: Source, content: Content): Promise<void> {
     const { type, host, group, device } = source
     const socket = this.#sockets.get(type)
     if (socket === undefined) return
     const nonce = randomBytes(nonceBytes)
     const datagram =
-      typeof message === 'string'
-        ? encryptAnnouncement(this.#key, nonce, { host, self: message === 'self' ? this.#options.self?.() : undefined })
-        : encryptNotice(this.#key, nonce, message.notice)
+      typeof content === 'string'
+        ? encryptAnnouncement(this.#key, nonce, { host, self: content === 'self' ? this.#options.self?.() : undefined })
+        : encryptNotice(this.#key, nonce, content.notice)
     try {
       if (!this.#joined.has(host)) this.#join(socket, source)
       socket.setMulticastInterface(device)
@@ -210,7 +210,7 @@ export class Multicast {
   }
 }
 
-type Message = 'self' | 'query' | { notice: string }
+type Content = 'self' | 'query' | { notice: string }
 
 /** An address to announce, and how to send from its interface. */
 interface Source {
