@@ -2,6 +2,7 @@ import { type NodeAssignment, readAssignment } from '../../cluster/assignment/no
 import { assertAgrees } from '../../cluster/assignment/requested-assignment.ts'
 import { plannedStartMode, type StartMode, startsAsEdge } from '../../cluster/first-start.ts'
 import { checkedFirstAssignment } from '../../cluster/join-or-create.ts'
+import type { VolumeOptions } from '../../feature/data/volumes/index.ts'
 import { removedReason } from '../../framework/command/no-node.ts'
 import { CommandError, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
@@ -27,7 +28,7 @@ export async function plannedStart(
 }
 
 /** Pass only the server's own settings: those that the cluster has for a whole site also reach its edge nodes. */
-export async function assertFitsRole(options: NodeOptions): Promise<void> {
+export async function assertFitsRole(options: NodeOptions & VolumeOptions): Promise<void> {
   const key = (options.replicaDirectory && 'replica-dir') || (options.storageNetwork && 'storage-network')
   if (!key || !(await startsAsEdge(options, dataDirectoryAt(options.dataDirectory)))) return
   throw new CommandError(

@@ -16,7 +16,7 @@ import type { HolderRoutes } from './routes.ts'
 
 /** What the holder and its plug-ins use of earlier features. */
 export interface HolderNeeds {
-  options: { replicaDirectory?: string; storageNetwork?: string }
+  options: VolumeOptions
   directory: DataDirectory
   assignment: NodeAssignment
   keyring: Keyring
@@ -32,4 +32,10 @@ export interface HolderNeeds {
   holderReports: HolderRoutes
   payload: Payload | undefined
   log: Logger
+}
+
+/** The values of `volumeFlags`. */
+export interface VolumeOptions {
+  replicaDirectory?: string
+  storageNetwork?: string
 }
