@@ -43,6 +43,17 @@ pair('either server continues when the other dies', async (site, a, b) => {
   }
 })
 
+pair('without the third vote, a follower notices that its leader is silent', async (site, a, b) => {
+  const [leader, follower] = a.log!.status.leader === a.name ? [a, b] : [b, a]
+  await sleep(120_000)
+  expect(follower.log!.leaderSilenceMs).toBeLessThan(5000)
+  site.arbiter.claim = async () => false
+  site.powerOff(leader)
+  await sleep(40_000)
+  expect(await read(follower)).toBe('NoQuorum')
+  expect(follower.log!.leaderSilenceMs).toBeGreaterThan(30_000)
+})
+
 pair('a server that has missed writes does not continue alone', async (site, a, b) => {
   site.powerOff(a)
   await sleep(15_000)

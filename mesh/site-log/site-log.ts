@@ -89,6 +89,13 @@ export class SiteLog {
     return Math.max(this.#openedMs, ...(node ? [this.#heardMs.get(node) ?? 0] : this.#heardMs.values()))
   }
 
+  /** A follower of a pair keeps its leader until it has the third vote, so `status.leader` may be long dead. */
+  get leaderSilenceMs(): number {
+    const { leader } = this.status
+    const { self, clock } = this.#options
+    return leader === undefined || leader === self ? 0 : clock.monotonicMs() - this.heardAtMs(leader)
+  }
+
   /** Resolves when this node has everything that was committed before the call. Throws StoreError. */
   barrier(): Promise<void> {
     return this.#open.replica.barrier()

@@ -16,7 +16,7 @@ import { commandsBelow, isTargetFlag } from '../../agent/framework/command/comma
 import { warningCatalogue } from '../../agent/node/warning-catalogue.ts'
 import { complaint } from './command-lines.ts'
 import { declaredCalls } from './declared-calls.ts'
-import { commandLinesIn, remedyTexts } from './remedy-texts.ts'
+import { commandLinesIn, needsInput, remedyTexts } from './remedy-texts.ts'
 
 const ofSiteCheck = (Object.keys(checkRemedies) as Finding['code'][]).map((code) => {
   const subject = 'statefulset shop/db'
@@ -25,14 +25,6 @@ const ofSiteCheck = (Object.keys(checkRemedies) as Finding['code'][]).map((code)
 })
 const remedies = [...remedyTexts(), ...ofSiteCheck]
 const lines = remedies.flatMap(({ code, text }) => commandLinesIn(text).map((line) => ({ code, line })))
-
-/** The user must choose an argument, such as a file, a new name, or the servers that will not return. */
-const needsInput = [
-  /^skein (backup (add-destination|save)|bandwidth set|dns add|images add|install|lock (add|enable)|node set|notify add)\b/,
-  /^skein (node remove|volumes forget|witness set|recover|site home)$/,
-  /^skein (keys rotate --recovery-key-file FILE|site rename \S+ NEW|volumes restore --lost --node NODE)$/,
-  /^(skein volumes manifest --node x FOLDER|kubectl annotate pv NAME .*)$/,
-]
 
 /** Only a person can decide these conditions. */
 const humanConditions = [
@@ -65,7 +57,7 @@ test('every command of a remedy parses, names its node, and has no placeholder t
     const report = (text: string) => problems.push(`${code}: ${line}: ${text}`)
     if (commandsIn(line).length === 0 && line !== 'kubectl --context site')
       report('add it to commandsByNeed in cluster-health/shared/remedy.ts')
-    if (needsInput.some((pattern) => pattern.test(line))) continue
+    if (needsInput(line)) continue
     if (/\b[A-Z]{3,}\b/.test(line)) report("fill the placeholder, with the warning's `values` or a remedy of its own")
     if (!line.startsWith('skein ')) continue
     const said = await complaint(line.split(' ').slice(1), ({ needsNode }, { node }) => {

@@ -63,3 +63,13 @@ export function commandLinesIn(text: string): string[] {
     return rest.slice(0, rest.search(end))
   })
 }
+
+/** The user must choose an argument, such as a file, a new name, or the servers that will not return. */
+const withInput = [
+  /^skein (backup (add-destination|save)|bandwidth set|dns add|images add|install|lock (add|enable)|node set|notify add)\b/,
+  /^skein (node remove|volumes forget|witness set|recover|site home)$/,
+  /^skein (keys rotate --recovery-key-file FILE|site rename \S+ NEW|volumes restore --lost --node NODE)$/,
+  /^(skein volumes manifest --node x FOLDER|kubectl annotate pv NAME .*)$/,
+]
+
+export const needsInput = (line: string): boolean => withInput.some((pattern) => pattern.test(line))

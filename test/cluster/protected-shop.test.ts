@@ -59,7 +59,8 @@ test("a cut-off shop sells again after the database's server has lost power, and
     })
     await shop.until('head office lists the loss', async () => {
       const { stdout } = await shop.office.skein(['health', '-o', 'json', '--data-dir', shop.office.dataDirectory])
-      return JSON.parse(stdout).losses[0]?.volume === 'retail/data-db-0'
+      const [loss] = JSON.parse(stdout).losses
+      return loss?.volume === 'retail/data-db-0' && loss.server === victim.name
     })
   } catch (error) {
     console.error(await shop.describe())

@@ -95,7 +95,15 @@ test('an administrator opens every view without an error', async () => {
   const tabs = await openEverything(visit, [...ownObjects, 'nodes/-/s1'])
   const listed = await visit.navigation()
   const unused = featuresWith('page').filter((name) => !listed.includes(name))
-  expect(unused.sort()).toEqual(['autonomy', 'import', 'load-balancer', 'lock', 'manifests', 'storage-format'])
+  expect(unused.sort()).toEqual([
+    'autonomy',
+    'import',
+    'load-balancer',
+    'lock',
+    'manifests',
+    'site-deployment',
+    'storage-format',
+  ])
   await visit.go('features')
   await visit.sees('Address pools', 'main')
   expect(await visit.routes('main a')).toEqual(expect.arrayContaining(unused))
@@ -153,6 +161,24 @@ test('pages show their data, also on a phone', async () => {
     problems.push(...(await visit.inspect(route.split('/').at(-1)!)))
   }
   expect([...problems, ...visit.complaints]).toEqual([])
+  await visit.close()
+})
+
+test('a stack is in the navigation and in the search', async () => {
+  const spec = {
+    siteSelector: { matchLabels: { kind: 'none' } },
+    manifests: '{apiVersion: v1, kind: ConfigMap, metadata: {name: menu}}',
+  }
+  await apply(server, { apiVersion: 'skein.local/v1', kind: 'SiteStack', metadata: { name: 'canteen' }, spec })
+  const visit = await Visit.open(browser, await pageLink(server))
+  expect(await visit.navigation()).toContain('site-deployment')
+  await visit.go('site-deployment')
+  await visit.sees('canteen', 'table')
+  await visit.keys('Control+k')
+  await visit.page.getByRole('dialog').getByRole('combobox').fill('canteen')
+  await visit.page.getByRole('option', { name: 'canteen SiteStack' }).click()
+  await visit.sees('Sites', 'nav.tabs')
+  expect(visit.complaints).toEqual([])
   await visit.close()
 })
 

@@ -1,5 +1,5 @@
 /**
- * Injects one fault at a time into an office and a shop, judges the status, and follows the remedy.
+ * Injects one fault at a time into an office and a shop, judges the status, and follows the remedy. A user on a laptop runs its commands.
  * SKEIN_FAULTS selects rows, such as `hung-agent,cut-line`. Each row's `health` and `why` are saved in SKEIN_TEST_LOGS or dist/drill.
  */
 import { afterAll, expect, test } from 'bun:test'
@@ -14,6 +14,7 @@ import { heal } from './repair/heal.ts'
 import { createCluster } from './repair/membership.ts'
 import { resultsDirectory } from './run.ts'
 import { applicationFaults } from './single-faults/applications.ts'
+import { LaptopUsers } from './single-faults/laptop-users.ts'
 import { networkFaults } from './single-faults/network.ts'
 import type { ActiveFault } from './single-faults/row.ts'
 import { serverFaults } from './single-faults/servers.ts'
@@ -29,6 +30,7 @@ const directory = process.env.SKEIN_TEST_LOGS ?? resultsDirectory('single-faults
 const log = (text: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${text}`)
 const table: string[] = []
 let world: World
+let users: LaptopUsers | undefined
 let isHealthy = false
 
 async function expectHealing(): Promise<void> {
@@ -38,12 +40,14 @@ async function expectHealing(): Promise<void> {
 }
 
 async function replaceCluster(): Promise<void> {
+  await users?.logOut()
   await world?.close()
   world = new World({ seed: 1, topology: 'shop-witness', features: [] }, log)
   await world.open(builtExecutable)
   await createCluster(world)
   await until('only the office votes', () => world.admin.succeeds('skein node voters 1'))
   await deploy(world)
+  users = await LaptopUsers.logIn(world)
   await expectHealing()
 }
 
@@ -58,6 +62,7 @@ async function saveOutput(name: string, fault: ActiveFault): Promise<void> {
 
 afterAll(async () => {
   console.log(['FAULT\tSECONDS\tDIAGNOSIS', ...table].join('\n'))
+  await users?.logOut()
   await world?.close()
 }, 300_000)
 
@@ -77,6 +82,7 @@ test.each(names)(
     table.push([name, rightMs ? Math.round((rightMs - startMs) / 1000) : 'never', finding?.title].join('\t'))
     log(`RESULT ${table.at(-1)}`)
     await saveOutput(name, fault)
+    if (finding) world.round.wrongStatus.push(...(await users!.runAsPrinted(finding.remedy)))
     const byHand: Response[] = fault.advice ? [[fault.advice, fault.repair]] : []
     if (!finding || !(await followRemedy(world, finding, ...byHand))) await fault.repair()
     await expectHealing()

@@ -6,7 +6,8 @@ import { pvcUnprotected } from '../../sites/sites/protect/warnings.ts'
 import { noHeartbeat } from '../alerts/risks.ts'
 import { withRisks } from './at-risk.ts'
 import { describeAlone } from './incident/describe.ts'
-import { brokenOf, type ClusterHealth } from './shared/health.ts'
+import { byFailover } from './shared/failovers.ts'
+import { brokenOf, type ClusterHealth, type Loss } from './shared/health.ts'
 import { healthText, withUnchecked } from './text.ts'
 
 const healthy: ClusterHealth = {
@@ -72,4 +73,20 @@ test('an acknowledged loss is not broken', () => {
   const warning = volumeRestored('shop/db', 'pv', '2030-01-01T00:00:00Z')
   const incidents = [{ ...describeAlone({ id: warning, warning, nodes: [] }), acknowledged: true }]
   expect(brokenOf({ ...healthy, incidents, losses: [] })).toEqual([])
+})
+
+test('the losses of one failover are one entry', () => {
+  const loss = (volume: string, server: string | undefined, time: string): Loss => {
+    return { id: volume, code: '', subject: '', text: '', remedy: '', volume, server, until: `2027-01-04T${time}Z` }
+  }
+  const losses = [
+    loss('a', 's1', '16:02:12'),
+    loss('b', 's2', '16:02:11'),
+    loss('c', 's1', '16:02:10'),
+    loss('a', 's1', '16:01:00'),
+    loss('d', 's1', '15:00:00'),
+    loss('e', undefined, '15:00:00'),
+    loss('f', undefined, '15:00:00'),
+  ]
+  expect(byFailover(losses).map((own) => own.map(({ volume }) => volume).join(''))).toEqual(['ac', ...'badef'])
 })

@@ -12,7 +12,7 @@ import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-us
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { LeaderTask } from '../../../framework/runnable.ts'
-import type { SiteLogs } from '../../../framework/state/site-logs.ts'
+import type { SiteLogStatus, SiteLogs } from '../../../framework/state/site-logs.ts'
 import { followKeys } from '../../../framework/state/store-keys.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { Needs } from './needs.ts'
@@ -142,13 +142,16 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
       return () => void listeners.delete(listener)
     },
   }
+  const isLeaderSilent = (): boolean => (own?.leaderSilenceMs ?? 0) >= warnAfterMs
+  const observed = (): SiteLogStatus | undefined =>
+    own && { ...own.status, ...(isLeaderSilent() && { leader: undefined }) }
   const warnings = (): Warning[] => {
     const status = own?.status
     const error = openError ?? status?.error
     if (error !== undefined) return [siteLogFailing(error)]
     if (obstacle !== undefined) return [siteLogWaiting(obstacle)]
-    if (!status || status.leader || performance.now() - workedMs < warnAfterMs || !boundSites(node).has(status.site))
-      return []
+    const isLeaderless = status?.leader ? isLeaderSilent() : performance.now() - workedMs >= warnAfterMs
+    if (!status || !isLeaderless || !boundSites(node).has(status.site)) return []
     const copies = !status.hasLog ? 'not-here' : own!.hasOnlyCopy ? 'only-here' : 'several'
     if (siteLogs.of(status.site)) return [siteLogNoQuorum(status.site, copies)]
     return [
@@ -170,7 +173,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
       const staysVoter = own && keepsVote(own.records, node.assignment.nodeName) && !(await devices!.isStayingDown())
       await Promise.all([keys.stop(), staysVoter ? own?.stop() : own?.leave()])
     },
-    status: () => ({ siteLog: own?.status }),
+    status: () => ({ siteLog: observed() }),
     warnings,
     metrics: () =>
       own
@@ -178,7 +181,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
             gauge(
               'skein_site_log_has_leader',
               "Whether this node knows a leader of its site's log.",
-              own.status.leader ? 1 : 0,
+              observed()?.leader ? 1 : 0,
             ),
           ]
         : [],

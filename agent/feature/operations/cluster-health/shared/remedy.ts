@@ -79,15 +79,17 @@ const needTexts: Partial<Record<Need, string>> = {
   root: 'root on the server',
 }
 
+/** What the first command of this line needs. */
+export function needOf(line: string): Need | undefined {
+  const need = needs.get(commandsIn(line)[0] ?? '')
+  return need === 'operator' && line.includes(' --force') ? 'cluster-admin' : need
+}
+
 /** Says which of the remedy's commands need more than the role `viewer`. */
 export function withNeeds(remedy: string): string {
   const commands = commandsIn(remedy)
-  const needOf = (command: string): Need | undefined => {
-    const isForced = clauseAt(remedy, remedy.indexOf(command)).includes(' --force')
-    return isForced && needs.get(command) === 'operator' ? 'cluster-admin' : needs.get(command)
-  }
   const notes = Object.entries(needTexts).flatMap(([need, text]) => {
-    const own = commands.filter((command) => needOf(command) === need)
+    const own = commands.filter((command) => needOf(clauseAt(remedy, remedy.indexOf(command))) === need)
     return own.length === 0 ? [] : `${own.join(' and ')} ${own.length === 1 ? 'needs' : 'need'} ${text}`
   })
   return notes.length === 0 ? remedy : `${remedy} (${notes.join('; ')})`

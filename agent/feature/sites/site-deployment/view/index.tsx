@@ -3,8 +3,11 @@ import {
   type Column,
   Empty,
   type FeatureView,
+  hasAny,
+  lazyComponent,
   linkToObject,
   type Subject,
+  stacks,
   Table,
 } from '../../../operations/dashboard/browser/view-api.ts'
 import { deploymentName, type SiteDeployment, type SiteProgress, siteDeployments } from '../shared/kind.ts'
@@ -54,5 +57,16 @@ function Rollout({ object }: Subject) {
 const kindIds = [siteDeployments, siteStacks].map(({ resource, group }) => `${resource}.${group}`)
 
 export const view: FeatureView = {
+  page: {
+    title: 'Stacks',
+    section: 'applications',
+    icon: 'M4 14h16v6H4zM6 10h12M8 6h8',
+    needs: () => ({ verb: 'list', group: stacks.group, resource: stacks.resource }),
+    optional: {
+      purpose: 'Install an application in each site, and update the sites in waves. Start by applying a SiteStack.',
+      isInUse: () => hasAny(stacks),
+    },
+    Component: lazyComponent(async () => (await import('./stacks.tsx')).Stacks),
+  },
   objectTab: { title: 'Sites', Component: Rollout, appliesTo: ({ kind }) => kindIds.includes(kind.id) },
 }

@@ -11,15 +11,17 @@ interface CallOptions<Item> {
   onItem?(item: Item): void
   /** Asks only for this namespace's part of the response. */
   namespace?: string
+  /** The node that serves the call, instead of the dashboard's own. */
+  node?: string
 }
 
 /** Makes an admin call as the signed-in user. Rejects with RequestError. */
 export async function callAdmin<Result = void, Item = never>(
   name: CallName,
   body: object = {},
-  { signal, onItem, namespace }: CallOptions<Item> = {},
+  { signal, onItem, namespace, node }: CallOptions<Item> = {},
 ): Promise<Result> {
-  const response = await fetchNode(withQuery(`/admin/${name}`, { namespace }), { body, signal })
+  const response = await fetchNode(withQuery(`/admin/${name}`, { namespace, node }), { body, signal })
   if (!response.ok) return readAnswer(response)
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''

@@ -170,6 +170,7 @@ export const texts = {
       lost: 'Lost',
       'cut-off': 'Cut off',
       critical: 'Critical',
+      outage: 'Outage',
       unknown: 'Unknown',
       warning: 'Warning',
       healthy: 'Healthy',

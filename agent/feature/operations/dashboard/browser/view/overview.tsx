@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { brokenOf, type ClusterHealth, type Incident } from '../../../cluster-health/shared/health.ts'
+import { byUrgency } from '../../../cluster-health/shared/rank.ts'
 import type { MeshWarning } from '../../model/protocol.ts'
 import { rolloutTones, type Tone } from '../../model/workload.ts'
 import { useAdmin } from '../cluster/admin.ts'
@@ -17,14 +18,14 @@ import { Icon } from '../widget/icon.tsx'
 import { IncidentItem, IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
-import { caveatOf, RisksAndLosses } from '../widget/risks-and-losses.tsx'
+import { Losses } from '../widget/losses.tsx'
+import { caveatOf, Risks } from '../widget/risks.tsx'
 import { ServerList } from './node-table.tsx'
 import { isHealthy, unhealthyKey } from './site-contents.ts'
 import { SiteWorkloads } from './workloads.tsx'
 
 const words = { ...texts.overview, ...incidentTexts }
 const problemsAtFirst = 6
-const toneOrder = ['bad', 'warn', 'quiet']
 
 function Tile<Item>({
   title,
@@ -135,7 +136,7 @@ export function Overview() {
   )
   const warnings = health.isLoading ? [] : (mesh.view?.warnings ?? [])
   const problems = health.value ? brokenOf(health.value) : warnings.map(asIncident)
-  problems.sort((a, b) => toneOrder.indexOf(incidentTone(a)) - toneOrder.indexOf(incidentTone(b)))
+  problems.sort(byUrgency)
   const isLooking =
     isLoading || podList.isLoading || nodeList.isLoading || health.isLoading || !(mesh.view ?? mesh.error)
   const unknown = health.value?.unknown ?? (health.error ? [health.error.message] : [])
@@ -152,7 +153,8 @@ export function Overview() {
       />
       <Failure error={error} />
       {notReady.length > 0 && <SiteWorkloads title={words.notReady} workloads={notReady} />}
-      <RisksAndLosses health={health.value} />
+      <Losses losses={health.value?.losses} />
+      <Risks risks={health.value?.risks} />
       <div class="tiles">
         {!mesh.error && (
           <Tile title={words.nodes} link={linkTo('servers')} of={members} isWell={(node) => node.answers} />

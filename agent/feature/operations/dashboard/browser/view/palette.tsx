@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { siteOf } from '../../../../../../api/object/site.ts'
 import { useCollection } from '../cluster/collection.ts'
-import { nodes, pods, servedKinds, services, workloadKinds } from '../cluster/kinds.ts'
+import { nodes, pods, servedKinds, services, stacks, workloadKinds } from '../cluster/kinds.ts'
 import { useLive } from '../state/live.ts'
 import { chosenNamespace, linkTo, linkToObject } from '../state/route.ts'
 import { matcher } from '../text/format.ts'
@@ -11,14 +11,21 @@ import { Empty } from '../widget/layout.tsx'
 import { namesOf } from './kinds.tsx'
 import { usePermittedPages } from './pages.ts'
 
-const searchedKinds = [...workloadKinds, nodes, services, pods]
+const searchedKinds = [stacks, ...workloadKinds, nodes, services, pods]
 const maxShown = 9
 
 function useDestinations() {
   const namespace = useLive(chosenNamespace)
   const kinds = useLive(servedKinds)
   const pages = usePermittedPages()
-  const lists = searchedKinds.map((kind) => useCollection(kind, { namespace, asTable: kind === pods }))
+  const hasStacks = kinds.some(({ id }) => id === stacks.id)
+  // A stack can contain a whole chart, and a table has only its name.
+  const lists = searchedKinds.map((kind) =>
+    useCollection(
+      kind,
+      kind === stacks && !hasStacks ? undefined : { namespace, asTable: kind === pods || kind === stacks },
+    ),
+  )
   return useMemo(() => {
     const objects = searchedKinds.flatMap(({ id, kind }, index) =>
       lists[index]!.rows.map(({ object: { metadata } }) => {
@@ -41,7 +48,7 @@ function useDestinations() {
   }, [kinds, pages.length, ...lists])
 }
 
-/** To any view, site, kind, workload, service, node or pod by a few letters of its name. */
+/** To any view, site, kind, stack, workload, service, node or pod by a few letters of its name. */
 export function Palette({ close }: { close(): void }) {
   const [{ typed, chosen }, setState] = useState({ typed: '', chosen: 0 })
   const fits = matcher(typed)

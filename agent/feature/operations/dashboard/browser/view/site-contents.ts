@@ -1,6 +1,7 @@
 /** Divides servers and workloads into sites. A site's state is the one that health reports. Pure. */
 import { siteLabel } from '../../../../../../api/object/site.ts'
 import type { ClusterHealth, Incident, SiteHealth } from '../../../cluster-health/shared/health.ts'
+import { isOutage } from '../../../cluster-health/shared/rank.ts'
 import type { Server } from '../../model/server.ts'
 import { byName, rolloutInSite } from '../../model/site.ts'
 import { podSpecOf } from '../../model/workload.ts'
@@ -9,7 +10,7 @@ import type { Workload } from '../cluster/workloads.ts'
 export interface Site {
   /** Empty for the servers whose site is not known yet. */
   name: string
-  state: SiteHealth['state'] | 'lost'
+  state: SiteHealth['state'] | 'lost' | 'outage'
   servers: Server[]
   workloads: Workload[]
 }
@@ -19,6 +20,7 @@ export const siteTones = {
   lost: 'bad',
   'cut-off': 'bad',
   critical: 'bad',
+  outage: 'bad',
   unknown: 'quiet',
   warning: 'warn',
   healthy: 'good',
@@ -54,13 +56,21 @@ export function sitesOf(allServers: Server[], allWorkloads: Workload[], health?:
   const siteByNode = new Map(allServers.map(({ key, site }) => [key, site]))
   const shares = allWorkloads.flatMap((workload) => sharesOf(workload, siteByNode))
   const groups = Map.groupBy(allServers, ({ site }) => site)
+  const outages = health?.incidents.filter((one) => isOutage(one) && !one.acknowledged) ?? []
   return [...groups]
     .map(([name, servers]): Site => {
       const workloads = groups.size === 1 ? allWorkloads : shares.filter(({ site }) => site === name)
       const reported = health?.sites.find((site) => site.name === name)
       const state = reported?.status?.state
       if (state === 'cut-off' || state === 'lost') return { name, servers, state, workloads: workloads.map(asUnknown) }
-      return { name, servers, workloads, state: (groups.size === 1 ? health : reported)?.state ?? 'unknown' }
+      const site: Site = {
+        name,
+        servers,
+        workloads,
+        state: (groups.size === 1 ? health : reported)?.state ?? 'unknown',
+      }
+      const hasOutage = outages.some((one) => groups.size === 1 || affects(one, site))
+      return hasOutage && site.state !== 'critical' ? { ...site, state: 'outage' } : site
     })
     .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
 }

@@ -19,6 +19,7 @@ import { Search } from '../widget/controls.tsx'
 import { IncidentList, incidentTexts, incidentTone, useHealth } from '../widget/incidents.tsx'
 import { Badge } from '../widget/indicators.tsx'
 import { Card, Empty, Failure, Heading, Notes } from '../widget/layout.tsx'
+import { Losses } from '../widget/losses.tsx'
 import { LinkTable } from './mesh.tsx'
 import { ServerList } from './node-table.tsx'
 import { affects, isHealthy, type Site, sitesOf, siteTones, unhealthyKey } from './site-contents.ts'
@@ -31,6 +32,10 @@ interface HealthProps {
 
 const words = texts.sites
 const incidentsAtFirst = 3
+
+/** Losses have a card of their own. */
+const withoutLosses = ({ value }: HealthProps['health']): Incident[] =>
+  value?.incidents.filter(({ isLoss }) => !isLoss) ?? []
 
 function StateBadge({ site: { state }, health }: HealthProps & { site: Site }) {
   const isChecking = state === 'unknown' && health.isLoading
@@ -80,7 +85,7 @@ function SiteList({ sites, health }: HealthProps & { sites: Site[] }) {
   const [filter, setFilter] = useState('')
   const fits = matcher(filter)
   const shown = sites.filter(({ name, servers }) => fits([name, ...servers.map(({ key }) => key)].join(' ')))
-  const incidents = Map.groupBy(filter ? [] : (health.value?.incidents ?? []), incidentTone)
+  const incidents = Map.groupBy(filter ? [] : withoutLosses(health), incidentTone)
   return (
     <>
       <Heading title={texts.views.sites}>
@@ -94,6 +99,7 @@ function SiteList({ sites, health }: HealthProps & { sites: Site[] }) {
         ))}
       </div>
       {shown.length === 0 && <Empty>{texts.common.noMatch}</Empty>}
+      {!filter && <Losses losses={health.value?.losses} />}
       <Incidents title={words.warnings} incidents={incidents.get('warn')} />
     </>
   )
@@ -117,7 +123,8 @@ function BoundNamespaces({ site }: { site: string }) {
 function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: boolean }) {
   const { view } = useMesh()
   const scope = { site: site.name, nodes: site.servers.map(({ key }) => key) }
-  const incidents = health.value?.incidents.filter((incident) => isOnly || affects(incident, site))
+  const incidents = withoutLosses(health).filter((incident) => isOnly || affects(incident, site))
+  const losses = health.value?.losses?.filter(({ server = '' }) => isOnly || scope.nodes.includes(server))
   return (
     <>
       <Heading
@@ -128,6 +135,7 @@ function SitePage({ site, health, isOnly }: HealthProps & { site: Site; isOnly: 
       </Heading>
       <Doubts health={health} />
       <Incidents title={words.incidents} incidents={incidents} />
+      <Losses losses={losses} />
       <ServerList title={texts.views.servers} servers={site.servers} />
       <BoundNamespaces site={site.name} />
       <SiteWorkloads workloads={site.workloads} />

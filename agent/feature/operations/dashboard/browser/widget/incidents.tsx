@@ -1,5 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ClusterHealth, Incident } from '../../../cluster-health/shared/health.ts'
+import { isOutage } from '../../../cluster-health/shared/rank.ts'
+import { withNeeds } from '../../../cluster-health/shared/remedy.ts'
 import { type AdminResponse, useAdmin } from '../cluster/admin.ts'
 import { useMesh } from '../cluster/mesh.ts'
 import { linkTo, linkToObject } from '../state/route.ts'
@@ -9,6 +11,7 @@ import { texts } from '../text/texts.ts'
 export const incidentTexts = {
   past: 'Past incidents',
   toDo: 'To do:',
+  outage: 'Outage',
   since: (time: string) => `Since ${time}`,
   lasted: (duration: string) => `Lasted ${duration}`,
   notKnown: (text: string) => `Unknown: ${text}`,
@@ -45,9 +48,17 @@ export function useHealth(version = '', namespace?: string): AdminResponse<Clust
   return response
 }
 
-export function incidentTone({ acknowledged, state, severity }: Incident): 'bad' | 'warn' | 'quiet' {
-  return acknowledged || state === 'resolved' ? 'quiet' : severity === 'critical' ? 'bad' : 'warn'
+export function incidentTone(incident: Incident): 'bad' | 'warn' | 'quiet' {
+  const { acknowledged, state, severity } = incident
+  if (acknowledged || state === 'resolved') return 'quiet'
+  return severity === 'critical' || isOutage(incident) ? 'bad' : 'warn'
 }
+
+export const ToDo = ({ remedy }: { remedy: string }) => (
+  <p>
+    <b>{words.toDo}</b> {withNeeds(remedy)}
+  </p>
+)
 
 function linkOf({ code, subject, nodes }: Incident): string {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)(@|$)/.exec(subject) ?? []
@@ -64,7 +75,7 @@ export function IncidentItem({ incident }: { incident: Incident }) {
     since && (until ? momentText(since) : words.since(momentText(since))),
     since && until && words.lasted(ageText(Date.parse(until) - Date.parse(since))),
     `${code} ${subject}`.trim(),
-    words.severities[severity],
+    !until && isOutage(incident) ? words.outage : words.severities[severity],
     acknowledged && words.acknowledged,
   ]
   return (
@@ -75,11 +86,7 @@ export function IncidentItem({ incident }: { incident: Incident }) {
           {text}
         </p>
       ))}
-      {!until && (
-        <p>
-          <b>{words.toDo}</b> {remedy}
-        </p>
-      )}
+      {!until && <ToDo remedy={remedy} />}
       <p class="muted">{notes.filter(Boolean).join(' · ')}</p>
     </li>
   )
