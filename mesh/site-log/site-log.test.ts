@@ -43,11 +43,11 @@ pair('either server continues when the other dies', async (site, a, b) => {
   }
 })
 
-pair('without the third vote, a follower notices that its leader is silent', async (site, a, b) => {
-  const [leader, follower] = a.log!.status.leader === a.name ? [a, b] : [b, a]
+pair('a server that lost its vote with the arbiter notices that its leader is silent', async (site, a, b) => {
+  site.setLine(false)
   await sleep(120_000)
+  const [leader, follower] = a.log!.status.leader === a.name ? [a, b] : [b, a]
   expect(follower.log!.leaderSilenceMs).toBeLessThan(5000)
-  site.arbiter.claim = async () => false
   site.powerOff(leader)
   await sleep(40_000)
   expect(await read(follower)).toBe('NoQuorum')

@@ -89,7 +89,7 @@ export class SiteLog {
     return Math.max(this.#openedMs, ...(node ? [this.#heardMs.get(node) ?? 0] : this.#heardMs.values()))
   }
 
-  /** A follower of a pair keeps its leader until it has the third vote, so `status.leader` may be long dead. */
+  /** A server without a vote never campaigns, so its `status.leader` may be long dead. */
   get leaderSilenceMs(): number {
     const { leader } = this.status
     const { self, clock } = this.#options

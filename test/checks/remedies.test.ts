@@ -117,12 +117,9 @@ test.each(['viewer', 'operator'] as const)('the commands listed for the role %s 
 })
 
 test.each([
-  ['run skein site takeover', 'run skein site takeover --node a2 (skein site takeover needs the role cluster-admin)'],
+  ['run skein site takeover', 'run skein site takeover --node a2 (needs the role cluster-admin)'],
   ['see skein status, or skein status --node b1', 'see skein status --node a2, or skein status --node b1'],
-  [
-    'skein volumes promote a/b --force',
-    'skein volumes promote a/b --force (skein volumes promote needs the role cluster-admin)',
-  ],
+  ['skein volumes promote a/b --force', 'skein volumes promote a/b --force (needs the role cluster-admin)'],
   ['run skein status on the restored node', 'run skein status on the restored node'],
   [
     'run skein status --acknowledge x; see skein check',

@@ -1,5 +1,5 @@
 /** Groups the losses of one failover. Pure. */
-import type { Loss } from './health.ts'
+import type { ClusterHealth, Incident, Loss } from './health.ts'
 
 /** The volumes of one server fail over within this time of each other. */
 const maxSpreadMs = 2 * 60_000
@@ -19,3 +19,8 @@ export function byFailover(losses: readonly Loss[]): Loss[][] {
   }
   return groups
 }
+
+/** Whether the incident is only about the diverged version that the entry of a failover offers to recover. */
+export const isPartOfFailover = ({ code, subject, nodes }: Incident, { losses = [] }: ClusterHealth): boolean =>
+  code === 'volume-diverged' &&
+  losses.some(({ volume, server = '', diverged }) => diverged && volume === subject && nodes.includes(server))

@@ -90,6 +90,7 @@ export function withNeeds(remedy: string): string {
   const commands = commandsIn(remedy)
   const notes = Object.entries(needTexts).flatMap(([need, text]) => {
     const own = commands.filter((command) => needOf(clauseAt(remedy, remedy.indexOf(command))) === need)
+    if (own.length > 0 && own.length === commands.length) return `needs ${text}`
     return own.length === 0 ? [] : `${own.join(' and ')} ${own.length === 1 ? 'needs' : 'need'} ${text}`
   })
   return notes.length === 0 ? remedy : `${remedy} (${notes.join('; ')})`

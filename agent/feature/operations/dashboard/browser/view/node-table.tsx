@@ -36,7 +36,9 @@ export function ServerList({ title, servers, isLoading, lastColumn }: Props) {
     width: 18,
     isMinor: true,
     value: ({ key }) => usage.get(`/${key}`)?.[name] ?? 0,
-    show: ({ key, node }) => <Use name={name} used={usage.get(`/${key}`)} of={sumOf([node?.status?.capacity ?? {}])} />,
+    // The last measurement outlives a server.
+    show: ({ key, node, state }) =>
+      state !== 'dead' && <Use name={name} used={usage.get(`/${key}`)} of={sumOf([node?.status?.capacity ?? {}])} />,
   })
   const columns: Column<Server>[] = [
     {

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { isPartOfFailover } from '../../../cluster-health/shared/failovers.ts'
 import { brokenOf, type ClusterHealth, type Incident } from '../../../cluster-health/shared/health.ts'
 import { byUrgency } from '../../../cluster-health/shared/rank.ts'
 import type { MeshWarning } from '../../model/protocol.ts'
@@ -135,7 +136,9 @@ export function Overview() {
     mesh.error ? namespace : undefined,
   )
   const warnings = health.isLoading ? [] : (mesh.view?.warnings ?? [])
-  const problems = health.value ? brokenOf(health.value) : warnings.map(asIncident)
+  const problems = health.value
+    ? brokenOf(health.value).filter((one) => !isPartOfFailover(one, health.value!))
+    : warnings.map(asIncident)
   problems.sort(byUrgency)
   const isLooking =
     isLoading || podList.isLoading || nodeList.isLoading || health.isLoading || !(mesh.view ?? mesh.error)

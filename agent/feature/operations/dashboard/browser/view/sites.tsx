@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { boundSiteOf } from '../../../../../../api/object/site.ts'
+import { isPartOfFailover } from '../../../cluster-health/shared/failovers.ts'
 import type { ClusterHealth, Incident } from '../../../cluster-health/shared/health.ts'
 import { isUp } from '../../model/server.ts'
 import { uplinksOf } from '../../model/site.ts'
@@ -35,7 +36,7 @@ const incidentsAtFirst = 3
 
 /** Losses have a card of their own. */
 const withoutLosses = ({ value }: HealthProps['health']): Incident[] =>
-  value?.incidents.filter(({ isLoss }) => !isLoss) ?? []
+  value?.incidents.filter((one) => !one.isLoss && !isPartOfFailover(one, value)) ?? []
 
 function StateBadge({ site: { state }, health }: HealthProps & { site: Site }) {
   const isChecking = state === 'unknown' && health.isLoading
