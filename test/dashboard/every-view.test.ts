@@ -138,6 +138,8 @@ test('so does an operator, who is offered no Secrets', async () => {
   await visit.confirm('Restart')
   await visit.go('object/nodes/-/s1')
   await visit.sees('Drain', 'main')
+  const { stdout } = await server.skein(['health', '--all', '--kubeconfig', server.kubeconfig])
+  expect(stdout).toContain('Add a receiver with skein notify add. (needs the role cluster-admin)')
   await visit.close()
 })
 
