@@ -1,4 +1,4 @@
-import { expect, spyOn, test } from 'bun:test'
+import { expect, test } from 'bun:test'
 import { capabilitiesAnnotation } from '../../../../../api/object/capabilities.ts'
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { copied, specOf } from '../decision/test/samples.ts'
@@ -10,8 +10,8 @@ const pod = {
   spec: { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
 }
 
-function evict({ cordoned = [primary], isUsed = false, change = {} as Partial<VolumeState> }) {
-  const warnings: string[] = []
+/** Evicts the pod. Returns whether it waits, and then moves the volume. */
+async function waits({ cordoned = [primary], isUsed = false, change = {} as Partial<VolumeState> }): Promise<boolean> {
   const status = { ...copied, copies: [standby], ...change }
   const volume = {
     metadata: { name: 'data' },
@@ -28,17 +28,10 @@ function evict({ cordoned = [primary], isUsed = false, change = {} as Partial<Vo
     status: { conditions: [{ type: 'Ready', status: 'True' }] },
   }))
   const node = {
-    log: { warn: (text: string) => warnings.push(text) },
     replicatedUsers: { isUsed: () => isUsed },
     localApi: { registry: { view: () => ({ list: () => nodes }) } },
   }
   const drained = untilDrained({ nodeName: primary, node, allHeld: () => [{ volume }] } as never, pod)
-  return { drained, status, warnings }
-}
-
-/** Evicts the pod. Returns whether it waits, and then moves the volume. */
-async function waits(scene: Parameters<typeof evict>[0]): Promise<boolean> {
-  const { drained, status } = evict(scene)
   const isWaiting = Bun.peek.status(drained) === 'pending'
   status.primary = standby
   await drained
@@ -52,10 +45,3 @@ test.each<[string, Parameters<typeof waits>[0], boolean]>([
   ['does not wait if the volume has nowhere to go', { cordoned: [primary, standby] }, false],
   ['does not wait while another pod uses the volume', { isUsed: true }, false],
 ])('an evicted pod %s', async (_, scene, expected) => expect(await waits(scene)).toBe(expected))
-
-test('an evicted pod waits ten minutes for a handover that never ends', async () => {
-  const { drained, warnings } = evict({ change: { handover: { to: standby } } })
-  using _later = spyOn(performance, 'now').mockReturnValue(performance.now() + 600_001)
-  await drained
-  expect(warnings).toEqual([expect.stringContaining('still on this server')])
-})

@@ -1,6 +1,6 @@
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { keyOf, nameOf } from '../../../../control/object/meta.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { drainTarget } from '../decision/move.ts'
 import type { HolderContext } from '../holder/plugin.ts'
@@ -8,8 +8,6 @@ import { usesAny } from './plan.ts'
 
 /** A handover that has not begun by then waits for something else, such as a pod that cannot be scheduled. */
 const handoverStartMs = 60_000
-/** A handover that takes longer is stuck. It goes on without the pod, whose successor then shows why it waits. */
-const handoverEndMs = 10 * 60_000
 const checkMs = 100
 
 /** `kubectl drain` waits until the evicted pods are gone, so a pod on a cordoned node stays until its volumes have moved. */
@@ -25,13 +23,5 @@ export async function untilDrained(context: HolderContext, pod: Pod): Promise<vo
       if (!all.get(nodeName)?.isCordoned || status.handover?.shutdownOf) return false
       return Boolean(status.handover || (drainTarget(status, all) && performance.now() - startMs < handoverStartMs))
     })
-  while (isLeaving()) {
-    if (performance.now() - startMs > handoverEndMs) {
-      node.log.warn('an evicted pod no longer waits for its volumes, which are still on this server', {
-        pod: keyOf(pod),
-      })
-      return
-    }
-    await Bun.sleep(checkMs)
-  }
+  while (isLeaving()) await Bun.sleep(checkMs)
 }
