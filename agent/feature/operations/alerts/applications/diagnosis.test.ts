@@ -145,8 +145,14 @@ test.each<[string, Scene, RegExp]>([
   ],
   [
     'volumes on two servers',
-    { ...storedOn('a', 'b'), pods: [unscheduled('', mounts('on-a', 'on-b'))] },
-    /on-a is stored on a, and its PVC on-b is stored on b/,
+    {
+      ...storedOn('a', 'b'),
+      pods: [
+        unscheduled('', mounts('on-a', 'on-b')),
+        ...['a', 'b'].map((one) => pod(ready, mounts(`on-${one}`), {}, one)),
+      ],
+    },
+    /on-a is held by the pod a on a, and its PVC on-b is held by the pod b on b/,
   ],
   [
     'a drain with a shared volume',
@@ -170,6 +176,18 @@ test.each<[string, Scene, RegExp]>([
 
 test.each<[string, Scene]>([
   ['a policy that admits the nodes', serving(8080, [{ ipBlock: { cidr: '10.44.0.0/16' } }])],
+  [
+    'a replica whose init container works',
+    {
+      ...web({ readyReplicas: 1 }, 2),
+      pods: [
+        pod(
+          { initContainerStatuses: [{ name: 'dump', state: { running: {} } }] },
+          { initContainers: [{ name: 'dump' }] },
+        ),
+      ],
+    },
+  ],
   ['a port that is only undeclared', serving(81)],
   ['a policy on the only node', { ...serving(8080, [{ podSelector: {} }]), nodes: [node('a')] }],
   ['a drain whose replacement is starting', draining(1, pod({}))],

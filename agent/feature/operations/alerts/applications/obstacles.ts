@@ -105,6 +105,16 @@ function stuckWorkloads(state: ClusterState): Warning[] {
         podCondition(pod, 'Ready')?.lastTransitionTime ?? pod.metadata?.creationTimestamp,
       ),
     )
+    // A migration, a dump or a startup probe may take long. Only a Deployment says how long is too long.
+    const isPreparing = unready.some(
+      ({ status }) =>
+        status?.initContainerStatuses?.some(({ state, ready }) => state?.running && !ready) ||
+        status?.containerStatuses?.some(
+          ({ state, started, restartCount }) => state?.running && !started && !restartCount,
+        ),
+    )
+    if (isPreparing && !object.status?.conditions?.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
+      return []
     const isStuck = hasLasted && (diagnosis.isOwnFault || (isWaiting && objects.list(nodes)!.every(isSettled)))
     return isStuck ? workloadStuck(workload, diagnosis) : []
   })

@@ -75,7 +75,9 @@ export function incidentsOn(facts: Facts, name: string, matches: (one: Incident)
     .incidents()
     .filter((one) => (one.nodes.includes(name) || isDrainOf(one, name)) && !one.acknowledged && matches(one))
   return limited(
-    found.map(({ title, remedy }) => ({ text: `An incident is open: ${title}`, action: remedy })),
+    found
+      .toSorted((a, b) => Number(isDrainOf(b, name)) - Number(isDrainOf(a, name)))
+      .map(({ title, remedy }) => ({ text: `An incident is open: ${title}`, action: remedy })),
     'incidents',
   )
 }

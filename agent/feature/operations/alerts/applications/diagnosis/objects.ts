@@ -4,6 +4,7 @@
  */
 import type { KubernetesObject } from '../../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
+import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import { events } from '../../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { workloadOf } from '../../../cluster-health/index.ts'
@@ -28,7 +29,7 @@ export interface Objects {
   /** Undefined without the permission. */
   list<T extends KubernetesObject>(ref: ResourceRef<T>): T[] | undefined
   /** Undefined for a volume that is not stored on a particular server. */
-  volumeOf(claim: PersistentVolumeClaim): { primary: string; replicated?: object } | undefined
+  volumeOf(claim: PersistentVolumeClaim): { primary: string; replicated?: VolumeState } | undefined
   /** The active warning that the PVC is full or nearly full. */
   fullness(claim: PersistentVolumeClaim): { isFull: boolean; remedy: string } | undefined
 }

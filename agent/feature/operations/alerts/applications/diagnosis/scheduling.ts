@@ -35,16 +35,22 @@ export function unscheduled(objects: Objects, pod: Pod): Diagnosis | undefined {
   if (condition?.status !== 'False') return undefined
   const volumes = claimNamesOf(pod).flatMap((name) => {
     const claim = readable(objects, persistentvolumeclaims, name)
-    const server = claim && objects.volumeOf(claim)?.primary
+    const { primary, replicated } = (claim && objects.volumeOf(claim)) ?? {}
     const isUser = (other: Pod) => other.spec?.nodeName && !isFinished(other) && claimNamesOf(other).includes(name)
     const isExclusive = claim?.spec?.accessModes?.includes('ReadWriteOncePod')
-    return claim ? { name, server, isExclusive, holders: objects.list(pods)?.filter(isUser) ?? [] } : []
+    const holders = objects.list(pods)?.filter(isUser) ?? []
+    // A replicated volume that no pod holds follows its next pod.
+    const server = replicated && holders.length === 0 ? undefined : primary
+    return claim ? { name, primary, server, isExclusive, holders, isMoving: !!replicated?.handover } : []
   })
-  const servers = [...new Set(volumes.flatMap(({ server }) => server ?? []))]
-  const candidates = objects.list(nodes)?.filter((node) => servers.length === 0 || servers.includes(nameOf(node)))
+  const all = objects.list(nodes)
+  const isSilent = (name?: string) => name && all && !isNodeReady(all.find((node) => nameOf(node) === name))
   // The pods and volumes of a failed server are that server's incident, and must not be deleted.
-  if (servers.length > 0 && candidates && candidates.filter(isNodeReady).length < servers.length)
+  if (volumes.some(({ primary }) => isSilent(primary)))
     return { because: `${prefix}: the server of its volume is not ready`, remedy: 'see skein volumes list' }
+  if (volumes.some(({ isMoving }) => isMoving)) return undefined
+  const servers = [...new Set(volumes.flatMap(({ server }) => server ?? []))]
+  const candidates = all?.filter((node) => servers.length === 0 || servers.includes(nameOf(node)))
   const places = volumes.map(({ name, server, holders }) => {
     const held = holders.length > 0 ? `held by the pod ${namesText(holders.map(nameOf))}` : 'stored'
     return `its PVC ${name} is ${held}${server ? ` on ${server}` : ''}`

@@ -9,7 +9,10 @@ import { diagnosePod } from './pod.ts'
 export interface PodOwner extends KubernetesObject {
   metadata?: ObjectMeta
   spec?: { replicas?: number }
-  status?: { desiredNumberScheduled?: number; conditions?: { type: string; status: string; message?: string }[] }
+  status?: {
+    desiredNumberScheduled?: number
+    conditions?: { type: string; status: string; reason?: string; message?: string }[]
+  }
 }
 
 /** @param own its pods */
