@@ -97,6 +97,8 @@ export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope'
   aboutSite?: string
   /** If several nodes report it, this node's text is shown. */
   isFirstHand?: boolean
+  /** For an address that does not serve: why, and the subjects of the workloads that lack a pod. */
+  unserved?: { address: string; reason: string; workloads: readonly string[] }
 }
 
 /** Every warning of the part `loss` has these. */
@@ -116,7 +118,7 @@ export interface LossDetails {
   isFirstHand?: boolean
 }
 
-interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite' | 'isFirstHand'> {
+interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite' | 'isFirstHand' | 'unserved'> {
   /** Must stay the same while the problem lasts. */
   subject?: string
   /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
@@ -162,6 +164,7 @@ export function defineWarning<Args extends unknown[]>(
       aboutNodes,
       aboutSite,
       isFirstHand,
+      unserved,
     } = describe(...args)
     const namespace = /^(?:\w+ )?([a-z0-9-]+)\//.exec(object)?.[1]
     return {
@@ -180,6 +183,7 @@ export function defineWarning<Args extends unknown[]>(
       ...(aboutNodes && { aboutNodes }),
       ...(aboutSite && { aboutSite }),
       ...(isFirstHand && { isFirstHand }),
+      ...(unserved && { unserved }),
     }
   }
   return Object.assign(raise, { kind })

@@ -8,6 +8,7 @@ import type { AllowRule } from './host-firewall/chain.ts'
 import type { HostFirewall } from './host-firewall/host-firewall.ts'
 import type { Listener } from './ownership/node-report.ts'
 import type { PortOwners } from './ownership/port-owners.ts'
+import { Publications } from './ownership/publications.ts'
 import type { RoutedTraffic } from './services/guard.ts'
 import type { HealthChecks } from './services/health-checks.ts'
 import type { ServiceRules } from './services/service-rules.ts'
@@ -48,6 +49,7 @@ export interface NetworkAccess {
   isShuttingDown(): boolean
   /** Calls the listener whenever `isProxyServing` or `isShuttingDown` changes. */
   followProxy(changed: () => void): void
+  readonly publications: Publications
 }
 
 interface NetworkParts {
@@ -64,6 +66,7 @@ export function networkAccess({ view, endpoints, sync, rules, firewall, healthCh
   const proxyListeners: (() => void)[] = []
   let isProxyServing: boolean | undefined
   return {
+    publications: new Publications(),
     service: (key) => view.service(key),
     slices: (key) => endpoints.slices(key),
     surroundings: () => endpoints.surroundings,

@@ -14,7 +14,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site', 'Node, Namespace', 'The [site](../tasks/sites.md) of a node, which Skein sets unless you do, or the site of a protected namespace.'],
   ],
   'Annotations that you set': [
-    ['skein.local/alerts', 'Namespace, workload, Pod, Secret, PersistentVolumeClaim', '`"false"` turns off its [application alerts](../tasks/alerts.md#application-alerts).'],
+    ['skein.local/alerts', 'Namespace, workload, Pod, Secret, PersistentVolumeClaim, Service, Ingress, Gateway', '`"false"` turns off its [application alerts](../tasks/alerts.md#application-alerts).'],
     ['skein.local/allowed-addresses', 'Namespace', 'Reserved addresses that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `10.43.0.50, 192.168.1.240/28`.'],
     ['skein.local/allowed-ports', 'Namespace', 'Reserved ports that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `22, UDP/53, 8000-8099`.'],
     ['skein.local/import-routes', 'BGPPeer', "The private networks within which the router's routes [are imported](bgp.md#import-routes)."],

@@ -20,6 +20,7 @@ import { create } from '../storage/copied-volumes.ts'
 const allowed = {
   protocols: ['ancestry', 'edge', 'network', 'network-packets', 'pod-reports', 'relay', 'tunnel'],
   purposes: [
+    'address-outages',
     'api-tls',
     'bandwidth-cpu',
     'bandwidth-use',

@@ -1,6 +1,7 @@
 /** A Gateway, an HTTPRoute and an IngressRoute on one node, from curl to nginx pods. Gateway API's own tests are in gateway-conformance.long.ts. */
 
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
 import { messageOf } from '../lab/failure.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
@@ -116,4 +117,20 @@ test("Traefik's manifests apply with warnings, and are served with a certificate
     const { stdout, stderr } = await client.run(curl)
     return stdout.trim() === 'nginx 1' && stderr.includes('CN=blog.internal')
   })
+})
+
+test('a host without a ready pod is an incident, unless it has no pod on purpose', async () => {
+  const health = async (): Promise<ClusterHealth> =>
+    JSON.parse((await server.skein(['health', '--output', 'json', '--data-dir', server.dataDirectory])).stdout)
+  const state = async () => (await health()).addresses?.find(({ host }) => host === 'blog.internal')?.state
+  const outages = async () =>
+    (await health()).incidents.flatMap(({ details }) => details).filter(({ code }) => code === 'address-down')
+  await untilEqual('the host serves', state, 'serving')
+  await server.kubectl(['set', 'image', 'pod/web-1', 'web-1=skein.local/missing:1'])
+  await until('the outage is an incident', async () => (await outages()).length > 0)
+  expect(await outages()).toMatchObject([{ subject: 'default/ingressroute/blog' }])
+  expect(await server.ask('why', 'ingressroute/blog')).toContain(`blog.internal (${nodeAddress}) does not serve`)
+  await server.kubectl(['delete', 'pod/web-1', '--wait=false'])
+  await untilEqual('the host is idle', state, 'idle')
+  await untilEqual('the incident has ended', outages, [])
 })

@@ -6,6 +6,7 @@ import { marker } from '../world/site.ts'
 import type { World } from '../world/world.ts'
 import type { Ledger } from './ledger.ts'
 import { composePort } from './manifests.ts'
+import { OutageWatch } from './outage-watch.ts'
 
 export const configMapsUrl = 'https://127.0.0.1:6443/api/v1/namespaces/default/configmaps'
 const intervalMs = 1500
@@ -15,6 +16,7 @@ const realHostRegisterTurns = 7
 /** Beside each server in turn, a client writes to every ledger through the Ingress, and uses a ConfigMap as a register. */
 export class Clients {
   register: { key: string; history: Operation[] } = { key: 'register', history: [] }
+  readonly outages: OutageWatch
   readonly #world: World
   #timer: Timer | undefined
   #ids = 0
@@ -22,10 +24,12 @@ export class Clients {
 
   constructor(world: World) {
     this.#world = world
+    this.outages = new OutageWatch(world)
   }
 
   start(): void {
     let turn = 0
+    this.outages.start()
     this.#timer = setInterval(() => {
       const { present, ledgers, realHosts, bound, controls } = this.#world
       const machine = present[turn++ % present.length]
@@ -41,12 +45,14 @@ export class Clients {
 
   stop(): void {
     clearInterval(this.#timer)
+    this.outages.stop()
   }
 
   /** Returns the problem, if there is one. */
   async append(ledger: Ledger, machine: Machine, id = `w${++this.#ids}`): Promise<string | undefined> {
     const sentMs = Date.now()
     const { status, body } = await this.#call(ledger, machine, id)
+    if (ledger.owner !== 'compose') this.outages.record(machine, `${ledger.name}.test`, status, sentMs)
     return ledger.record(body, sentMs, Date.now()) ? undefined : `status ${status}`
   }
 

@@ -1,1 +1,11 @@
-export { type AddressReason, type AddressState, type AddressStates, addressReasons } from './shared/address-state.ts'
+export { listAddressesCall } from './rpc.ts'
+export {
+  type AddressReason,
+  type AddressState,
+  type AddressStates,
+  addressReasons,
+  addressStateText,
+  ownerText,
+  placeText,
+} from './shared/address-state.ts'
+export { addressDown } from './warnings.ts'

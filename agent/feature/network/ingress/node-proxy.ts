@@ -37,6 +37,7 @@ import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
 import type { Overview } from './shared/overview.ts'
 import { overviewOf } from './status/overview.ts'
+import { publishedRoutes } from './status/published-routes.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, proxyHung, routeRefused } from './warnings.ts'
@@ -46,7 +47,10 @@ import { tlsSecrets, type WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
-  network: Pick<NetworkAccess, 'slices' | 'surroundings' | 'followServices' | 'admit' | 'setProxyServing'>
+  network: Pick<
+    NetworkAccess,
+    'slices' | 'surroundings' | 'followServices' | 'admit' | 'setProxyServing' | 'publications'
+  >
   nodeName: string
   serviceCidr: string
   clusterCidr?: string
@@ -226,6 +230,7 @@ export class NodeProxy {
       nowMs: this.#options.clock.nowMs(),
     })
     this.#used = plans.used
+    this.#options.network.publications.setRoutes(publishedRoutes(plans.own, this.#objects))
     this.#names.want(plans.own.names)
     this.#endpoints.planned(plans.own)
     this.sockets.metrics.setObjects(plans.own)

@@ -3,17 +3,20 @@ import { createCa, issueCertificate } from '../../../../mesh/identity/certificat
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
-import type { Started } from '../../../framework/feature.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
 import type { ClusterRanges } from '../../../network/address/cluster-ranges.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import type { AgentPorts } from '../../../network/ownership/agent-ports.ts'
+import { listAddressesCall } from '../addresses/index.ts'
 import { releaseProxy } from './disabled.ts'
 import { IngressWatch } from './ingress.ts'
 import { listRoutesCall } from './rpc.ts'
+import { withOutages } from './status/outages.ts'
 import { systemLookUp } from './watch/external-names.ts'
 
 interface Needs extends ComponentSources {
+  running: RunningNode
   ranges: ClusterRanges
   mesh: NodeMesh
   routingSwitch: SiteSwitch
@@ -23,6 +26,7 @@ interface Needs extends ComponentSources {
 
 /** Runs the proxy for Ingresses and Gateways once the first one needs it. The node's start does not wait for it. */
 export async function start({
+  running,
   options,
   assignment,
   ranges,
@@ -66,7 +70,14 @@ export async function start({
     warnings: () => watch.proxy?.warnings ?? [],
     refreshMetrics: async () => watch.proxy?.sockets.refreshMetrics(),
     metrics: () => watch.proxy?.sockets.metrics.samples() ?? [],
-    admin: [handle(listRoutesCall, () => watch.proxy?.overview() ?? [])],
+    admin: [
+      handle(listRoutesCall, async () => {
+        const routes = watch.proxy?.overview() ?? []
+        // The routes are listed also while no address is observed.
+        const states = routes.length > 0 ? await running.admin.call(listAddressesCall).catch(() => undefined) : []
+        return withOutages(routes, states ?? [])
+      }),
+    ],
   }
 }
 

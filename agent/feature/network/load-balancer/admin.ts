@@ -5,6 +5,7 @@ import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts
 import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { DeclaredCrds } from '../../../framework/state/declaration.ts'
+import { type AddressState, addressStateText } from '../addresses/index.ts'
 import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import {
   advertisementsRef,
@@ -84,7 +85,19 @@ export async function removePool(
   return { name }
 }
 
-export async function listPools(client: Client, { plan, api, announcer }: AnnouncedAddresses): Promise<PoolList> {
+/** An address that several objects share serves as long as one of them does. */
+function observedAt(states: readonly AddressState[], address: string, site?: string) {
+  const own = states.filter((one) => one.address === address && (site === undefined || one.site === site))
+  const find = (wanted: AddressState['state']) => own.find(({ state }) => state === wanted)
+  const best = find('serving') ?? find('down') ?? own[0]
+  return { state: best ? addressStateText(best) : 'unknown', holder: best?.holder }
+}
+
+export async function listPools(
+  client: Client,
+  { plan, api, announcer }: AnnouncedAddresses,
+  states: readonly AddressState[] = [],
+): Promise<PoolList> {
   const pools = readPools(await poolsOf(client), []).map(({ name, object, fault, site }) => ({
     name,
     site,
@@ -92,11 +105,15 @@ export async function listPools(client: Client, { plan, api, announcer }: Announ
     fault: fault ?? object.status?.conditions?.find(({ message }) => message)?.message,
   }))
   const holders = announcer?.holders
-  const ofApi = api.map(({ host }) => ({ address: host, services: ['default/kubernetes'], node: holders?.get(host) }))
-  const ofPools = plan.addresses.map(({ address, pool, services, isRouted, group }) => {
+  const ofApi = api.map(({ host }) => {
+    const { state, holder } = observedAt(states, host)
+    return { address: host, services: ['default/kubernetes'], node: holders?.get(host) ?? holder, state }
+  })
+  const ofPools = plan.addresses.map(({ address, pool, services, isRouted, group, site }) => {
     // This node's site may have the same address as another.
     const node = plan.groups[group]!.find((candidate) => candidate.node === holders?.get(address))?.node
-    return { address, pool, services, isRouted, node }
+    const { state, holder } = observedAt(states, address, site)
+    return { address, pool, services, isRouted, node: node ?? holder, state }
   })
   return { pools, addresses: [...ofApi, ...ofPools] }
 }

@@ -31,7 +31,7 @@ const add: Subcommand<RunningNodeFlags & { site?: string }> = {
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
-  summary: 'list the pools, the assigned addresses and the node that announces each address',
+  summary: 'list the pools, the assigned addresses, the node that announces each address, and whether it serves',
   examples: { 'skein pool list': 'Show which Service has which address.' },
   ignoredArguments: Infinity,
   async run(flags, _args, context) {
@@ -74,15 +74,20 @@ export const command: CommandGroup = { declare: declareDataDirectory, subcommand
 
 function listText({ pools, addresses }: PoolList): string {
   const ofPools = pools.map((pool) => [pool.name, pool.addresses.join(', '), pool.fault ?? 'good'])
-  const used = addresses.map(({ address, pool = '-', services, isRouted, node = isRouted ? 'BGP' : '-' }) => [
-    address,
-    pool,
-    services.join(', '),
-    node,
-  ])
+  const used = addresses.map(
+    ({ address, pool = '-', services, isRouted, node = isRouted ? 'BGP' : '-', state = 'unknown' }) => [
+      address,
+      pool,
+      services.join(', '),
+      node,
+      state,
+    ],
+  )
   const first =
     pools.length === 0
       ? "no pools: Services of type LoadBalancer use the nodes' addresses"
       : tableText(['POOL', 'ADDRESSES', 'STATE'], ofPools)
-  return used.length === 0 ? first : `${first}\n\n${tableText(['ADDRESS', 'POOL', 'SERVICES', 'ANNOUNCED BY'], used)}`
+  return used.length === 0
+    ? first
+    : `${first}\n\n${tableText(['ADDRESS', 'POOL', 'SERVICES', 'ANNOUNCED BY', 'STATE'], used)}`
 }

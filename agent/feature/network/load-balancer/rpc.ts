@@ -1,11 +1,11 @@
 import { adminCall, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { field } from '../../../framework/request-schema.ts'
+import type { PoolsInUse } from './shared/responses.ts'
 
 /** What `skein pool list` shows. */
 export interface PoolList {
   pools: { name: string; addresses: string[]; fault?: string; site?: string }[]
-  /** `node` announces the address. It is absent if this node hears no announcement. `isRouted`: a BGPAdvertisement covers it. */
-  addresses: { address: string; pool?: string; services: string[]; node?: string; isRouted?: true }[]
+  addresses: PoolsInUse['addresses']
 }
 
 /** Creates an IPAddressPool and its L2Advertisement. */

@@ -8,11 +8,12 @@ import { trustedKeySets } from '../../../cluster/certificate/trust.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
-import type { Started } from '../../../framework/feature.ts'
+import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'
 import { type ApiAddress, apiAddressText } from '../../../network/ownership/api-address.ts'
+import { listAddressesCall } from '../addresses/index.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import { commonKeyOf } from './announce/bid-keys.ts'
 import type { loadBalancerFlags } from './flags.ts'
@@ -21,6 +22,7 @@ import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './r
 
 interface Needs extends ComponentSources {
   options: ComponentSources['options'] & ValueOf<typeof loadBalancerFlags>
+  running: RunningNode
   liveKeyring: LiveKeyring
   mesh: Mesh
   localApi: LocalApi
@@ -68,7 +70,11 @@ export async function start(node: Needs): Promise<Started> {
       handle(enablePoolsCall, async () => (await poolAdmin()).enablePools(client)),
       handle(addPoolCall, async (pool) => (await poolAdmin()).addPool(client, pool)),
       handle(removePoolCall, async (pool) => (await poolAdmin()).removePool(client, pool)),
-      handle(listPoolsCall, async () => (await poolAdmin()).listPools(client, addresses)),
+      handle(listPoolsCall, async () => {
+        // The pools are listed also while no address is observed.
+        const states = await node.running.admin.call(listAddressesCall).catch(() => undefined)
+        return (await poolAdmin()).listPools(client, addresses, states)
+      }),
     ],
   }
 }

@@ -5,6 +5,7 @@ import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { until } from '../../../../test/lab/until.ts'
+import { Publications } from '../../../network/ownership/publications.ts'
 import { HostOwners } from '../ingress/model/host-owners.ts'
 import { storedObjects } from '../ingress/test/stored-objects.ts'
 import { publishAnnotation, statusAnnotation } from './annotations.ts'
@@ -48,6 +49,7 @@ test('a service is told what came of its annotation, and not of the one before',
       setShuttingDown() {},
       isShuttingDown: () => false,
       followProxy() {},
+      publications: new Publications(),
       async leadHere() {},
     },
     hostOwners: async () => new HostOwners(storedObjects([])),
@@ -110,6 +112,7 @@ test.each([
       setShuttingDown() {},
       isShuttingDown: () => false,
       followProxy() {},
+      publications: new Publications(),
       async leadHere() {},
     },
     hostOwners: async () => new HostOwners(storedObjects([])),

@@ -66,6 +66,7 @@ export function namespaceHealth({ health, warnings, outages }: HealthFindings, n
     unknown,
     state: settled === 'healthy' && starting.length > 0 ? 'unknown' : settled,
     sites: [],
+    addresses: health.addresses?.filter((one) => one.namespace === namespace),
     risks: risks.flatMap((one) => textsOf(one).map((texts) => ({ ...texts, accepted: one.accepted }))),
     losses: losses.flatMap((one) =>
       textsOf(one).map((texts) => ({ ...texts, volume: one.volume, from: one.from, until: one.until })),

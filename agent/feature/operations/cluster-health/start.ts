@@ -6,12 +6,14 @@ import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { WarningId } from '../../../framework/warning.ts'
+import { listAddressesCall } from '../../network/addresses/index.ts'
 import { withRisks } from './at-risk.ts'
 import { currentStates, sightingsCall } from './current-states.ts'
 import type { ClusterFacts, Observation } from './incident/observation.ts'
 import type { Outage } from './incident/outages.ts'
 import type { IncidentRecord } from './incident/record.ts'
 import { type HealthFindings, namespaceHealth } from './of-namespace.ts'
+import { withAddressStates } from './published-addresses.ts'
 import { healthCall, pastIncidentsCall } from './rpc.ts'
 import type { Incident } from './shared/health.ts'
 import { clusterHealth } from './summary.ts'
@@ -46,9 +48,14 @@ export async function start({ running, assignment, mesh, localApi, healthSource 
     observing ??= healthSource.observe().finally(() => {
       observing = undefined
     })
-    const [{ seen, open }, found] = await Promise.all([observing, running.risks()])
+    const [{ seen, open }, found, addresses = []] = await Promise.all([
+      observing,
+      running.risks(),
+      // A node without a pod network observes no addresses.
+      running.admin.call(listAddressesCall).catch(() => undefined),
+    ])
     const outages = healthSource.outages(seen)
-    const health = clusterHealth(assignment.clusterName, seen, open, outages)
+    const health = withAddressStates(clusterHealth(assignment.clusterName, seen, open, outages), addresses)
     const warnings = [...seen.symptoms.map(({ warning }) => warning), ...found.risks]
     return { health: withRisks(health, found, healthSource.acceptedRisks()), warnings, outages }
   }

@@ -1,6 +1,7 @@
 /** The health of the cluster and of each site. Pure. */
 
 import { componentStarting } from '../../../framework/warnings.ts'
+import { withAddresses } from './incident/addresses.ts'
 import { groupIncidents } from './incident/group.ts'
 import { type NodeFact, namesText, type Observation } from './incident/observation.ts'
 import { type Outage, withOutages } from './incident/outages.ts'
@@ -20,7 +21,7 @@ export function clusterHealth(
   const isNormalStart = ({ code, since, nodes }: Incident): boolean =>
     code === componentStarting.kind.code && !since && nodes.some((name) => uncertain.includes(name))
   const grouped = groupIncidents(seen, open).flatMap(({ incident }) => (isNormalStart(incident) ? [] : incident))
-  const incidents = hasQuorum ? withOutages(grouped, outages, seen) : grouped
+  const incidents = withAddresses(hasQuorum ? withOutages(grouped, outages, seen) : grouped, seen)
   const isIn = (kind: Incident['kind'], node: string) =>
     incidents.some((one) => one.kind === kind && one.state === 'open' && one.nodes.includes(node))
   const nodeState = ({ name, isEdge }: NodeFact): NodeHealth['state'] => {

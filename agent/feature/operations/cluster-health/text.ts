@@ -3,6 +3,7 @@ import { printable } from '../../../../mesh/logger/printable.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { warningName } from '../../../framework/warning.ts'
 import { namesText } from './incident/observation.ts'
+import { addressLines } from './published-addresses.ts'
 import {
   brokenOf,
   type ClusterHealth,
@@ -64,6 +65,7 @@ export function healthText(health: ClusterHealth, isFull = false): string {
       isFull,
     ),
     riskLines(risks, isFull),
+    addressLines(health.addresses ?? [], isFull),
     namespace ? [] : siteLines(health, isFull),
     unknown.map((text) => `Unknown: ${text}`),
   ]

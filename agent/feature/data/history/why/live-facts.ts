@@ -3,6 +3,7 @@ import { within } from '../../../../../mesh/clock/deadline.ts'
 import { forwardCall } from '../../../../framework/admin-api/forward.ts'
 import { adminGroup } from '../../../../framework/admin-api/wire.ts'
 import type { NodeStatus } from '../../../../framework/status.ts'
+import { listAddressesCall } from '../../../network/addresses/index.ts'
 import { healthCall } from '../../../operations/cluster-health/index.ts'
 import { nodeStatusCall } from '../../../operations/node-control/index.ts'
 import { volumeOverviewCall } from '../../volumes/index.ts'
@@ -43,6 +44,7 @@ export async function withLiveFacts<T>(
   }
   const overview = onDemand(timeoutMs, ({ admin }, name) => admin.call(volumeOverviewCall, { node: name }))
   const health = onDemand(healthTimeoutMs, ({ admin }) => admin.call(healthCall))
+  const addresses = onDemand(timeoutMs, ({ admin }) => admin.call(listAddressesCall))
   const seesHealth = rights.may('get', { resource: `calls.${adminGroup}`, namespace: '', name: healthCall.name })
   const live: Omit<Facts, keyof ObjectFacts | 'fullness'> = {
     report: onDemand<ReturnType<Facts['report']>>(
@@ -51,6 +53,7 @@ export async function withLiveFacts<T>(
       'silent',
     ),
     volumeSummary: (primary, name) => overview(primary)?.summaries.find((one) => one.name === name),
+    addresses: () => addresses('') ?? [],
     // Health asks every node, so it waits for the other requests, whose responses may make it unnecessary.
     incidents: () => (seesHealth && wanted.length === 0 && health('')?.incidents) || [],
   }

@@ -26,6 +26,10 @@ export interface AddressState {
   nodes?: string[]
   /** While it lacks a pod: its workloads, as `NAMESPACE/deployment/NAME`. Edge nodes do not know them. */
   workloads?: string[]
+  /** In place of `workloads` on an edge node: the keys of the Services that lack a pod. */
+  backends?: string[]
+  /** Its object, namespace or workloads have opted out of alerts. */
+  isMuted?: boolean
   observer: string
   /** When `state` began, in cluster time. An outage that was `unknown` at first is dated back to that moment. */
   sinceMs: number
@@ -52,3 +56,15 @@ export interface AddressStates {
   /** Calls the listener within about 3 s of a change of `list`. Returns the function that unsubscribes. */
   onChange(listener: () => void): () => void
 }
+
+/** Such as `down: no server announces it`. A later release may send a reason that this one lacks. */
+export function addressStateText({ state, reason }: Pick<AddressState, 'state' | 'reason'>): string {
+  return reason ? `${state}: ${addressReasons[reason] ?? reason}` : state
+}
+
+/** Such as `the Ingress shop/web`. */
+export const ownerText = ({ kind, namespace, name }: AddressState): string =>
+  kind === 'API' ? 'the API' : `the ${kind} ${namespace}/${name}`
+
+/** Such as `shop.example (192.168.1.240)`. */
+export const placeText = ({ host, address }: AddressState): string => (host ? `${host} (${address})` : address)

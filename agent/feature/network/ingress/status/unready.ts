@@ -23,18 +23,20 @@ function backendsOf(object: KubernetesObject): Backend[] {
   ] as Backend[]
 }
 
-/**
- * A problem for each Service of an Ingress or route that has no ready endpoint. The planner reports missing Services.
- * @param isAccepted the planner has refused no reference, so the object's owner may learn about other namespaces
- */
-export function unreadyBackends(object: KubernetesObject, objects: Objects, isAccepted: boolean): string[] {
+/** @param isAccepted the planner has refused no reference, so the object's owner may learn about other namespaces */
+export function backendKeys(object: KubernetesObject, isAccepted: boolean): string[] {
   const own = object.metadata?.namespace
-  const keys = backendsOf(object).flatMap(({ kind = 'Service', namespace = own, name, weight }) => {
+  return backendsOf(object).flatMap(({ kind = 'Service', namespace = own, name, weight }) => {
     const isNamed = typeof name === 'string' && name !== noBackend && typeof namespace === 'string'
     return isNamed && kind === 'Service' && weight !== 0 && (isAccepted || namespace === own)
       ? `${namespace}/${name}`
       : []
   })
+}
+
+/** A problem for each Service of an Ingress or route that has no ready endpoint. The planner reports missing Services. */
+export function unreadyBackends(object: KubernetesObject, objects: Objects, isAccepted: boolean): string[] {
+  const keys = backendKeys(object, isAccepted)
   const isUnready = (key: string) => {
     const service = objects.get(services, key)
     if (service === undefined || service.spec?.type === 'ExternalName') return false

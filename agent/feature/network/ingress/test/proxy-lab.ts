@@ -21,6 +21,7 @@ import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { output, run } from '../../../../../test/lab/command.ts'
 import { linkPayload } from '../../../../../test/lab/linked-payload.ts'
 import { until, untilEqual } from '../../../../../test/lab/until.ts'
+import { Publications } from '../../../../network/ownership/publications.ts'
 import { join as connect, Namespace } from '../../../../network/test/namespace.ts'
 import { openPayload } from '../../../../payload/payload.ts'
 import { gatewayCrds } from '../gateway/crds.ts'
@@ -134,6 +135,7 @@ export class ProxyLab {
       log,
       payload: await openPayload({ directory: await linkPayload(join(this.directory, 'payload')), log }),
       network: {
+        publications: new Publications(),
         surroundings: () => ({ avoided: new Map(), siteNodes: new Set() }),
         slices: (key) => this.#slices.get(key) ?? [],
         followServices: (changed) => (this.#sliceChanged = changed),

@@ -6,6 +6,7 @@ import { until, untilEqual } from '../../../../../test/lab/until.ts'
 import { linesOf } from '../../../../../test/lab/warning-lines.ts'
 import type { NetworkAccess } from '../../../../network/network-access.ts'
 import { parseApiAddress } from '../../../../network/ownership/api-address.ts'
+import { Publications } from '../../../../network/ownership/publications.ts'
 import { type Echo, echo, source, udpClient } from '../../../../network/test/echo.ts'
 import { join, Namespace } from '../../../../network/test/namespace.ts'
 import { signal } from '../../../../payload/processes.ts'
@@ -37,6 +38,7 @@ beforeAll(async () => {
   leave = node.stay()
   server = await echo('web', '0.0.0.0', 8080)
   const access: NetworkAccess = {
+    publications: new Publications(),
     service: (name) => ({ spec: { ...spec, loadBalancerSourceRanges: name === 'fd09::f1' ? ['fd08::/64'] : [] } }),
     namespace: () => undefined,
     portOwners: () => undefined,

@@ -16,7 +16,8 @@ import type { ApiAddress } from '../../../../network/ownership/api-address.ts'
 import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from '../election/devices.ts'
 import type { ResponderFiles, ResponderReport } from '../responder/files.ts'
 import { ResponderLauncher } from '../responder/launcher.ts'
-import { routedRelays, servedOfApi, servedOfPlan } from './served-addresses.ts'
+import { announcementsOf } from './announcements.ts'
+import { routedRelays, type Served, servedOfApi, servedOfPlan } from './served-addresses.ts'
 import {
   addressConflict,
   addressNotServed,
@@ -163,6 +164,8 @@ export class Announcer {
     const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
     relays.push(...routedRelays(plan, access).filter(({ address }) => !taken.has(address) && !placed.has(address)))
     this.#tellNetworks(host)
+    // Before the order, which throws if the responder cannot be started.
+    this.#observe(ofApi, host, placed)
     if (wires.length + relays.length === 0) await this.#responder.stop()
     else
       this.#responder.order({
@@ -179,6 +182,20 @@ export class Announcer {
         nft,
       })
     this.#tell()
+  }
+
+  #observe(ofApi: readonly Served[], host: HostNetwork, placed: ReadonlySet<string>): void {
+    const { access, nodeName } = this.#options
+    const evidence = {
+      nodeName,
+      nodes: access.nodes(),
+      avoided: access.surroundings().avoided,
+      networks: localNetworks(host),
+      followed: placed,
+      report: this.#responder.report,
+    }
+    const apiAddresses = ofApi.map(({ wish }) => wish.address)
+    access.publications.setAnnouncements(announcementsOf(this.#planHere, apiAddresses, evidence))
   }
 
   get #apiFrontends(): Frontend[] {

@@ -34,6 +34,8 @@ export interface ResponderReport {
   /** The inode of its executable. */
   executable: number
   holders: [address: string, node: string][]
+  /** The addresses on interfaces that hear no other station, so that `holders` says nothing about the clients' side. */
+  isolated?: string[]
   strangers: [address: string, hardware: string][]
   faults: [device: string, reason: string][]
   relayErrors: RelayErrors

@@ -93,10 +93,13 @@ export class Responders {
     )
   }
 
-  report(nowMs: number): Pick<ResponderReport, 'holders' | 'strangers' | 'faults' | 'handoverProblem'> {
+  report(nowMs: number): Pick<ResponderReport, 'holders' | 'isolated' | 'strangers' | 'faults' | 'handoverProblem'> {
     const wires = [...this.#wires.values()]
     return {
       holders: wires.flatMap(({ election }) => election.holders()),
+      isolated: wires.flatMap(({ election }) =>
+        election.contact.isIsolated(nowMs) ? election.states.map(({ address }) => address) : [],
+      ),
       strangers: wires.flatMap((wire) => wire.strangers(nowMs)),
       faults: this.#faults,
       handoverProblem: this.handover.problem,

@@ -25,7 +25,7 @@ type Address = PoolsInUse['addresses'][number]
 
 const serviceKind = kindAt('v1', 'services', 'Service')
 
-/** The call is local, so it can be repeated whenever a Service changes. */
+/** The call asks other nodes, so it is repeated only when a Service changes. */
 const usePools = () => useAdmin<PoolsInUse>('pool-list', {}, { version: useCollection(serviceKind, {}).rows })
 
 function AddPool() {
@@ -83,10 +83,11 @@ const poolColumns: Column<Pool>[] = [
 ]
 
 const addressColumns: Column<Address>[] = [
-  { title: 'Services', width: 30, value: ({ services }) => services.join(', ') },
-  { title: 'Address', width: 26, value: ({ address }) => address },
-  { title: 'Pool', width: 16, value: ({ pool = '–' }) => pool, isMinor: true },
-  { title: 'Announced by', width: 18, value: ({ node, isRouted }) => node ?? (isRouted ? 'BGP' : '–'), isMinor: true },
+  { title: 'Services', width: 24, value: ({ services }) => services.join(', ') },
+  { title: 'Address', width: 18, value: ({ address }) => address },
+  { title: 'State', width: 32, value: ({ state = 'unknown' }) => state },
+  { title: 'Pool', width: 12, value: ({ pool = '–' }) => pool, isMinor: true },
+  { title: 'Announced by', width: 14, value: ({ node, isRouted }) => node ?? (isRouted ? 'BGP' : '–'), isMinor: true },
 ]
 
 export function Pools() {

@@ -1,15 +1,7 @@
 /** Which problems of applications are reported. Pure. */
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { type Warning, warningKey } from '../../../../framework/warning.ts'
 
-export const alertsAnnotation = 'skein.local/alerts'
-
-/** Whether one of these objects has opted out or is being deleted. */
-export function isMuted(...objects: (KubernetesObject | undefined)[]): boolean {
-  return objects.some(
-    (one) => one?.metadata?.deletionTimestamp || one?.metadata?.annotations?.[alertsAnnotation] === 'false',
-  )
-}
+export { alertsAnnotation, isMuted } from '../../../../../api/object/health/alerts-opt-out.ts'
 
 const maxPerNamespace = 5
 

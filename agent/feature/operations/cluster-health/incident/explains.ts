@@ -10,7 +10,8 @@ export function blamedNodes(warning: Warning): readonly string[] {
 }
 
 /** Whether the workload or volume of a warning depends on the failed nodes in this way. */
-export function isInImpact(declared: WarningCause, { code, subject }: Warning, impact: Impact): boolean {
+export function isInImpact(declared: WarningCause, { code, subject, unserved }: Warning, impact: Impact): boolean {
+  if (declared === 'pod-node' && unserved) return impact.facts.some((fact) => unserved.workloads.includes(fact.subject))
   if (declared === 'pod-node') return impact.facts.some((fact) => fact.code === code && fact.subject === subject)
   return impact.volumeWarnings.has(`${declared} ${subject}`)
 }

@@ -60,6 +60,24 @@ export interface Loss {
   remedy: string
 }
 
+/** A load balancer address, a host of an Ingress or Gateway, or the API's address. */
+export interface AddressHealth {
+  /** The object that publishes it. The kind `API` has an empty namespace and name. */
+  kind: string
+  namespace: string
+  name: string
+  host?: string
+  address: string
+  /** `idle`: it is scaled to zero, or has not started yet. */
+  state: 'serving' | 'down' | 'idle' | 'unknown'
+  /** Unless it serves: a code, and the same in words. */
+  reason?: string
+  text?: string
+  /** The node that answers at it. */
+  holder?: string
+  since: string
+}
+
 export type HealthState = 'healthy' | 'warning' | 'critical' | 'unknown'
 
 export interface NodeHealth {
@@ -99,6 +117,8 @@ export interface ClusterHealth {
   /** Release 0.4.0 lacks both lists. */
   risks?: Risk[]
   losses?: Loss[]
+  /** Those that are down come first. Release 0.5.0 lacks it. */
+  addresses?: AddressHealth[]
 }
 
 /** A risk or loss that is alerted is also in `incidents`, with the same ID, where existing programs expect it. */

@@ -2,7 +2,13 @@
 import type { Incident } from './health.ts'
 
 /** The warnings that say that an application does not serve its clients. */
-const downCodes = ['workload-unavailable', 'volume-primary-dead', 'backend-unreachable', 'service-port-closed']
+const downCodes = [
+  'workload-unavailable',
+  'volume-primary-dead',
+  'address-down',
+  'backend-unreachable',
+  'service-port-closed',
+]
 /** A route leads nowhere. That is an outage, unless the application was deleted on purpose. */
 const deadEndCodes = ['service-without-workload', 'ingress-without-service']
 

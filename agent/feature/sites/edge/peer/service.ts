@@ -6,6 +6,7 @@ import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { missedPulseMs } from '../../../../../mesh/clock/mesh-timing.ts'
 import { noticeKeyOf } from '../../../../../mesh/identity/removal/notice.ts'
 import type { Warning } from '../../../../framework/warning.ts'
+import { addressDown } from '../../../network/addresses/index.ts'
 import { edgeSilent, edgeWarnings } from '../protocol/warnings.ts'
 import { ApiTunnels, type PeerSources } from './api-tunnels.ts'
 import { LivenessReports } from './liveness-reports.ts'
@@ -67,7 +68,8 @@ export class EdgeService {
     const { edges, gone } = this.#node.cluster.membership
     return edges.flatMap(({ key, name }) => {
       if (gone.includes(key)) return edgeSilent(name)
-      const codes = this.sessions.followers.get(key)?.warnings ?? []
+      // An edge node reports the outages of its addresses in full.
+      const codes = this.sessions.followers.get(key)?.warnings.filter((code) => code !== addressDown.kind.code) ?? []
       return codes.length > 0 ? edgeWarnings(name, codes) : []
     })
   }

@@ -24,6 +24,7 @@ function explained(volume: Partial<VolumeState>, facts: Partial<Facts>): string 
     volumeSummary: () => undefined,
     incidents: () => [],
     fullness: () => undefined,
+    addresses: () => [],
     ...facts,
   }
   return JSON.stringify(explainClaim(all, { metadata: { name: 'data', uid: 'pvc' }, status: { phase: 'Bound' } }))

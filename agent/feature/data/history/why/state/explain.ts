@@ -2,6 +2,7 @@ import type { KubernetesObject } from '../../../../../../api/object/object.ts'
 import type { APIService } from '../../../../../../api/schema/generated/types/apiregistration-v1.ts'
 import type { PersistentVolumeClaim } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { blockedDeletion, unavailableApi } from '../../../../operations/alerts/index.ts'
+import { withAddresses } from './address.ts'
 import { explainClaim } from './claim.ts'
 import type { Facts, Finding } from './facts.ts'
 import { findingsOf } from './finding.ts'
@@ -30,10 +31,19 @@ const explainers: Record<string, (facts: Facts, object: never) => Finding | unde
   'cronjobs.batch': (facts, object) => explainJob(facts, 'CronJob', object),
 }
 
+const publishingKinds: Record<string, string> = {
+  services: 'Service',
+  'ingresses.networking.k8s.io': 'Ingress',
+  'gateways.gateway.networking.k8s.io': 'Gateway',
+  'ingressroutes.traefik.io': 'IngressRoute',
+}
+
 /** @param resource such as `deployments.apps` */
 export function explainState(facts: Facts, resource: string, object: KubernetesObject): Finding[] {
   const finding = explainers[resource]?.(facts, object as never)
-  const found = finding ? [finding, ...(finding.notes ?? [])] : explainOther(facts, object)
+  const findings = finding ? [finding, ...(finding.notes ?? [])] : explainOther(facts, object)
+  const kind = publishingKinds[resource]
+  const found = kind ? withAddresses(facts, kind, object, findings) : findings
   // Pods and PVCs explain their own deletion.
   const blocked = ['pods', 'persistentvolumeclaims'].includes(resource)
     ? []

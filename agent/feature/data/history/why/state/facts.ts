@@ -5,6 +5,7 @@ import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
 import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { NodeStatus } from '../../../../../framework/status.ts'
+import type { AddressState } from '../../../../network/addresses/index.ts'
 import type { Objects } from '../../../../operations/alerts/index.ts'
 import type { Incident } from '../../../../operations/cluster-health/index.ts'
 import type { VolumeSummary } from '../../../volumes/index.ts'
@@ -25,6 +26,8 @@ export interface Facts extends ObjectFacts, Pick<Objects, 'fullness'> {
   volumeSummary(primary: string, name: string): VolumeSummary | undefined
   /** Empty without the permission for `skein health`. */
   incidents(): Incident[]
+  /** Not filtered by permissions. */
+  addresses(): AddressState[]
 }
 
 export interface Finding {

@@ -64,6 +64,8 @@ function linkOf({ code, subject, nodes }: Incident): string {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)(@|$)/.exec(subject) ?? []
   if (name && /^(volume|pvc)-/.test(code)) return linkToObject('persistentvolumeclaims', { namespace, name })
   if (/^(workload|job)-/.test(code)) return linkTo('workloads')
+  if (code === 'address-down' && subject !== 'api')
+    return linkTo(subject.includes('/service/') ? 'load-balancer' : 'ingress')
   if (code === 'site-cut-off') return linkTo('sites', subject)
   return nodes.length === 1 ? linkToObject('nodes', { name: nodes[0]! }) : linkTo('alerts')
 }

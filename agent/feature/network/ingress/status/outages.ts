@@ -1,0 +1,15 @@
+import { type AddressState, addressReasons, placeText } from '../../addresses/index.ts'
+import type { Overview } from '../shared/overview.ts'
+
+/** Adds the hosts that are observed to be down. The overview already names each Service that has no ready endpoint. */
+export function withOutages(routes: readonly Overview[], states: readonly AddressState[]): Overview[] {
+  const outages = Map.groupBy(
+    states.filter(({ state, reason }) => state === 'down' && reason !== 'no-ready-pod'),
+    ({ kind, namespace, name }) => `${kind} ${namespace}/${name}`,
+  )
+  return routes.map((route) => {
+    const own = outages.get(`${route.kind} ${route.name}`) ?? []
+    const lines = own.map((one) => `${placeText(one)} does not serve: ${addressReasons[one.reason ?? 'unannounced']}`)
+    return { ...route, problems: [...route.problems, ...lines] }
+  })
+}
