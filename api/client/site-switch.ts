@@ -1,6 +1,7 @@
 import { ApiError } from '../object/api-error.ts'
 import { isBranchRevision } from '../object/branch-revision.ts'
 import type { KubernetesObject } from '../object/object.ts'
+import type { StoredObjects } from '../object/object-check.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
 import type { Client, ReadOptions, ResourceClient, WatchEvent, WatchOptions } from './client.ts'
 
@@ -25,6 +26,7 @@ export class SiteSwitch implements BranchState {
   readonly #main: ClientFactory
   readonly #listeners = new Set<() => void>()
   #branch: ClientFactory | undefined
+  #branchView: (() => StoredObjects) | undefined
 
   constructor(main: ClientFactory) {
     this.#main = main
@@ -34,15 +36,21 @@ export class SiteSwitch implements BranchState {
     return this.#branch !== undefined
   }
 
+  /** The objects of the open branch, if `follow` was given them. */
+  get branchView(): StoredObjects | undefined {
+    return this.#branchView?.()
+  }
+
   onSwitch(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
   /** Switches all clients to this branch, or back to main. */
-  follow(branch: ClientFactory | undefined): void {
+  follow(branch: ClientFactory | undefined, view?: () => StoredObjects): void {
     if (branch === this.#branch) return
     this.#branch = branch
+    this.#branchView = view
     for (const listener of [...this.#listeners]) listener()
   }
 

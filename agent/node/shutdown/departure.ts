@@ -29,7 +29,7 @@ export function departureOf({
   localApi,
   log,
 }: Needs): Departure {
-  const view = () => (siteSwitch.isOnBranch ? undefined : localApi?.registry.view())
+  const view = () => (siteSwitch.isOnBranch ? siteSwitch.branchView : localApi?.registry.view())
   const nodeNamed = (name = ''): Node => (view()?.get(nodes, '', name)?.object ?? {}) as Node
   /** Without a voter in this site, the agent's stop chooses the successor. */
   const handOverLeadership = ({ consensus, links }: Mesh): void => {
@@ -45,10 +45,11 @@ export function departureOf({
   return {
     divert(isOn) {
       networkAccess?.setShuttingDown(isOn)
-      if (isOn && view()) handOverLeadership(mesh as Mesh)
+      if (isOn && view() && !siteSwitch.isOnBranch) handOverLeadership(mesh as Mesh)
     },
     isAnnounced: () => !view() || isShuttingDown(nodeNamed(nodeName)),
-    movable: (pods) => (isShuttingDown(nodeNamed(nodeName)) ? planMoves(view()!, nodeName, pods) : []),
+    movable: (pods) =>
+      isShuttingDown(nodeNamed(nodeName)) ? planMoves(view()!, nodeName, pods, siteSwitch.isOnBranch) : [],
     isReplaced: (pod) => !view() || isReplaced(view()!, pod),
   }
 }

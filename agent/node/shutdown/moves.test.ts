@@ -20,9 +20,10 @@ const pod = (kind?: string, volume?: Omit<Volume, 'name'>, name = kind): Pod => 
 const claim = (claimName: string) => ({ persistentVolumeClaim: { claimName } })
 const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'disk', operator: 'Exists' }] }] } }
 
-function outcomes(pods: Pod[], other = node('other')): string[] {
+function outcomes(pods: Pod[], other = node('other'), cutOffLabels?: object): string[] {
   const get = ({ resource }: { resource: string }, _: string, name: string) => {
     const objects: Record<string, object> = {
+      namespaces: { metadata: { labels: cutOffLabels } },
       replicasets: { metadata: { ownerReferences: owner('Deployment', name) } },
       deployments: { spec: { strategy: { type: name === 'singleton' ? 'Recreate' : 'RollingUpdate' } } },
       persistentvolumeclaims: { spec: { volumeName: name } },
@@ -31,7 +32,7 @@ function outcomes(pods: Pod[], other = node('other')): string[] {
     return name ? { object: objects[resource] } : undefined
   }
   const list = ({ resource }: { resource: string }) => (resource === 'nodes' ? [node('self'), other] : pods)
-  return planMoves({ get, list } as StoredObjects, 'self', pods).map(({ mayOverlap }) =>
+  return planMoves({ get, list } as StoredObjects, 'self', pods, cutOffLabels !== undefined).map(({ mayOverlap }) =>
     mayOverlap ? 'overlaps' : 'moves',
   )
 }
@@ -53,4 +54,10 @@ test('pods move only to a server of the site that stays on, and only as many as 
   expect(outcomes(pods, node('other', { site: 'far' }))).toEqual([])
   expect(outcomes(pods, node('other', { reason: 'NodeShuttingDown' }))).toEqual([])
   expect(outcomes(pods, node('other', { pods: '1' }))).toEqual(['moves'])
+})
+
+test('a cut-off site moves only the pods that it replaces itself', () => {
+  const pods = [pod('ReplicaSet'), pod('StatefulSet')]
+  expect(outcomes(pods, node('other'), { 'skein.local/autonomy': 'site' })).toEqual(['overlaps'])
+  expect(outcomes(pods, node('other'), {})).toEqual([])
 })

@@ -1,7 +1,7 @@
 /** Which pods leave a server that shuts down. Pure. */
 import { staysOn } from '../../../api/object/capabilities.ts'
 import type { StoredObjects } from '../../../api/object/object-check.ts'
-import { siteOf } from '../../../api/object/site.ts'
+import { isAutonomous, siteOf } from '../../../api/object/site.ts'
 import {
   deployments,
   namespaces,
@@ -30,7 +30,8 @@ import type { Move } from '../../worker/shutdown/leave.ts'
 /** An operator may not replace a deleted pod, or may take its deletion for a failure. */
 const replacingKinds = ['ReplicaSet', 'ReplicationController', 'StatefulSet']
 
-export function planMoves(view: StoredObjects, self: string, own: readonly Pod[]): Move[] {
+/** @param isCutOff the site then replaces only the pods of Deployments in autonomous namespaces */
+export function planMoves(view: StoredObjects, self: string, own: readonly Pod[], isCutOff = false): Move[] {
   const all = view.list(nodes) as Node[]
   const site = siteOf(all.find((node) => nameOf(node) === self))
   const neighbours = all.filter((node) => nameOf(node) !== self && siteOf(node) === site && staysOn(node))
@@ -43,6 +44,7 @@ export function planMoves(view: StoredObjects, self: string, own: readonly Pod[]
   return own.flatMap((pod) => {
     if (isDeleting(pod) || !replacingKinds.includes(controllerOf(pod)?.kind ?? '')) return []
     const deployment = deploymentOf(view, pod)
+    if (isCutOff && !(deployment && isAutonomous(view.get(namespaces, '', namespaceOf(pod))?.object))) return []
     // A failover gives up the emptyDir volumes of a Deployment's pod too. Other pods find theirs again after the boot.
     if (pod.spec!.volumes?.some(({ hostPath, emptyDir }) => hostPath || (emptyDir && !deployment))) return []
     const volumes = claimNamesOf(pod).map((name) => persistentVolumeOf(view, namespaceOf(pod), name))

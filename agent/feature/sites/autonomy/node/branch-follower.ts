@@ -81,7 +81,7 @@ export class BranchFollower implements BranchHooks {
     })
     const former = this.#followed
     this.#followed = { opening, api, stopServing }
-    siteSwitch.follow(api.client)
+    siteSwitch.follow(api.client, () => api.registry.view())
     // A new opening starts with main's EndpointSlices, which lack the pods that earlier openings started.
     if (former === undefined) routingSwitch.follow(api.client)
     if (opening.isPrimary) this.#control = this.#startControl(this.#followed, site, openedAt)
