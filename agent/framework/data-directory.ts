@@ -81,6 +81,8 @@ export interface DataDirectory {
   connections: string
   /** The resource usage of the last 24 hours, one file for each hour. */
   usage: string
+  /** When the addresses and workloads of this node's site served, in the last 30 days. */
+  availability: string
   /** Crashes and stops of this node and its neighbours, with their last log lines. */
   evidence: string
   /** The agent's current run and, once known, why it ended. */
@@ -150,6 +152,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     traffic: below('network', 'traffic.json'),
     connections: below('network', 'connections.json'),
     usage: below('worker', 'usage'),
+    availability: below('worker', 'availability.jsonl'),
     evidence: below('worker', 'evidence'),
     agentRun: below('worker', 'agent-run.json'),
     neighbours: below('network', 'neighbours.json'),

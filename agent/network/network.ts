@@ -6,7 +6,7 @@ import { nodeFacts } from './address/node-facts.ts'
 import { BuiltInServices } from './built-in-services.ts'
 import { ClusterView } from './cluster-state/cluster-view.ts'
 import type { PodStatusListener } from './cluster-state/local-pods.ts'
-import { SiteEndpoints } from './cluster-state/site-endpoints.ts'
+import { SiteEndpoints, type SitePods } from './cluster-state/site-endpoints.ts'
 import { ClusterDns } from './dns/cluster-dns.ts'
 import { HostFirewall } from './host-firewall/host-firewall.ts'
 import { forwardRules, podNetworkOptions, prepareNetwork, removeNetwork, rulesOptions } from './host-setup.ts'
@@ -61,6 +61,7 @@ export interface Network {
   readonly ports: AgentPorts
   /** For the worker: what it knows of this node's pods, whether or not the cluster can be told. */
   readonly podStatus: PodStatusListener
+  readonly sitePods: SitePods
   /** Of policies, DNS, the host's firewall and Services. */
   readonly warnings: Warning[]
   /** For the worker: resolves once a pod, whose address it has told, is held to the network policies. */
@@ -252,6 +253,10 @@ class NodeNetwork implements Network {
     const forward = forwardRules(this.#options)
     this.#firewall = new HostFirewall({ nftables, instance, forward, input, log: log.child('firewall') })
     await this.#firewall.start()
+  }
+
+  get sitePods(): SitePods {
+    return this.#endpoints
   }
 
   access(): NetworkAccess {

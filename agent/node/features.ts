@@ -36,6 +36,7 @@ import { siteCertificates } from '../feature/network/site-certificates/feature.t
 import { siteDns } from '../feature/network/site-dns/feature.ts'
 import { traffic } from '../feature/network/traffic/feature.ts'
 import { alerts } from '../feature/operations/alerts/feature.ts'
+import { availability } from '../feature/operations/availability/feature.ts'
 import { clusterHealth } from '../feature/operations/cluster-health/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
 import { evidence } from '../feature/operations/evidence/feature.ts'
@@ -183,6 +184,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(registries)
   .optional(core.runtime, core.network, images, registries)
   .optional(usageRecorder, core.runtime, usage)
+  .optional(availability, core.network)
   .optional(sharedFlags)
   .optional(volumeHolder, core.payload, core.network, core.runtime, volumeSources)
   .optional(volumeOverview, volumeHolder)

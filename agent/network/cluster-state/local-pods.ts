@@ -57,6 +57,12 @@ export class LocalPods {
     return [uid, ...left!, ...held!]
   }
 
+  /** Undefined for a pod that the worker has not reported. */
+  readinessOf(uid: string): boolean | undefined {
+    const status = this.#statuses.get(uid)
+    return status && isReady(status)
+  }
+
   /** The addresses of pods that have ended, unless another pod has them now. */
   vacantAddresses(): string[] {
     const held = new Set(this.#statuses.values().flatMap((status) => (isOver(status) ? [] : addressesOf(status))))

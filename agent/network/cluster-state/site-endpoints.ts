@@ -7,6 +7,9 @@ import type { PodReports, ReportedPod } from './pod-reports.ts'
 
 type View = Pick<ClusterView, 'service' | 'slices' | 'servicesOf' | 'servicesOn'>
 
+/** The readiness of this site's pods, as their nodes report it even without quorum. */
+export type SitePods = Pick<SiteEndpoints, 'podReadiness' | 'podListeners'>
+
 /** Changes within this time go into one report. */
 const reportDelayMs = 100
 
@@ -14,6 +17,8 @@ const reportDelayMs = 100
 export class SiteEndpoints {
   readonly ownPods = new LocalPods()
   surroundings: Surroundings = { avoided: new Map(), siteNodes: new Set() }
+  /** Called with the node whose pods or reachability have changed, or without one for this node. */
+  readonly podListeners = new Set<(node?: string) => void>()
   readonly #reports: PodReports | undefined
   readonly #serviceChanged: (key: string) => void
   readonly #neighbours = new Map<string, LocalPods>()
@@ -49,6 +54,11 @@ export class SiteEndpoints {
     return this.ownPods.currentSlices(service, corrected)
   }
 
+  /** What a node of this site has reported about its pod. Without a node, what this node's worker has. */
+  podReadiness(node: string | undefined, uid: string): boolean | undefined {
+    return (node === undefined ? this.ownPods : this.#neighbours.get(node))?.readinessOf(uid)
+  }
+
   /** Takes a status from this node's worker. Returns true if it differs in a way that concerns the network. */
   podChanged(pod: Pod, status: PodStatus | undefined): boolean {
     const touched = this.ownPods.tell(pod, status)
@@ -56,6 +66,7 @@ export class SiteEndpoints {
       this.#serviceChanged(key)
       this.reportSoon()
     }
+    if (touched.length > 0) for (const changed of this.podListeners) changed()
     return touched.length > 0
   }
 
@@ -91,5 +102,6 @@ export class SiteEndpoints {
     if (report === undefined) this.#neighbours.delete(name)
     else this.#neighbours.set(name, LocalPods.fromReport(report))
     for (const key of this.#view?.servicesOn(name) ?? []) this.#serviceChanged(key)
+    for (const changed of this.podListeners) changed(name)
   }
 }

@@ -36,7 +36,7 @@ interface Needs extends ComponentSources {
   ownPorts: AgentPorts
 }
 
-type Gives = Pick<Network, 'podStatus' | 'policiesStand' | 'nftables'> & {
+type Gives = Pick<Network, 'podStatus' | 'sitePods' | 'policiesStand' | 'nftables'> & {
   networkAccess: NetworkAccess
   secondaryFamily: Network['secondary']
   tunnelPort(): number | undefined
@@ -77,6 +77,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       networkAccess,
       secondaryFamily: network.secondary,
       podStatus: network.podStatus,
+      sitePods: network.sitePods,
       // The worker calls this between the creation of a pod's sandbox and that of its containers.
       policiesStand(pod) {
         activatePodGateways(podCidrs(), node.log)

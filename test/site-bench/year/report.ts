@@ -1,4 +1,5 @@
 /** The benchmark's tables. Pure. */
+import type { AvailabilityReport } from '../../../agent/feature/operations/availability/light-index.ts'
 import { table } from '../../lab/sites/idle-report.ts'
 import {
   type ClientKind,
@@ -18,6 +19,8 @@ import { kinds } from './application.ts'
 export interface Side {
   name: string
   events: PlayedEvent[]
+  /** What the cluster has recorded. Release 0.5.0 has no record. */
+  availability?: AvailabilityReport
 }
 
 /** NaN is a figure that was not measured. */

@@ -19,6 +19,7 @@ import { releaseExecutable } from '../../lab/other-release.ts'
 import type { PlayedEvent } from './accounting.ts'
 import { yearEvents } from './events.ts'
 import { Lan } from './lan.ts'
+import { recordedTable } from './recorded.ts'
 import { eventTables, headlineTable, lastLine, playLines, type Side, yearTables } from './report.ts'
 
 const { values } = parseArgs({
@@ -59,6 +60,7 @@ async function measure(side: string, executable: string): Promise<Side> {
   const say = (line: string): void =>
     console.log(`${side}, ${Math.round((Date.now() - startMs) / 1000)} s, load ${loadavg()[0]!.toFixed(1)}: ${line}`)
   const events: PlayedEvent[] = []
+  let availability: Side['availability']
   await using lan = await Lan.open(`year-${side}`, executable, interruption.signal, values.mirror)
   try {
     await lan.install()
@@ -71,13 +73,15 @@ async function measure(side: string, executable: string): Promise<Side> {
         say([`${event.name}${victim}`, ...playLines(played)].join('\n'))
       }
       events.push({ ...event, plays })
-      if (values.out !== undefined) await Bun.write(fileOf(side), JSON.stringify({ name: side, events }))
+      if (side === 'this')
+        availability = JSON.parse(await lan.servers[0]!.ask('health', '--past', '-o', 'json')).availability
+      if (values.out !== undefined) await Bun.write(fileOf(side), JSON.stringify({ name: side, events, availability }))
     }
   } catch (error) {
     say(`failed: ${(error as Error).message}`)
     process.exitCode = 1
   }
-  return { name: side, events }
+  return { name: side, events, availability }
 }
 
 async function measureAll(): Promise<Side[]> {
@@ -89,7 +93,8 @@ const sides: Side[] = await (values.load
   ? Promise.all(sideNames.map((side) => Bun.file(fileOf(side)).json()))
   : measureAll())
 console.log(['', ...sides.map(eventTables), yearTables(sides), headlineTable(sides), ''].join('\n\n'))
-for (const { name, events } of sides) {
+for (const { name, events, availability } of sides) {
+  if (availability) console.log(`${recordedTable(events, availability)}\n`)
   const missing = allNames.filter((event) => !events.some((played) => played.name === event))
   if (missing.length > 0) console.log(`The year of "${name}" lacks these events: ${missing.join(', ')}`)
 }

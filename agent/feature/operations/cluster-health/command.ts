@@ -1,9 +1,10 @@
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
-import { healthCall, pastIncidentsCall } from './rpc.ts'
+import { CommandError, type CommandModule } from '../../../framework/command.ts'
+import { pastOf } from './past.ts'
+import { healthCall } from './rpc.ts'
 import type { HealthState } from './shared/health.ts'
-import { healthText, pastText, withRoles, withUnchecked } from './text.ts'
+import { healthText, withRoles, withUnchecked } from './text.ts'
 
 const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
 
@@ -14,22 +15,18 @@ export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: b
   examples: {
     'skein health': 'Show what is wrong, since when, and what to do.',
     'skein health -n shop': 'Show only the problems of one namespace.',
-    'skein health --past': 'List the resolved incidents of the last 30 days.',
+    'skein health --past': 'Show the availability, outages and resolved incidents of the last 30 days.',
   },
   declare(command) {
     declareDataDirectory(command)
     command
       .option('--all', 'show every site, incident and warning, even if they do not fit on one screen')
-      .option('--past', 'list the resolved incidents instead')
+      .option('--past', 'show the availability, outages and resolved incidents of the last 30 days instead')
       .option('-n, --namespace <name>', 'show only the workloads and volumes of this namespace')
   },
   async run(flags, _args, context) {
     const { namespace } = flags
-    if (flags.past) {
-      if (namespace !== undefined) throw new CommandError('give either --past or --namespace', usageStatus)
-      const incidents = await askNode(flags, pastIncidentsCall)
-      return printResult(context, { incidents }, pastText(incidents, flags.all))
-    }
+    if (flags.past) return printResult(context, ...(await pastOf(flags, namespace, flags.all)))
     const health = withUnchecked(await askNode(flags, healthCall, { namespace }))
     if (namespace !== undefined && health.namespace === undefined)
       throw new CommandError(`${health.node} runs an older release, which cannot show the health of a namespace`)
