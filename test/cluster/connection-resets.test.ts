@@ -1,5 +1,6 @@
 import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
+import type { Past } from '../../agent/feature/operations/cluster-health/past.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { clientCommand, countLines, echoPodSpec, endTimesMs } from '../lab/sites/open-connections.ts'
@@ -83,6 +84,11 @@ test("a dead server's pod loses its connections at every client and server, and 
       `connections ended ${timesMs.map((atMs) => atMs - Date.parse(evictedAt))} ms after the second of the eviction began`,
     )
     expect(timesMs).toHaveLength(8)
+    const { availability }: Past = JSON.parse(await survivor.ask('health', '--past', '-o', 'json'))
+    const { outages } = availability!.subjects.find(({ kind, name }) => kind === 'Deployment' && name === 'echo')!
+    // The outage began when the server was last heard, and not when its pod was evicted.
+    const outage = outages.find(({ cause }) => cause.includes(`the server ${victim.name} did not respond`))!
+    expect(Date.parse(outage.since)).toBeLessThan(Date.parse(evictedAt))
     await until('the server has lost the dead clients', async () => (await logged('locks', 'closed')) === 3)
     await edge.start()
     expect(endTimesMs(await edgeClient)).toHaveLength(2)
