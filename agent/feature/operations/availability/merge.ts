@@ -1,6 +1,6 @@
 /** Combines the records of several nodes into the availability of each subject. Pure. */
-import { type Blindness, type Change, maxCauses, observerId, type Track } from './record.ts'
-import { maxListedPeriods, type Period, type Subject, type SubjectAvailability } from './shared/report.ts'
+import { type Blindness, type Change, observerId, type Track } from './record.ts'
+import { maxListedPeriods, type Outage, type Period, type Subject, type SubjectAvailability } from './shared/report.ts'
 
 export interface NodeRecord {
   node: string
@@ -20,6 +20,9 @@ interface Witness {
   track: Track
   sight: readonly Change[]
 }
+
+/** A later cause that lasted less than this is not shown. */
+const transientMs = 1000
 
 /** The change that is in force at this time. */
 function changeAt(changes: readonly Change[], timeMs: number): Change | undefined {
@@ -72,17 +75,31 @@ function silenceText(node: string, sight: readonly Change[], timeMs: number): st
   return `the server ${node} ${Object.hasOwn(silenceTexts, cause) ? silenceTexts[cause as Blindness] : 'did not respond'}`
 }
 
+/** The first cause, and the two later ones that lasted longest. */
 function causeOf({ parts }: Span, sights: ReadonlyMap<string, readonly Change[]>): string {
-  const causes = parts.map(({ change: { cause = 'its cause is unknown', silentNodes } }) => {
-    if (!silentNodes?.length) return cause
-    return silentNodes
-      .map((node) => {
-        const own = parts.filter(({ change }) => change.silentNodes?.includes(node))
-        return silenceText(node, sights.get(node) ?? [], (own[0]!.fromMs + own.at(-1)!.toMs) / 2)
-      })
-      .join(' and ')
-  })
-  return [...new Set(causes)].slice(0, maxCauses).join(', then ')
+  const silences = new Map<string, string>()
+  const silenceOf = (node: string): string => {
+    const own = parts.filter(({ change }) => change.silentNodes?.includes(node))
+    return silenceText(node, sights.get(node) ?? [], (own[0]!.fromMs + own.at(-1)!.toMs) / 2)
+  }
+  const lengthsMs = new Map<string, number>()
+  for (const { change, fromMs, toMs } of parts) {
+    const silence = change.silentNodes?.map((node) => silences.getOrInsertComputed(node, silenceOf)).join(' and ')
+    const cause = silence || change.cause || 'its cause is unknown'
+    lengthsMs.set(cause, (lengthsMs.get(cause) ?? 0) + toMs - fromMs)
+  }
+  const [first, ...later] = [...lengthsMs]
+  const longest = later.toSorted(([, a], [, b]) => b - a).slice(0, 2)
+  const shown = later.filter((one) => longest.includes(one) && one[1] >= transientMs)
+  return [first!, ...shown].map(([cause]) => cause).join(', then ')
+}
+
+/** Whether every observer had ended without notice just before this outage. */
+function followsPowerCut({ fromMs }: Span, before: Span | undefined, witnesses: readonly Witness[]): boolean {
+  if (before?.state !== 'unknown') return false
+  const isInterruption = ({ atMs, cause }: Change, next: Change | undefined): boolean =>
+    cause === 'interrupted' && atMs < fromMs && (next?.atMs ?? Infinity) > before.fromMs
+  return witnesses.every(({ sight }) => sight.some((change, index) => isInterruption(change, sight[index + 1])))
 }
 
 const secondsOf = (spans: readonly Span[]): number =>
@@ -104,7 +121,13 @@ export function mergeRecords(records: readonly NodeRecord[], fromMs: number, toM
   const newest = (spans: Span[]): Span[] => spans.slice(-maxListedPeriods).reverse()
   const merged = [...Map.groupBy(witnesses, ({ track }) => track.id).values()].flatMap((own) => {
     const sinceMs = Math.max(fromMs, Math.min(toMs, ...own.map(({ track }) => track.sinceMs)))
-    const { serving = [], down = [], unknown = [] } = Object.groupBy(spansOf(own, sinceMs, toMs), ({ state }) => state)
+    const spans = spansOf(own, sinceMs, toMs)
+    const { serving = [], down = [], unknown = [], idle = [] } = Object.groupBy(spans, ({ state }) => state)
+    const outageOf = (span: Span): Outage => {
+      const isRestart = followsPowerCut(span, spans[spans.indexOf(span) - 1], own)
+      const origin = isRestart ? 'its servers lost power or crashed, then ' : ''
+      return { ...periodOf(span), cause: origin + causeOf(span, sights) }
+    }
     const [servingSeconds, downSeconds, unknownSeconds] = [secondsOf(serving), secondsOf(down), secondsOf(unknown)]
     const totalSeconds = servingSeconds + downSeconds + unknownSeconds
     if (totalSeconds === 0) return []
@@ -117,8 +140,9 @@ export function mergeRecords(records: readonly NodeRecord[], fromMs: number, toM
       downSeconds,
       unknownSeconds,
       outageCount: down.length,
-      outages: newest(down).map((span) => ({ ...periodOf(span), cause: causeOf(span, sights) })),
+      outages: newest(down).map(outageOf),
       unknown: newest(unknown).map(periodOf),
+      idle: newest(idle).map(periodOf),
     }
   })
   const keyOf = ({ type, namespace, name, host, site }: Subject): string =>

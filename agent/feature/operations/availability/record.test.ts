@@ -52,6 +52,15 @@ test('time is unknown only while no node observed, and is not available', () => 
   expect(result).toMatchObject({ outageCount: 0, unknownSeconds: 100, availability: 0.9 })
 })
 
+test('an outage names the power cut before it, and leaves out a cause that lasted for a moment', () => {
+  const sight = [at(0, 'serving'), at(100, 'unknown', { cause: 'interrupted' }), at(200, 'serving')]
+  const down = (seconds: number, cause: string) => at(seconds, 'down', { cause })
+  const changes = [at(0, 'serving'), down(200, 'a'), down(205, 'b'), down(205.2, 'c'), at(210, 'serving')]
+  expect(merged(nodeRecord('s1', changes, sight)).outages[0]!.cause).toBe(
+    'its servers lost power or crashed, then a, then c',
+  )
+})
+
 test('time at zero replicas counts neither way, also while no node observes it', () => {
   const changes = [at(0, 'serving'), at(90, 'down', { cause: 'no pod was ready' }), at(100, 'idle')]
   const result = merged(nodeRecord('s1', changes, [at(0, 'serving'), at(500, 'unknown')]))

@@ -4,7 +4,7 @@ import { field, type ObjectOf } from '../../../framework/request-schema.ts'
 export const windowMs = 30 * 24 * 3600_000
 export const limits = { tracks: 2000, tracksPerNamespace: 500, changes: 20_000, changesPerTrack: 2000 }
 /** An outage keeps its first causes, so that a crash loop does not fill the record. */
-export const maxCauses = 3
+const maxCauses = 6
 
 /** The format on disk and between nodes. Fields are only added, and an unknown `state` counts as `unknown`. */
 const changeFields = {

@@ -32,9 +32,11 @@ export interface SubjectAvailability extends Subject {
   downSeconds: number
   unknownSeconds: number
   outageCount: number
-  /** Both lists have the newest `maxListedPeriods`, the newest first. */
+  /** The lists have the newest `maxListedPeriods`, the newest first. */
   outages: Outage[]
   unknown: Period[]
+  /** It was scaled to zero, deleted or not started yet. This time is not a part of the share. */
+  idle: Period[]
 }
 
 /** Printed as JSON: fields are only added. */

@@ -8,7 +8,7 @@ export const view: FeatureView = {
   page: {
     title: 'Availability',
     section: 'applications',
-    icon: 'M3 12h4l3-7 4 14 3-7h4',
+    icon: 'M4 6h16v14H4zM8 3v5M16 3v5M9 14l2 2 4-4',
     Component: () => <AvailabilityPage namespace={useLive(chosenNamespace)} />,
   },
   objectTab: {

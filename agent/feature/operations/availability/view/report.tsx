@@ -38,12 +38,13 @@ function Timeline({ subject, fromMs, toMs }: { subject: SubjectAvailability; fro
       }}
     />
   )
-  const { since, outages, outageCount, unknown } = subject
+  const { since, outages, outageCount, unknown, idle } = subject
   // The list has only the newest outages, so nothing is drawn before them.
   const drawnSince = outages.length < outageCount ? outages.at(-1)!.since : since
   return (
     <div class="availability-line" aria-hidden="true">
       <span class="good" style={{ left: `${percentAt(Date.parse(drawnSince))}%`, right: 0 }} />
+      {idle.map((period) => mark('availability-idle', 'not meant to run', period))}
       {unknown.map((period) => mark('quiet', 'unknown', period))}
       {outages.map((period) => mark('bad', 'down', period))}
     </div>
