@@ -1,6 +1,7 @@
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
@@ -16,7 +17,7 @@ import { acceptedRisksName, acknowledgementsName } from './acknowledgement.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { diagnosed } from './applications/diagnosed.ts'
 import { monitorApplications } from './applications/monitor.ts'
-import { currentOutages } from './applications/outages.ts'
+import { currentOutages, whyNotReady } from './applications/outages.ts'
 import { PortMonitor } from './applications/port-monitor.ts'
 import { PublishedWarnings } from './applications/published.ts'
 import { VolumeMonitor } from './applications/volume-monitor.ts'
@@ -55,7 +56,7 @@ export async function start({
   mesh,
   localApi,
   ...node
-}: Needs): Promise<Started<{ healthSource: HealthSource }>> {
+}: Needs): Promise<Started<{ healthSource: HealthSource; whyNotReady(pods: readonly Pod[]): string | undefined }>> {
   const log = node.log.child('notify')
   const client = localApi.client('system:skein:notify')
   const { namespace, type, prefix } = receiverSecrets
@@ -138,7 +139,7 @@ export async function start({
     past: async () => (await open()).incidents.past,
   }
   return {
-    gives: { healthSource },
+    gives: { healthSource, whyNotReady: (pods) => whyNotReady(clusterState(), pods) },
     runnables: [
       { runsOn: 'one-node', reconciler, firstDelayMs: 15_000 },
       { runsOn: 'leader', client, log, start: (term) => monitorApplications({ ...term, nowMs: sources.nowMs, log }) },

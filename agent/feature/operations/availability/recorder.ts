@@ -1,6 +1,6 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
-import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { siteOf, verdictOf } from '../../../../api/object/site.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextSweep } from '../../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
@@ -22,12 +22,12 @@ export interface RecorderNeeds {
   assignment: NodeAssignment
   mesh: Mesh
   cluster: ClusterView
-  localApi: LocalApi
   routingSwitch: SiteSwitch
   networkAccess: NetworkAccess
   sitePods: SitePods
   addressStates?: AddressStates
   neighbourStatus(): { name: string; address: string; state: string }[]
+  whyNotReady?(pods: readonly Pod[]): string | undefined
   log: Logger
 }
 
@@ -200,7 +200,7 @@ export class Recorder {
         this.#node.sitePods.podReadiness(name === assignment.nodeName ? undefined : name, uid),
       heardMs: (name) => silences.get(name)?.heardMs ?? nowMs,
       namespaceUid: (name) => networkAccess.namespace(name)?.metadata?.uid,
-      diagnose: () => undefined,
+      diagnose: (pods) => this.#node.whyNotReady?.(pods),
     }
   }
 }

@@ -1,12 +1,12 @@
 import type { Client } from '../../../../api/client/client.ts'
 import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
+import { workloadOf } from '../../../../api/object/health/workload-of.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { daemonsets, deployments, pods, statefulsets } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { workloadOf } from '../cluster-health/index.ts'
 import type { Change, RecordedSubject } from './record.ts'
 import type { RecordFile } from './record-file.ts'
 import { type PodFacts, plainCause, workloadState } from './workload-state.ts'
@@ -30,6 +30,7 @@ export interface WorkloadFacts extends PodFacts {
 /** A workload that is new, or was scaled to zero, has this long to become ready before it counts as down. */
 export const startMs = 2 * 60_000
 const maxSilentNodes = 3
+const maxCauseLength = 160
 
 /** Follows Deployments, StatefulSets and DaemonSets, and records their states. A key is `Kind NAMESPACE/NAME`. */
 export class WorkloadObserver {
@@ -134,7 +135,8 @@ export class WorkloadObserver {
       this.#startingUntilMs.set(key, startingUntilMs ?? untilMs)
       return { atMs, state: 'idle' }
     }
-    if (now.nodes.length === 0) return { atMs, state: 'down', cause: facts.diagnose(own) ?? plainCause(own) }
+    if (now.nodes.length === 0)
+      return { atMs, state: 'down', cause: facts.diagnose(own)?.slice(0, maxCauseLength) ?? plainCause(own) }
     const hasLostItsServers = served.length > 0 && served.every((node) => now.nodes.includes(node))
     return {
       atMs: hasLostItsServers ? Math.max(...served.map(facts.heardMs)) : atMs,

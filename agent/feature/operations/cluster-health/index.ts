@@ -1,7 +1,7 @@
+export { workloadOf } from '../../../../api/object/health/workload-of.ts'
 export { clusterFacts, type LocalSigns } from './facts.ts'
 export { blamedNodes } from './incident/explains.ts'
 export { groupIncidents } from './incident/group.ts'
-export { workloadOf } from './incident/impact.ts'
 export type { ClusterFacts, Group, Observation, Sighting } from './incident/observation.ts'
 export { namesText } from './incident/observation.ts'
 export type { Outage } from './incident/outages.ts'

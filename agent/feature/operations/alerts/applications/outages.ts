@@ -10,6 +10,7 @@ import {
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Outage } from '../../cluster-health/index.ts'
 import { type Objects, ownerOf } from './diagnosis/objects.ts'
+import { diagnosePod } from './diagnosis/pod.ts'
 import { diagnoseWorkload } from './diagnosis/workload.ts'
 import { missingBackends } from './missing-backends.ts'
 import { hasNoReadyPod, named, type Workload } from './rules.ts'
@@ -49,4 +50,13 @@ function workloadOutages(state: ClusterState): Outage[] {
       isStarting: isStarting(object, own, nodeOf, nowMs, diagnosis?.isOwnFault),
     }
   })
+}
+
+/** The cause for the first few pods of a workload that is down, as it follows "because". */
+export function whyNotReady(state: ClusterState, own: readonly Pod[]): string | undefined {
+  return own
+    .filter(({ metadata }) => !metadata?.deletionTimestamp)
+    .slice(0, 3)
+    .map((pod) => diagnosePod(objectsIn(state, pod.metadata!.namespace!), pod)?.because)
+    .find(Boolean)
 }

@@ -1,4 +1,5 @@
 /** What the failure of some nodes has done to workloads and volumes, by the cluster's objects. Pure. */
+import { workloadOf } from '../../../../../api/object/health/workload-of.ts'
 import { isPinnedTo } from '../../../../../api/object/pinned-volume.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -89,15 +90,6 @@ export function impactOf(
     else facts.push(fact('workload-degraded', subject, `the ${workload} has ${count} pods ready`))
   }
   return { facts, volumeWarnings }
-}
-
-/** `Kind NAMESPACE/NAME`. A tenant writes owner references, so only a valid name is passed on to alerts. */
-export function workloadOf({ metadata }: Pod): string | undefined {
-  const { kind = '', name = '' } = metadata?.ownerReferences?.find(({ controller }) => controller) ?? {}
-  if (!/^[a-z0-9.-]{1,253}$/.test(name)) return undefined
-  if (kind === 'ReplicaSet' && metadata?.labels?.['pod-template-hash'])
-    return `Deployment ${metadata.namespace}/${name.slice(0, name.lastIndexOf('-'))}`
-  return kind === 'StatefulSet' || kind === 'DaemonSet' ? `${kind} ${metadata?.namespace}/${name}` : undefined
 }
 
 function claimsOf({ metadata, spec }: Pod): string[] {
