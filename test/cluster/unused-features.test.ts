@@ -16,7 +16,7 @@ import { expectOnlyListedTimers, windowMs } from './idle-timers.ts'
 /** Folders of agent/feature that may run timers and informers in an empty cluster. */
 const mayWork = {
   'every cluster uses them': [
-    'alerts audit backup cluster-health disk-health evidence failover keys port-mapping rejoin secrets',
+    'alerts audit availability backup cluster-health disk-health evidence failover keys port-mapping rejoin secrets',
     'shared-flags sites storage-format traffic upgrade usage users',
   ].join(' '),
   'it looks for files, also in a directory that does not exist yet': 'manifests',
