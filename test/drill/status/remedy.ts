@@ -24,7 +24,10 @@ export async function followRemedy(world: World, { title, remedy }: Finding, ...
     [/systemctl restart skein/, () => named().restartAgent('SIGKILL')],
     [/check its power/, () => powerCycle(named())],
     [/skein node restart/, (command) => admin.run(`${command} ${named().name}`)],
-    [/skein site takeover(?: --node [\w-]+)?|skein volumes promote [\w/-]+/, (command) => admin.run(`${command} --yes`)],
+    [
+      /skein site takeover(?: --node [\w-]+)?|skein volumes promote [\w/-]+/,
+      (command) => admin.run(`${command} --yes`),
+    ],
   ]
   const [first] = responses
     .filter(([pattern]) => pattern.test(remedy))

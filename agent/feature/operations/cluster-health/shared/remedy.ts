@@ -42,18 +42,29 @@ const needs = new Map(
   Object.entries(commandsByNeed).flatMap(([need, commands]) => commands.map((command) => [command, need as Need])),
 )
 const longestFirst = [...needs.keys()].sort((a, b) => b.length - a.length)
-const commandPattern = new RegExp(`(?<![\\w-])(?:${longestFirst.join('|')})(?![\\w-])`, 'g')
 
-export const commandsIn = (text: string): string[] => [...new Set(text.match(commandPattern))]
+/** A command that a text names, where it ends, and the rest of its clause. */
+interface Mention {
+  command: string
+  end: number
+  clause: string
+}
 
-const clauseAt = (text: string, offset: number): string => text.slice(offset).split(/[,;.](?: |$)/)[0]!
+function mentionsIn(text: string): Mention[] {
+  return [...text.matchAll(/\b(?:skein|kubectl|systemctl|dmesg)\b/g)].flatMap(({ index }) => {
+    const clause = text.slice(index).split(/[,;.](?: |$)/)[0]!
+    const command = longestFirst.find((one) => clause.startsWith(one) && !/[\w-]/.test(clause.charAt(one.length)))
+    return command ? { command, end: index + command.length, clause } : []
+  })
+}
+
+export const commandsIn = (text: string): string[] => [...new Set(mentionsIn(text).map(({ command }) => command))]
 
 /** Adds `--node` to the commands that act on one node, unless their clause already says where they run. */
 export function withNode(remedy: string, node: string): string {
-  return remedy.replace(commandPattern, (command, offset: number) => {
-    const isPlaced = / --node | on /.test(clauseAt(remedy, offset))
-    return nodeCommands.includes(command) && !isPlaced ? `${command} --node ${node}` : command
-  })
+  return mentionsIn(remedy)
+    .filter(({ command, clause }) => nodeCommands.includes(command) && !/ --node | on /.test(clause))
+    .reduceRight((text, { end }) => `${text.slice(0, end)} --node ${node}${text.slice(end)}`, remedy)
 }
 
 interface Advice {
@@ -87,11 +98,13 @@ export function needOf(line: string): Need | undefined {
 
 /** Says which of the remedy's commands need more than the role `viewer`. */
 export function withNeeds(remedy: string): string {
-  const commands = commandsIn(remedy)
+  const mentions = mentionsIn(remedy)
   const notes = Object.entries(needTexts).flatMap(([need, text]) => {
-    const own = commands.filter((command) => needOf(clauseAt(remedy, remedy.indexOf(command))) === need)
-    if (own.length > 0 && own.length === commands.length) return `needs ${text}`
-    return own.length === 0 ? [] : `${own.join(' and ')} ${own.length === 1 ? 'needs' : 'need'} ${text}`
+    const own = mentions.filter(({ clause }) => needOf(clause) === need)
+    if (own.length === 0) return []
+    if (own.length === mentions.length) return `needs ${text}`
+    const names = [...new Set(own.map(({ command }) => command))]
+    return `${names.join(' and ')} ${names.length === 1 ? 'needs' : 'need'} ${text}`
   })
   return notes.length === 0 ? remedy : `${remedy} (${notes.join('; ')})`
 }

@@ -17,7 +17,8 @@ export function finding(
   text: string,
   severity: Finding['severity'] = 'problem',
 ): Finding {
-  const namespace = /^namespace (\S+)|^\w+ ([^/]+)\//.exec(subject)?.slice(1).join('') ?? 'NAMESPACE'
+  // The remedies with this placeholder are for `KIND NAMESPACE/NAME` or `namespace NAMESPACE`.
+  const [, namespace = 'NAMESPACE'] = subject.split(/[ /]/)
   return { code, severity, subject, text, remedy: remedies[code].replace('NAMESPACE', namespace) }
 }
 

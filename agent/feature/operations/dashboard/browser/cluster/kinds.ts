@@ -22,13 +22,15 @@ export function kindAt(apiVersion: string, resource: string, kind: string, own: 
   return { id, group, apiVersion, resource, kind, isNamespaced: true, verbs: ['list', 'watch'], ...own }
 }
 
+const skeinGroup = 'skein.local'
+
 // The kinds of the first views, which are known without discovery.
 export const pods = kindAt('v1', 'pods', 'Pod')
 export const events = kindAt('v1', 'events', 'Event')
 export const nodes = kindAt('v1', 'nodes', 'Node', { isNamespaced: false })
 export const namespaces = kindAt('v1', 'namespaces', 'Namespace', { isNamespaced: false })
 export const services = kindAt('v1', 'services', 'Service')
-export const stacks = kindAt('skein.local/v1', 'sitestacks', 'SiteStack', { isNamespaced: false })
+export const stacks = kindAt(`${skeinGroup}/v1`, 'sitestacks', 'SiteStack', { isNamespaced: false })
 export const deployments = kindAt('apps/v1', 'deployments', 'Deployment')
 export const replicaSets = kindAt('apps/v1', 'replicasets', 'ReplicaSet')
 export const revisions = kindAt('apps/v1', 'controllerrevisions', 'ControllerRevision')
