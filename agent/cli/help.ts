@@ -31,7 +31,7 @@ const tasks: readonly Task[] = [
       why: 'explain why a pod or another object is in its state',
       dashboard: 'open the web dashboard',
     },
-    others: ['usage', 'notify', 'monitoring', 'crictl', 'support-bundle'],
+    others: ['logs', 'usage', 'notify', 'monitoring', 'crictl', 'support-bundle'],
   },
   {
     title: 'Applications',

@@ -41,6 +41,7 @@ import { clusterHealth } from '../feature/operations/cluster-health/feature.ts'
 import { dashboard } from '../feature/operations/dashboard/feature.ts'
 import { evidence } from '../feature/operations/evidence/feature.ts'
 import { settingsExport } from '../feature/operations/export/feature.ts'
+import { logSearch } from '../feature/operations/log-search/feature.ts'
 import { monitoring } from '../feature/operations/monitoring/feature.ts'
 import { nodeControl } from '../feature/operations/node-control/feature.ts'
 import { nodeRemoval } from '../feature/operations/node-removal/feature.ts'
@@ -136,6 +137,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .optional(alerts)
   .optional(clusterHealth, alerts)
   .optional(usage)
+  .optional(logSearch)
   .optional(evidence)
   .optional(history)
   .essential(volumeControl)

@@ -111,7 +111,9 @@ export function evictionManager(
   localPath: LocalVolumes,
 ): EvictionManager {
   const thresholds = thresholdsOf(options)
+  // Old logs give way first: the trash holds users' data.
   const maintain = async () =>
+    (await parts.logs.kept?.maintain()) ||
     (await localPath.trash.maintain(thresholds)) ||
     (await parts.volumes.drivers.replicated.provider?.maintain(thresholds)) === true
   const { dataDirectory } = options

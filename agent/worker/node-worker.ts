@@ -19,6 +19,7 @@ import { ImageImports } from './image/import.ts'
 import { imageFilePath } from './image/integrity/image-integrity.ts'
 import type { ListedImage } from './image/listing.ts'
 import type { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
+import type { ListLogFiles } from './log/log-file.ts'
 import { LogRotation } from './log/log-rotation.ts'
 import { neighbourImages } from './neighbour-images.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
@@ -48,6 +49,7 @@ const stopPatienceMs = 4000
 /** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
   readonly trash: NodeTrash
+  readonly listLogFiles: ListLogFiles
   readonly imageParts: WorkerContext
   readonly podStreams: PodStreams
   readonly prefetcher: ImagePrefetcher
@@ -71,6 +73,7 @@ export class NodeWorker implements Worker {
     this.#given = given
     const { options, parts, runtime, podInformer, stateDirectory } = given
     this.imageParts = parts
+    this.listLogFiles = parts.logs.listFiles
     this.#podWorkers = new PodWorkers(parts, podInformer)
     this.volumeUsers = volumeUsers(parts, () => this.pods)
     const refresh = (): void => given.registration.refresh()
@@ -85,7 +88,7 @@ export class NodeWorker implements Worker {
     this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), parts)
     this.trash = this.#localPath.trash
     this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath)
-    this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, options.log, options.limits)
+    this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, parts.logs, options.log, options.limits)
     const execs = new ExecRecords(runtime.connection, stateDirectory, options.log)
     this.#companions = [
       execs,

@@ -18,6 +18,7 @@ import type { ListedImage } from './image/listing.ts'
 import type { PullRecords } from './image/pull-records.ts'
 import type { ImageSharing } from './image/sharing/image-sharing.ts'
 import type { ImagePeers } from './image/sharing/peers.ts'
+import type { ListLogFiles } from './log/log-file.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { ContainerState } from './model/state.ts'
 import type { NodeLimits } from './node/flags.ts'
@@ -147,6 +148,7 @@ export interface Worker {
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
   readonly trash: NodeTrash
+  readonly listLogFiles: ListLogFiles
   /** What `skein status` says of it. */
   status(): WorkerStatus
   /** Of static pods, graceful shutdown, images and volumes. */

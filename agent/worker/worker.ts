@@ -2,14 +2,16 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../api/client/reflector.ts'
-import { pods, services } from '../../api/schema/generated/resources.ts'
+import { namespaces, pods, services } from '../../api/schema/generated/resources.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
+import { thresholdsOf } from './companions.ts'
 import { parseResolvConf } from './container-config/dns.ts'
 import { hardwareFlags } from './hardware/flags.ts'
 import { HardwareManager } from './hardware/hardware-manager.ts'
 import { ImageMounts } from './image/image-mounts.ts'
 import { NodeCredentials } from './image/node-credentials.ts'
 import { PullRecords } from './image/pull-records.ts'
+import { KeptLogs } from './log/kept/kept-logs.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { cachedImages } from './node/cached-images.ts'
 import { hostIps, readMachine } from './node/machine.ts'
@@ -187,7 +189,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     },
     dns: options.clusterDns,
     hostDns: () => parseResolvConf(readHostResolvConf(options.resolvConf)),
-    logs: new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log),
+    logs: podLogs(options, dataDirectory),
     hostPorts: new HostPorts(),
     memoryCapacityBytes: machine.memoryBytes,
     allocatable: () => hardware.allocatable(),
@@ -235,6 +237,18 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     stateDirectory,
   })
   return worker
+}
+
+function podLogs(options: WorkerOptions, dataDirectory: string): PodLogs {
+  const { client, clock, log } = options
+  const kept = new KeptLogs({
+    directory: join(dataDirectory, 'kept-logs'),
+    thresholds: thresholdsOf(options),
+    namespaceOf: (name) => client.resource(namespaces).get(name, { resourceVersion: '0' }),
+    clock,
+    log,
+  })
+  return new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log, kept)
 }
 
 function isInService({ pod, runtime, isGone }: PodWorker): boolean {

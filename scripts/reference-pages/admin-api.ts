@@ -1,4 +1,4 @@
-import { always, roleFor } from '../../agent/framework/admin-call/policy.ts'
+import { always, type NamespacePart, roleFor } from '../../agent/framework/admin-call/policy.ts'
 import { type DeclaredCall, declaredCalls } from '../../test/checks/declared-calls.ts'
 import { code, table } from './markdown.ts'
 
@@ -62,14 +62,17 @@ Every call is a POST of at most 1 MiB. A user can have 32 calls in progress on a
 
 The fields of each call are internal. Scripts should use \`skein\` with \`--output json\`.`
 
+function permissionOf({ resource, subresource, readSubresource }: NamespacePart): string {
+  if (subresource) return `create ${resource}/${subresource}`
+  return readSubresource ? `get ${resource}/${readSubresource}` : `list ${resource}`
+}
+
 function rowOf({ name, policy }: DeclaredCall): string[] {
   const { isRead, delegable, isDelegableOnlyInDashboard, namespacePart: part } = policy
   const verbs = isRead === always ? ['get'] : isRead ? ['get', 'create'] : ['create']
   const grant = !delegable ? 'No' : isDelegableOnlyInDashboard ? 'In the dashboard' : 'Yes'
   const roles = [...new Set(verbs.map((verb) => code(roleFor(policy, verb === 'get'))))].join(', ')
-  const inNamespace = !part
-    ? ''
-    : code(part.subresource ? `create ${part.resource}/${part.subresource}` : `list ${part.resource}`)
+  const inNamespace = part ? code(permissionOf(part)) : ''
   return [code(name), verbs.map(code).join(', '), roles, grant, delegable?.map(code).join(', ') ?? '', inNamespace]
 }
 

@@ -51,7 +51,7 @@ beforeAll(async () => {
   ])
   await server.ready()
   await server.writeKubeconfig()
-  const pod = scriptPod('db', 'exec sleep 3600', {
+  const pod = scriptPod('db', 'echo started; exec sleep 3600', {
     mounts: [{ name: 'data', mountPath: '/data' }],
     volumes: [claimed('data')],
   })
@@ -84,6 +84,7 @@ test('a viewer sees the fleet, but no Secret or log, and changes nothing', async
     usage: /^0 .*view of s1/s,
     'user list': /bob .*shop\/edit.*olga .*skein:operator/s,
     'volumes backup shop/data': /^1 .*needs the role operator/,
+    'logs -n shop db': /^1 .*the role view in the namespace shop/,
     'node logs s1': /^1 .*lacks the role cluster-admin/,
     'kubectl -n shop logs db': /^1 .*Forbidden/,
   })
@@ -91,6 +92,7 @@ test('a viewer sees the fleet, but no Secret or log, and changes nothing', async
 
 test("a namespace's editor sees and backs up only that namespace, and replaces no older backup", async () => {
   await server.ask('snapshot', 'schedule', '--keep', '1')
+  await until('the log is found', async () => /^0 .* s1 db\/main started\n/.test(await skein('bob', 'logs db')))
   await expectOutputs('olga', { 'volumes backup shop/data': /^0 shop\/data backed up/m })
   await expectOutputs('bob', {
     health: /^[13] namespace shop: .*Deployment shop\/web has no ready pod/s,
@@ -106,6 +108,7 @@ test("a namespace's editor sees and backs up only that namespace, and replaces n
     'site check shop -n shop': /no neighbour can take over/,
     usage: /^0 .*usage of the namespace shop/s,
     status: /^1 .*needs the role viewer/,
+    'logs -n bank': /^1 .*the role view in the namespace bank/,
     'volumes list -n bank': /^1 .*the role view in the namespace bank/,
     'volumes backup bank/data': /^1 .*the role edit in the namespace bank/,
   })

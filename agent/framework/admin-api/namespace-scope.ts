@@ -22,7 +22,7 @@ export function namespaceScope(
   request: Record<string, unknown>,
   { chosen, fallback }: { chosen?: string; fallback?: string },
 ): NamespaceScope | undefined {
-  const { groupPath, resource, subresource, objectField, fields = [], select } = part
+  const { groupPath, resource, subresource, readSubresource, objectField, fields = [], select } = part
   const given = Object.keys(request).filter((key) => request[key] !== null)
   if (!given.every((key) => ['namespace', objectField, ...fields].includes(key))) return undefined
   const object = (objectField && request[objectField]) ?? undefined
@@ -36,9 +36,11 @@ export function namespaceScope(
   if (typeof namespace !== 'string' || dnsLabel(namespace).length > 0)
     throw badRequest('the name of the namespace is not valid')
   const path = `${groupPath}/namespaces/${namespace}/${resource}`
+  // No object has the name `*`, so a role for some named objects does not suffice.
+  const readPath = readSubresource ? `${path}/*/${readSubresource}` : path
   return {
     namespace,
     fields: select ? request : { ...request, namespace },
-    ...(subresource ? { method: 'POST', path: `${path}/${name}/${subresource}` } : { method: 'GET', path }),
+    ...(subresource ? { method: 'POST', path: `${path}/${name}/${subresource}` } : { method: 'GET', path: readPath }),
   }
 }

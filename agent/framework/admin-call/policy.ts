@@ -18,6 +18,8 @@ export interface NamespacePart {
   resource: string
   /** For a change: the user needs `create` on this subresource of the object instead. */
   subresource?: string
+  /** For a read: the user needs `get` on this subresource of all objects instead. */
+  readSubresource?: string
   /** The field that names an object as `NAMESPACE/NAME`. */
   objectField?: string
   /** The other fields that these users may send, besides `namespace`. */

@@ -37,6 +37,7 @@ interface Needs extends ComponentSources {
   offerImages?: WorkerOptions['offerImages']
   preparePull: WorkerOptions['preparePull']
   serveImages?: (worker: Worker) => void
+  serveLogs?: (listFiles: Worker['listLogFiles']) => void
   networkAccess?: NetworkAccess
   secondaryFamily: SecondaryState
   podStatus?: WorkerOptions['podStatus']
@@ -88,6 +89,7 @@ export async function start(
     policiesStand: node.policiesStand,
   })
   node.serveImages?.(worker)
+  node.serveLogs?.(worker.listLogFiles)
   node.podStreams.connect(worker.podStreams)
   const ofCgroups = controllerWarnings(readCgroupControllerInfo())
   return {

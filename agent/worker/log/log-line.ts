@@ -24,6 +24,14 @@ export function parseLogLine(line: Uint8Array): LogLine | undefined {
   return { time: word(0, first), stream, partial: tags[0] === 'P', text: line.subarray(third + 1) }
 }
 
+/** The time of the line that begins at `start`, in microseconds since 1970. Undefined if it has none. */
+export function timeUsAt(bytes: Buffer, start: number): number | undefined {
+  const text = bytes.toString('latin1', start, start + 36)
+  const [, seconds, fraction = '', zone] = /^([\d-]{10}T[\d:]{8})(?:\.(\d+))?(Z|[+-]\d\d:\d\d) /.exec(text) ?? []
+  const timeUs = Date.parse(`${seconds}${zone}`) * 1000 + Number(fraction.slice(0, 6).padEnd(6, '0'))
+  return Number.isNaN(timeUs) ? undefined : timeUs
+}
+
 export interface LineFormat {
   timestamps: boolean
   /** Earlier lines are omitted. */

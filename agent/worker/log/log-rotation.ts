@@ -8,6 +8,7 @@ import type { Warning } from '../../framework/warning.ts'
 import type { PodRuntimeState } from '../model/state.ts'
 import { defaultLimits, type NodeLimits } from '../node/flags.ts'
 import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
+import type { PodLogs } from './pod-logs.ts'
 import { rotatedFiles, rotatedName } from './rotated-files.ts'
 import { type LogFile, logsToTrim } from './trim.ts'
 import { containerLogsTrimmed } from './warnings.ts'
@@ -53,6 +54,7 @@ export function rotationMs(last: string | undefined, nowMs: number): number {
 export class LogRotation {
   readonly #connection: RuntimeConnection
   readonly #pods: NodePods
+  readonly #logs: PodLogs
   readonly #log: Logger
   readonly #limits: NodeLimits
   /** Sizes at the last check, by container ID. */
@@ -63,7 +65,8 @@ export class LogRotation {
   #isStopped = false
   #running: Promise<void> | undefined
 
-  constructor(connection: RuntimeConnection, pods: NodePods, log: Logger, limits = defaultLimits) {
+  constructor(connection: RuntimeConnection, pods: NodePods, logs: PodLogs, log: Logger, limits = defaultLimits) {
+    this.#logs = logs
     this.#limits = limits
     this.#connection = connection
     this.#pods = pods
@@ -168,6 +171,7 @@ export class LogRotation {
       throw error
     }
     const old = await rotatedFiles(file)
-    for (const name of old.slice(0, Math.max(0, old.length - (this.#limits.maxLogFiles - 1)))) await rm(name)
+    for (const name of old.slice(0, Math.max(0, old.length - (this.#limits.maxLogFiles - 1))))
+      await this.#logs.retire(name)
   }
 }

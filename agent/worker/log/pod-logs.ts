@@ -11,20 +11,25 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs'
-import { cp, readdir } from 'node:fs/promises'
-import { dirname, join, relative } from 'node:path'
+import { cp, readdir, rm } from 'node:fs/promises'
+import { basename, dirname, join, relative } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { encryptDirectory, encryptionOf } from '../host/fscrypt.ts'
 import { listDirectory } from '../host/list-directory.ts'
 import type { ContainerState } from '../model/state.ts'
+import type { KeptLogs } from './kept/kept-logs.ts'
+import type { ListLogFiles, LogFile } from './log-file.ts'
+import { logPathsIn, presentFiles } from './present-files.ts'
 
 /** The file name limit of ext4 and most other file systems. */
 const maxNameBytes = 255
 
 /** Where the kubelet has containers' logs, and where everything that collects logs looks for them. */
 export const hostLogDirectory = '/var/log'
+
+const uidOfFolder = (name: string): string => name.slice(name.lastIndexOf('_') + 1)
 
 /**
  * Manages pod log directories in the kubelet's layout: `/var/log/pods/NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log`, with a
@@ -44,14 +49,23 @@ export class PodLogs {
   readonly #isShown: boolean
   readonly #keyId: string | undefined
 
-  /** @param directory the node's own log directory; created if missing */
-  constructor(directory: string, hostDirectory: string, log: Logger) {
+  /**
+   * @param directory the node's own log directory; created if missing
+   * @param kept gets a copy of each log file before it is deleted
+   */
+  constructor(
+    directory: string,
+    hostDirectory: string,
+    log: Logger,
+    readonly kept?: KeptLogs,
+  ) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     this.#own = new OwnDirectory(directory)
     this.#pods = join(hostDirectory, 'pods')
     this.#containers = join(hostDirectory, 'containers')
     this.#keyId = encryptionOf(directory).keyId
     this.#isShown = this.#open(log)
+    kept?.load(this.names())
   }
 
   #open(log: Logger): boolean {
@@ -121,8 +135,11 @@ export class PodLogs {
     return folder
   }
 
-  /** Links the logs of started containers into /var/log/containers. */
-  show({ metadata }: Pod, containers: readonly ContainerState[]): void {
+  /** Links the logs of started containers into /var/log/containers, and makes them searchable. */
+  show(pod: Pod, containers: readonly ContainerState[]): void {
+    const { metadata, spec } = pod
+    // A pod that the API no longer has is known only by its name.
+    if (containers.length > 0 && spec?.containers?.length) this.kept?.record(pod)
     if (!this.#isShown) return
     for (const { id, name, logPath } of containers) {
       if (this.#shown.has(id) || !existsSync(logPath)) continue
@@ -170,13 +187,34 @@ export class PodLogs {
   /** The names of the pods' log directories, by UID. */
   async names(): Promise<Map<string, string>> {
     const names = await readdir(this.#own.path)
-    return new Map(names.map((name) => [name.slice(name.lastIndexOf('_') + 1), name]))
+    return new Map(names.map((name) => [uidOfFolder(name), name]))
+  }
+
+  readonly listFiles: ListLogFiles = async (selects) => {
+    const files: LogFile[] = []
+    for (const [uid, name] of await this.names()) {
+      const pod = await this.kept?.recordOf(uid)
+      if (pod && selects(pod)) files.push(...(await presentFiles(join(this.#own.path, name), uid, pod)))
+    }
+    // A file is kept before it is deleted, so in this order none is missed.
+    return files.concat((await this.kept?.list())?.filter(({ pod }) => selects(pod)) ?? [])
+  }
+
+  /** Deletes a log file that nothing writes to any more, and keeps a copy. */
+  async retire(file: string): Promise<void> {
+    await this.kept?.keep(uidOfFolder(basename(dirname(dirname(file)))), file)
+    await rm(file, { force: true })
   }
 
   /** Takes a UID, because the name and namespace of an orphaned pod are unknown. */
   async remove(uid: string): Promise<void> {
     const name = (await this.names()).get(uid)
-    if (name === undefined) return
+    if (name !== undefined) await this.#removeFolder(uid, name)
+    await this.kept?.release(uid)
+  }
+
+  async #removeFolder(uid: string, name: string): Promise<void> {
+    for (const file of await logPathsIn(join(this.#own.path, name))) await this.kept?.keep(uid, file)
     this.#unlink((_, target) => [this.#pods, this.#own.path].some((top) => target.startsWith(`${join(top, name)}/`)))
     if (this.#isLink(name)) await this.#removeOutside(name)
     await this.#own.remove(join(this.#own.path, name))

@@ -15,6 +15,7 @@ export async function removeContainerFiles(parts: WorkerContext, pod: Pod, conta
   parts.logs.hide(id)
   // The runtime creates the log directory when it starts a container, so a container that never started has none.
   const isLogged = parts.logs.has(logPath) && existsSync(dirname(logPath))
-  const logs = isLogged ? [logPath, ...(await rotatedFiles(logPath))] : []
-  for (const file of [...logs, terminationLog(directory, name, attempt)]) await rm(file, { force: true })
+  const logs = isLogged ? [...(await rotatedFiles(logPath)), logPath] : []
+  for (const file of logs) await parts.logs.retire(file)
+  await rm(terminationLog(directory, name, attempt), { force: true })
 }

@@ -2,7 +2,7 @@
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Cause, Evidence, FindEvidence } from '../../../operations/evidence/index.ts'
 import type { QueryContext } from '../model/query-context.ts'
-import { nameOf, presentObject } from '../model/stored-object.ts'
+import { keyOf, nameOf, presentObject } from '../model/stored-object.ts'
 import type { Sentence } from '../shared/kinds.ts'
 import { type BoundPod, boundPods } from './bound-pods.ts'
 import { dayText } from './change.ts'
@@ -32,7 +32,10 @@ function mayHaveCrashed({ present }: BoundPod): boolean {
 
 async function crashSentences(context: QueryContext, find: FindEvidence, key: string): Promise<Sentence[]> {
   const { resource, namespace } = nameOf(key)!
-  const byNode = [...Map.groupBy((await boundPods(context, key)).filter(mayHaveCrashed), ({ node }) => node)]
+  // The pods of an earlier namespace of this name were another application's.
+  const firstRevision = (await context.store.get(keyOf('namespaces', '', namespace)))?.created ?? 0
+  const ownPods = (await boundPods(context, key)).filter(({ revision }) => revision >= firstRevision)
+  const byNode = [...Map.groupBy(ownPods.filter(mayHaveCrashed), ({ node }) => node)]
   const asked = byNode.slice(0, maxNodes).map(async ([node, pods]) => {
     // Only a pod's own node is believed about it.
     const { evidence, unreachable } = await find({ node, podUids: pods.map(({ uid }) => uid) })
