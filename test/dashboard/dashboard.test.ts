@@ -87,6 +87,23 @@ test('a workload is listed, and its logs are shown', async () => {
   await visit.sees('order 42 paid', '.log')
 })
 
+test('the log search finds the lines of a deleted pod, and follows a later pod', async () => {
+  const runPod = (name: string, text: string) =>
+    server.kubectl(['run', name, '--image=skein.local/busybox:1', '--restart=Never', '--', 'echo', text])
+  await runPod('refund', 'Order 7 <b>refunded</b>')
+  await server.kubectl(['wait', 'pod/refund', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=120s'])
+  await server.kubectl(['delete', 'pod/refund'])
+  await visit.go('object/namespaces/-/default/log-search')
+  await visit.page.getByLabel('Text to find').fill('order')
+  await visit.page.getByLabel('Follow').check()
+  await visit.sees('Order', '.log mark')
+  await visit.sees('7 <b>refunded</b>', '.log')
+  await runPod('later', 'order 8 paid')
+  await visit.sees('8 paid', '.log')
+  expect(await visit.inspect('log-search')).toEqual([])
+  await server.kubectl(['delete', 'pod/later'])
+})
+
 test('a shell runs in a container', async () => {
   await visit.go(`${deployment}/terminal`)
   await visit.click('Open a shell')
