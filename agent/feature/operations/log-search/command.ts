@@ -43,8 +43,11 @@ export const command: CommandModule<Flags> = {
     const [sinceUs, untilUs] = [timeUsOf('--since', flags.since), timeUsOf('--until', flags.until)]
     const namespace = flags.namespace ?? (await flags.remote?.connection())?.namespace ?? 'default'
     const request = { namespace, workload, container, text, sinceUs, untilUs, tail, follow }
-    for await (const batch of nodeItems(flags, logSearchCall, request))
-      printBatch(tail === 0 ? { ...batch, earlierUntilUs: undefined } : batch, context)
+    for await (const batch of nodeItems(flags, logSearchCall, request)) {
+      const isRead = await printLines(batch.lines.map(context.output === 'json' ? jsonLine : textLine))
+      if (!isRead) break
+      printNotices(tail === 0 ? { ...batch, earlierUntilUs: undefined } : batch, context)
+    }
     return 0
   },
 }
@@ -57,13 +60,24 @@ function timeUsOf(flag: string, text: string | undefined): number | undefined {
   return timeMs * 1000 + Number(/:\d\d\.\d{3}(\d{3})/.exec(text)?.[1] ?? 0)
 }
 
-function printBatch({ lines, notices, earlierUntilUs }: LogBatch, context: CommandContext): void {
-  const isJson = context.output === 'json'
-  if (lines.length > 0) context.print(lines.map(isJson ? jsonLine : textLine).join('\n'))
+/** Resolves to false if the reader has gone, as `head` does. `context.print` would hide that, and the command would follow forever. */
+async function printLines(lines: string[]): Promise<boolean> {
+  if (lines.length === 0) return true
+  const error = await new Promise<NodeJS.ErrnoException | null | undefined>((done) =>
+    process.stdout.once('error', done).write(`${lines.join('\n')}\n`, (failure) => {
+      if (!failure) process.stdout.off('error', done)
+      done(failure)
+    }),
+  )
+  if (error && error.code !== 'EPIPE') throw error
+  return !error
+}
+
+function printNotices({ notices, earlierUntilUs }: LogBatch, context: CommandContext): void {
   const until = earlierUntilUs === undefined ? undefined : timeText(earlierUntilUs)
   const limit = `the limit of lines or bytes was reached: for earlier lines, use --until ${until}`
   for (const notice of [...notices, ...(until ? [{ reason: 'size-limit', until, text: limit }] : [])]) {
-    if (isJson) context.print(JSON.stringify({ notice }))
+    if (context.output === 'json') context.print(JSON.stringify({ notice }))
     else context.log.warn(printable(notice.text))
   }
 }
