@@ -27,7 +27,8 @@ export function adminRoute(self: AdminNode): Delegate {
       const bare = prepareCall(self, { name, fields: {}, node })
       const byName = actionFor(bare, policy, isInProcess)
       const isAllowed = ['GET', 'POST'].some((one) => allows({ ...byName, method: one }))
-      const isLimited = namespace !== undefined || !allows(byName)
+      // A viewer may `get` every call by name, which does not suffice for a call that is not delegable.
+      const isLimited = namespace !== undefined || !policy.delegable || !allows(byName)
       const scope =
         part && isLimited && (node ?? self.name) === self.name && body.length <= maxNamespaceBodyBytes
           ? namespaceScope(part, Object(fieldsOf(body)), {

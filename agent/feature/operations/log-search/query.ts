@@ -6,6 +6,7 @@ import { defaultTailLines, maxTailLines } from './shared/results.ts'
 
 /** The request that each node gets. */
 export interface Query extends LogRequest {
+  namespace: string
   namespaceUid: string
   tail: number
 }
@@ -25,7 +26,7 @@ const shortNames = new Map(
 )
 
 /** Throws AdminRefusal. */
-export function queryOf(request: LogRequest, namespaceUid: string): Query {
+export function queryOf(request: LogRequest & { namespace: string }, namespaceUid: string): Query {
   const { workload, text = '', sinceUs = 0, untilUs, tail = defaultTailLines, follow } = request
   if (Buffer.byteLength(text) > maxTextBytes || text.includes('\n'))
     throw new AdminRefusal(`the text to search for must be one line of at most ${maxTextBytes} bytes`)

@@ -5,7 +5,8 @@ import type { LogBatch } from './shared/results.ts'
 
 /** The first batch has the newest lines that match. With `follow`, further batches have the new lines. */
 export const logSearchCall = adminCall('log-search', {
-  namespace: field.string,
+  /** Default: `default`. */
+  namespace: field.optional(field.string),
   /** `KIND/NAME`, or the name of a pod or a workload. Absent: all pods of the namespace. */
   workload: field.optional(field.string),
   container: field.optional(field.string),

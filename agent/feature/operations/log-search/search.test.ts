@@ -18,7 +18,7 @@ afterAll(() => rmSync(root, { recursive: true }))
 const newNode = (): LogNode => new LogNode(mkdtempSync(join(root, 'node-')))
 const startUs = Date.parse('2026-01-01T00:00:00Z') * 1000
 const at = (step: number, text: string) => [startUs + step, text] as const
-const query = (request: Partial<LogRequest> = {}): Query => queryOf({ namespace: 'shop', ...request }, 'uid-shop')
+const query = (request: Partial<LogRequest> = {}): Query => queryOf({ ...request, namespace: 'shop' }, 'uid-shop')
 const textsOf = ({ lines }: { lines: { text: string }[] }): string[] => lines.map(({ text }) => text)
 
 function batches(nodes: Record<string, LogNode | Error>, asked: Query): AsyncGenerator<LogBatch> {

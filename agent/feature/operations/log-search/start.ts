@@ -59,10 +59,10 @@ function searchHandler(nodes: SearchedNodes, { registry }: LocalApi) {
   const uidOf = (name: string): string | undefined =>
     registry.peek(registry.definitionOf(namespaces), '', name)?.object.metadata.uid
   return async function* (request: LogRequest, signal: AbortSignal): AsyncGenerator<LogBatch> {
-    const { namespace } = request
+    const { namespace = 'default' } = request
     const uid = uidOf(namespace)
     if (uid === undefined) throw notFound(namespaces, namespace)
-    const query = queryOf(request, uid)
+    const query = queryOf({ ...request, namespace }, uid)
     if (running.of(namespace) >= (runningCount < maxSearches ? maxSearchesOfNamespace : 1))
       throw tooManyRequests(`too many log searches are in progress in the namespace ${namespace}: stop one, or wait`, 1)
     running.add(namespace, 1)
