@@ -1,8 +1,8 @@
 /** The log files of a node's present and former pods, as a search sees them. */
 import { constants, type FileHandle, open } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import type { PodRecord } from './kept/pod-record.ts'
 import { timeUsAt } from './log-line.ts'
+import type { PodRecord } from './pod-record.ts'
 
 export interface LogFile {
   /** Stays the same when the file is rotated or kept. */

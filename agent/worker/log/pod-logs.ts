@@ -19,7 +19,7 @@ import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { encryptDirectory, encryptionOf } from '../host/fscrypt.ts'
 import { listDirectory } from '../host/list-directory.ts'
 import type { ContainerState } from '../model/state.ts'
-import type { KeptLogs } from './kept/kept-logs.ts'
+import type { KeptLogs } from './kept-logs.ts'
 import type { ListLogFiles, LogFile } from './log-file.ts'
 import { logPathsIn, presentFiles } from './present-files.ts'
 

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { PodRecord } from './kept/pod-record.ts'
 import { describeLogFile, type LogFile, openLogFile } from './log-file.ts'
+import type { PodRecord } from './pod-record.ts'
 
 const maxListings = 3
 

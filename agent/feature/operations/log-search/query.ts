@@ -1,6 +1,6 @@
 /** Checks a request, and decides which pods it selects. Pure. */
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { PodRecord } from '../../../worker/log/kept/pod-record.ts'
+import type { PodRecord } from '../../../worker/log/pod-record.ts'
 import type { LogRequest } from './rpc.ts'
 import { defaultTailLines, maxTailLines } from './shared/results.ts'
 

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { podRecordOf } from '../../../worker/log/kept/pod-record.ts'
-import { excessFiles, maxKeptFiles, retentionMs } from '../../../worker/log/kept/retention.ts'
+import { podRecordOf } from '../../../worker/log/pod-record.ts'
+import { excessFiles, maxKeptFiles, retentionMs } from '../../../worker/log/retention.ts'
 import { LogNode, webPod } from './test/log-node.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-kept-logs-'))

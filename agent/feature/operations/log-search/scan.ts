@@ -1,4 +1,4 @@
-import { type Block, blockBytes, blocksFromEnd, readBufferBytes } from '../../../worker/log/kept/blocks.ts'
+import { type Block, blockBytes, blocksFromEnd, readBufferBytes } from '../../../worker/log/blocks.ts'
 import { firstTimeUs, type ListLogFiles, type LogFile, openLogFile } from '../../../worker/log/log-file.ts'
 import { parseLogLine, timeUsAt } from '../../../worker/log/log-line.ts'
 import { NewestLines } from './newest-lines.ts'

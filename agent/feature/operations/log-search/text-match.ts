@@ -1,5 +1,5 @@
 /** Finds plain text in a block of log lines, without parsing the other lines or allocating for them. Pure. */
-import { readBufferBytes } from '../../../worker/log/kept/blocks.ts'
+import { readBufferBytes } from '../../../worker/log/blocks.ts'
 
 const newline = 0x0a
 const space = 0x20

@@ -1,7 +1,7 @@
 /** The layout of kept logs: a folder for each pod's UID, with `pod.json` and `CONTAINER.ATTEMPT.FIRST.LAST.SIZE.zst` files. */
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { type LogFile, logFileId } from '../log-file.ts'
+import { type LogFile, logFileId } from './log-file.ts'
 import { type PodRecord, parsePodRecord } from './pod-record.ts'
 import type { StoredFile } from './retention.ts'
 

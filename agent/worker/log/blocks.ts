@@ -3,7 +3,7 @@
  * which `zstdcat` prints. A skippable frame follows each of them, with its length and the length of its content.
  */
 import { type FileHandle, open } from 'node:fs/promises'
-import type { LogFile } from '../log-file.ts'
+import type { LogFile } from './log-file.ts'
 
 /** A block takes well under a millisecond to decompress and search. */
 export const blockBytes = 256 * 1024

@@ -1,6 +1,6 @@
 /** What a node remembers of a pod, so that its logs can be found after the pod has gone. Pure. */
-import type { Namespace, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { field, type ObjectOf } from '../../../framework/request-schema.ts'
+import type { Namespace, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { field, type ObjectOf } from '../../framework/request-schema.ts'
 
 /** The format of `pod.json`. Fields are only added. */
 const fields = {
