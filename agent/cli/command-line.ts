@@ -67,7 +67,6 @@ const equivalents = new Map(
     init: 'install',
     agent: 'install --join',
     join: 'install --join',
-    logs: 'kubectl logs, node logs or log',
     'etcd-snapshot': 'backup',
     reset: 'uninstall',
     remove: 'node remove or uninstall',

@@ -8,7 +8,7 @@ export const verbSynonyms: Readonly<Record<string, readonly string[]>> = {
   remove: ['delete', 'rm'],
 }
 
-/** These work in the singular and in the plural. `log` is left out: `skein logs` would not show what its user expects. */
+/** These work in the singular and in the plural. `log` is left out: `skein logs` is another command. */
 const nouns: readonly string[] =
   'backup certificate conflict image incident ingress key manifest node pool rollout secret site snapshot token user volume'.split(
     ' ',
