@@ -61,7 +61,7 @@ export interface Network {
   readonly ports: AgentPorts
   /** For the worker: what it knows of this node's pods, whether or not the cluster can be told. */
   readonly podStatus: PodStatusListener
-  readonly sitePods: SitePods
+  readonly endpoints: SitePods
   /** Of policies, DNS, the host's firewall and Services. */
   readonly warnings: Warning[]
   /** For the worker: resolves once a pod, whose address it has told, is held to the network policies. */
@@ -93,7 +93,7 @@ class NodeNetwork implements Network {
   readonly podStatus: PodStatusListener = (pod, status) => {
     this.#policies?.podChanged(pod, status)
     this.#dns.podChanged(pod, status)
-    if (this.#endpoints.podChanged(pod, status))
+    if (this.endpoints.podChanged(pod, status))
       this.#sync.podChanged(`${pod.metadata!.namespace}/${pod.metadata!.name}`)
   }
   readonly policiesStand = async (pod: Pod): Promise<void> => this.#policies?.stand(pod)
@@ -102,7 +102,7 @@ class NodeNetwork implements Network {
   readonly #facts: NodeFacts
   readonly #dns: ClusterDns
   readonly #ownServices: BuiltInServices
-  readonly #endpoints: SiteEndpoints
+  readonly endpoints: SiteEndpoints
   readonly #healthChecks: HealthChecks
   readonly #sync: ServiceSync
   readonly #peers: PeerNetwork
@@ -134,8 +134,8 @@ class NodeNetwork implements Network {
       isStoreStopped: options.isStoreStopped,
       node: () => this.#node,
     })
-    this.#endpoints = new SiteEndpoints(options.links?.podReports, (key) => this.#sync.serviceChanged(key))
-    const targets = { names: this.#dns, endpoints: this.#endpoints, healthChecks: this.#healthChecks }
+    this.endpoints = new SiteEndpoints(options.links?.podReports, (key) => this.#sync.serviceChanged(key))
+    const targets = { names: this.#dns, endpoints: this.endpoints, healthChecks: this.#healthChecks }
     this.#sync = new ServiceSync({ facts: this.#facts, ...targets, node: options })
     const holdsEndpoints = (name: string) => this.#view?.holdsEndpoints(name) ?? false
     const services = { apiServiceAddress, dnsAddress, dns: this.#dns, ports: options.ports }
@@ -144,8 +144,8 @@ class NodeNetwork implements Network {
     const { ranges } = options
     const secondaryAddress = () => ranges?.families[1]?.nodeAddress
     this.#peers = new PeerNetwork({ ...options, secondaryAddress, holdsEndpoints, changed })
-    this.#delays = new DelayWatch(this.#peers, options, (seen) => this.#endpoints.setSurroundings(seen))
-    this.#resets = new ConnectionResets(options, this.#peers, this.#endpoints.ownPods)
+    this.#delays = new DelayWatch(this.#peers, options, (seen) => this.endpoints.setSurroundings(seen))
+    this.#resets = new ConnectionResets(options, this.#peers, this.endpoints.ownPods)
     const connect = async (added: NodeRanges) => {
       await this.#addFamily(added)
       await this.#firewall!.setForward(forwardRules(options))
@@ -170,7 +170,7 @@ class NodeNetwork implements Network {
       serviceChanged: (key: string) => {
         this.#sync.serviceChanged(key)
         this.#peers.endpointsChanged()
-        this.#endpoints.reportSoon()
+        this.endpoints.reportSoon()
       },
       podChanged: (key: string) => this.#sync.podChanged(key),
       nodeChanged: (previous: Node | undefined, node: Node | undefined) => {
@@ -184,7 +184,7 @@ class NodeNetwork implements Network {
     this.#view = new ClusterView(client, nodeName, handlers, log)
     await Promise.all([this.#view.synced(), this.#dns.followZones(client, nodeName), this.#sync.ownership.synced()])
     this.#isSynced = true
-    this.#endpoints.start(this.#view)
+    this.endpoints.start(this.#view)
     this.#unfollowMembers = this.#options.members?.onChange(() => {
       this.#resets.membersChanged()
       this.#nodesChanged()
@@ -255,13 +255,9 @@ class NodeNetwork implements Network {
     await this.#firewall.start()
   }
 
-  get sitePods(): SitePods {
-    return this.#endpoints
-  }
-
   access(): NetworkAccess {
     const opened = { view: this.#view!, rules: this.#rules!, firewall: this.#firewall! }
-    return networkAccess({ ...opened, endpoints: this.#endpoints, sync: this.#sync, healthChecks: this.#healthChecks })
+    return networkAccess({ ...opened, endpoints: this.endpoints, sync: this.#sync, healthChecks: this.#healthChecks })
   }
 
   probeAccess(): ProbeAccess {
@@ -304,7 +300,7 @@ class NodeNetwork implements Network {
     this.#isSynced = false
     this.#unfollowMembers?.()
     this.#sync.stop()
-    this.#endpoints.stop()
+    this.endpoints.stop()
     this.#view?.stop()
     this.#healthChecks.stop()
     this.#cleaning?.stop()

@@ -36,8 +36,9 @@ interface Needs extends ComponentSources {
   ownPorts: AgentPorts
 }
 
-type Gives = Pick<Network, 'podStatus' | 'sitePods' | 'policiesStand' | 'nftables'> & {
+type Gives = Pick<Network, 'podStatus' | 'policiesStand' | 'nftables'> & {
   networkAccess: NetworkAccess
+  sitePods: Network['endpoints']
   secondaryFamily: Network['secondary']
   tunnelPort(): number | undefined
 }
@@ -77,7 +78,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       networkAccess,
       secondaryFamily: network.secondary,
       podStatus: network.podStatus,
-      sitePods: network.sitePods,
+      sitePods: network.endpoints,
       // The worker calls this between the creation of a pod's sandbox and that of its containers.
       policiesStand(pod) {
         activatePodGateways(podCidrs(), node.log)
