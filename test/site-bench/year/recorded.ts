@@ -5,7 +5,7 @@ import { table } from '../../lab/sites/idle-report.ts'
 import { clientsOf, type Play, type PlayedEvent } from './accounting.ts'
 import { addresses, outsideGroups } from './application.ts'
 
-export const toleranceSeconds = 5
+const toleranceSeconds = 5
 
 /** A client that connects anew finds out whether an address serves. Open connections also wait for their own timers. */
 const probes = outsideGroups.filter(({ habit }) => habit === 'connects')
@@ -21,6 +21,23 @@ function secondsIn(play: Play, intervals: Interval[]): number {
     untilMs = Math.max(untilMs, endMs)
   }
   return coveredMs / 1000
+}
+
+/**
+ * A probe shares its process with hundreds of clients, and skips attempts while those retry after a blackout. That outage
+ * therefore lasts until the last failed attempt before any client of the address has connected.
+ */
+function seenOutages(play: Play, probe: (typeof probes)[number]): Interval[] {
+  const failures = clientsOf(play, probe).flatMap(({ outages }) => outages)
+  const beganWithoutServers = play.lost !== undefined && play.lost.atMs < play.fromMs
+  if (!beganWithoutServers) return failures
+  const openedMs = outsideGroups
+    .filter(({ address }) => address === probe.address)
+    .flatMap((kind) => clientsOf(play, kind))
+    .flatMap(({ connections }) => connections.map((one) => one.openedMs))
+  const firstMs = Math.min(...openedMs.filter((ms) => ms > play.fromMs))
+  const lastFailureMs = Math.max(...failures.map(({ fromMs }) => fromMs).filter((ms) => ms < firstMs))
+  return [...failures, { fromMs: play.fromMs, toMs: lastFailureMs }]
 }
 
 export interface Comparison {
@@ -45,10 +62,7 @@ function compare(
     toMs: until === undefined ? undefined : Date.parse(until),
   })
   const outages = subject?.outages.filter((outage) => secondsIn(play, [intervalOf(outage)]) > 0) ?? []
-  const seenSeconds = secondsIn(
-    play,
-    clientsOf(play, client).flatMap((history) => history.outages),
-  )
+  const seenSeconds = secondsIn(play, seenOutages(play, client))
   const downSeconds = secondsIn(play, outages.map(intervalOf))
   const unknownSeconds = secondsIn(play, subject?.unknown.map(intervalOf) ?? [])
   const differenceSeconds = subject ? downSeconds + unknownSeconds - seenSeconds : Number.NaN

@@ -23,6 +23,8 @@ interface Witness {
 
 /** A later cause that lasted less than this is not shown. */
 const transientMs = 1000
+/** After a power cut, the API shows pods as ready for up to this long, until their nodes have reported. */
+const settlingMs = 5000
 
 /** The change that is in force at this time. */
 function changeAt(changes: readonly Change[], timeMs: number): Change | undefined {
@@ -94,9 +96,9 @@ function causeOf({ parts }: Span, sights: ReadonlyMap<string, readonly Change[]>
   return [first!, ...shown].map(([cause]) => cause).join(', then ')
 }
 
-/** Whether every observer had ended without notice just before this outage. */
+/** Whether every observer had ended without notice shortly before this outage. `before` is the last unknown time. */
 function followsPowerCut({ fromMs }: Span, before: Span | undefined, witnesses: readonly Witness[]): boolean {
-  if (before?.state !== 'unknown') return false
+  if (before === undefined || fromMs - before.toMs > settlingMs) return false
   const isInterruption = ({ atMs, cause }: Change, next: Change | undefined): boolean =>
     cause === 'interrupted' && atMs < fromMs && (next?.atMs ?? Infinity) > before.fromMs
   return witnesses.every(({ sight }) => sight.some((change, index) => isInterruption(change, sight[index + 1])))
@@ -124,7 +126,11 @@ export function mergeRecords(records: readonly NodeRecord[], fromMs: number, toM
     const spans = spansOf(own, sinceMs, toMs)
     const { serving = [], down = [], unknown = [], idle = [] } = Object.groupBy(spans, ({ state }) => state)
     const outageOf = (span: Span): Outage => {
-      const isRestart = followsPowerCut(span, spans[spans.indexOf(span) - 1], own)
+      const isRestart = followsPowerCut(
+        span,
+        unknown.findLast((one) => one.toMs <= span.fromMs),
+        own,
+      )
       const origin = isRestart ? 'its servers lost power or crashed, then ' : ''
       return { ...periodOf(span), cause: origin + causeOf(span, sights) }
     }
