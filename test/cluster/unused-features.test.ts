@@ -27,9 +27,9 @@ const mayWork = {
 const mayLoad = {
   'they fail closed': 'fencing lock oidc',
   'the mesh asks them whom to admit, or for the arbiter of two voters': 'connect edge witness',
-  'they must respond when the node is damaged': 'network-check node-control support-bundle',
+  'they must respond when the node is damaged': 'log-search network-check node-control support-bundle',
   'they add to the API, the status or the metrics': 'compose history k3s monitoring node-removal',
-  'other features need what they provide': 'autonomy bandwidth dashboard images registries site-log',
+  'other features need what they provide': 'addresses autonomy bandwidth dashboard images registries site-log',
   'every node must answer before the cluster enables it': 'ipv6',
   'a removed node must stop before any other feature starts': 'removed-nodes',
 }
