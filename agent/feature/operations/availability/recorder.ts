@@ -55,6 +55,7 @@ export class Recorder {
   #leaderlessMs: number | undefined = 0
   /** All that the states of workloads depend on, besides their own pods. */
   #circumstances = ''
+  #lostNeighbours = ''
 
   constructor(node: RecorderNeeds, file: RecordFile) {
     const { mesh, sitePods, routingSwitch, log } = node
@@ -131,7 +132,10 @@ export class Recorder {
     const isLost = (name: string): boolean => facts.serverOf(name) === 'lost'
     this.#addresses.update(this.#node.addressStates?.list() ?? [], { ...facts, isLost })
     this.#recordSight(nowMs)
-    if (file.hasUnsaved) this.#saver.wakeAfter(1000)
+    // A server that loses power cannot confirm its own record, so the survivors confirm theirs in case they are next.
+    const lostNeighbours = [...this.#servers.silences.keys()].filter(isLost).join()
+    if (file.hasUnsaved || lostNeighbours !== this.#lostNeighbours) this.#saver.wakeAfter(1000)
+    this.#lostNeighbours = lostNeighbours
     if (nowMs - file.aliveMs >= confirmEveryMs) {
       if (hasLeader)
         file.record.prune(
