@@ -195,7 +195,7 @@ export class NodeWorker implements Worker {
     const pressure = { warnings: this.#given.parts.pressure.conditions.map((condition) => nodePressure(condition)) }
     return [
       runtime,
-      { warnings: startWarnings(this.#given.parts, this.pods) },
+      { warnings: startWarnings(this.#given.parts, this.pods, this.#given.runtime.containerd?.silentMs) },
       pressure,
       this.#given.parts.prober,
       this.#staticPods,

@@ -20,6 +20,11 @@ test('a restart of the runtime is not a fault', () => {
   expect([countAt(10_000), countAt(30_000)]).toEqual([0, 1])
 })
 
+test('a hung runtime is a fault before the second check of the Node status has ended', () => {
+  const runtimeFailure = { message: 'down', sinceMs: 0, seenMs: 10_000 }
+  expect([19_000, 20_000].map((silentMs) => startWarnings({ runtimeFailure }, [], silentMs).length)).toEqual([0, 1])
+})
+
 test('containers are created first, then higher priorities, then replicated volumes, then any PVC, and otherwise the earliest', async () => {
   const queue = new CreationQueue(1)
   const order: string[] = []

@@ -41,10 +41,14 @@ export function lastingSandboxError(attempts: readonly Attempt[]): string | unde
   )?.memory.sandboxFailure?.message
 }
 
+/** @param silentMs how long containerd has hung. It is restarted before a second Node status could confirm that. */
 export function startWarnings(
   { runtimeFailure }: Pick<WorkerContext, 'runtimeFailure'>,
   attempts: readonly Attempt[],
+  silentMs = 0,
 ): Warning[] {
+  if (silentMs >= runtimeFailsAfterMs)
+    return [podsCannotStart(runtimeFailure?.message ?? 'container runtime is not responding')]
   const isDown = runtimeFailure && runtimeFailure.seenMs - runtimeFailure.sinceMs >= runtimeFailsAfterMs
   const error = isDown ? runtimeFailure.message : lastingSandboxError(attempts)
   return error === undefined ? [] : [podsCannotStart(error)]

@@ -81,6 +81,7 @@ export class Containerd {
   #pid = 0
   #proxyUrl: string | undefined
   #isAdopted = false
+  #silentSinceMs: number | undefined
   #stopped = false
   /** The supervisor is in its long pause, which `checkProcess` may end. */
   #isWatching = false
@@ -260,6 +261,11 @@ export class Containerd {
     log.info('containerd started', { pid: this.#pid, ms: Math.round(clock.monotonicMs() - startedMs) })
   }
 
+  /** The time since the first health request that is still unanswered, or else 0. */
+  get silentMs(): number {
+    return this.#silentSinceMs === undefined ? 0 : this.#options.clock.monotonicMs() - this.#silentSinceMs
+  }
+
   #logTail(): string {
     return readFileSync(this.#logFile, 'utf8').trim().split('\n').slice(-5).join('\n')
   }
@@ -308,6 +314,7 @@ export class Containerd {
         askedMs = clock.monotonicMs()
         const hasAnswered = performance.now() - this.connection.succeededMs('Status') < 2 * statusLagMs
         failures = hasAnswered || (await this.#answers(5000)) ? 0 : failures + 1
+        this.#silentSinceMs = failures === 0 ? undefined : (this.#silentSinceMs ?? askedMs)
         // A launch that has timed out may still succeed.
         if (failures === 0 && this.launchError !== undefined) this.#restarted()
         if (failures < hungAfterFailures) {
@@ -334,6 +341,7 @@ export class Containerd {
 
   #restarted(): void {
     this.launchError = undefined
+    this.#silentSinceMs = undefined
     for (const listener of this.#restartListeners) listener()
   }
 
