@@ -36,9 +36,6 @@ const humanConditions = [
   /\b(is|certainly) off\b|^(it is (right|newer)|the image is lost|none has the log|it refuses forwarded|systemd holds)/,
 ]
 
-/** Skein could decide these. Add nothing here. */
-const undecided = ['node-rolled-back: if it is the only voter', 'data-damaged: if it is low']
-
 /** These get their remedies from other files. This check sees only those of skein site check. */
 const unread =
   `autonomy-blocked cgroup-controller-missing firewall-refuses-ports host-firewall option-ignored outside-dns
@@ -74,7 +71,7 @@ test('a remedy says "if" only about what Skein cannot know', () => {
       .filter(([, condition]) => !humanConditions.some((pattern) => pattern.test(condition!)))
       .map(([clause]) => `${code}: ${clause}`),
   )
-  expect(open.filter((one) => !undecided.includes(one))).toEqual([])
+  expect(open).toEqual([])
 })
 
 test('a command needs root on the server exactly if it takes no kubeconfig', async () => {

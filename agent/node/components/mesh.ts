@@ -1,6 +1,7 @@
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { anyRole, peersOnly } from '../../../mesh/link/links.ts'
 import type { Witnesses } from '../../../mesh/pair/witnesses.ts'
+import { knownVoters } from '../../cluster/known-peers.ts'
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
@@ -12,6 +13,7 @@ import { linkMetrics } from '../metrics/mesh.ts'
 import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { refusedAddress } from '../status/refused-address.ts'
 import { damageWarnings } from '../status/stored-data.ts'
+import { lacksSpace } from '../status/upkeep.ts'
 import { logMissing, nodeCloned, nodeRolledBack } from '../status/warnings.ts'
 import { createArbiters } from './arbiters.ts'
 
@@ -49,11 +51,18 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const { links, consensus } = mesh
   const named = (roles = anyRole) => namedLinks(links.status(roles), (key) => mesh.nameOf(key))
   consensus.onCheck(() => mesh.state.store && diskGuard.check(mesh.state.store.durableRevision))
+  const isOnlyVoter = (key: string): boolean => {
+    const hasLog = consensus.participants.length > 0
+    const voters = hasLog
+      ? knownVoters(links.self, consensus.status.configuration, mesh.remembered)
+      : mesh.remembered.voters
+    return voters?.length === 1 && voters[0] === key
+  }
   const diskWarnings = () =>
     diskGuard.findings.flatMap(({ node: key, kind, atMs }) => {
       const name = mesh.nameOf(key)
       if (name === undefined) return []
-      if (kind === 'rolled-back') return [nodeRolledBack(name)]
+      if (kind === 'rolled-back') return [nodeRolledBack(name, isOnlyVoter(key))]
       return systemClock.monotonicMs() - atMs < cloneWarningMs ? [nodeCloned(name)] : []
     })
   return {
@@ -64,7 +73,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       ...linkWarnings(named(peersOnly)),
       ...(consensus.waitsForQuorum ? [logMissing()] : []),
       ...diskWarnings(),
-      ...damageWarnings(consensus.damage.status),
+      ...damageWarnings(consensus.damage.status, () => lacksSpace(node.directory.root)),
     ],
     metrics: () => [
       ...linkMetrics(links.status(anyRole), (key) => mesh.nameOf(key)),

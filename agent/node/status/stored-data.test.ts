@@ -7,3 +7,9 @@ test('damage is reported until it is repaired, and the repair for a day', () => 
   expect([codes(1, 25), codes(0, 23), codes(0, 25)]).toEqual([['data-damaged'], ['data-repaired'], []])
   expect(damageWarnings({ found: 0, unrepaired: 0, newest: undefined })).toEqual([])
 })
+
+test('the remedy asks for disk space only if it is low', () => {
+  const status = { found: 1, unrepaired: 1, newest: { file: 'f', ageMs: 0 } }
+  const asksForSpace = (isLow: boolean) => damageWarnings(status, () => isLow)[0]!.remedy.includes('disk space')
+  expect([true, false].map(asksForSpace)).toEqual([true, false])
+})

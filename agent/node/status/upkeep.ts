@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import { statfsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -31,6 +32,16 @@ export async function readUpkeep(dataDirectory: string, keyring: Keyring): Promi
     totalBytes: blocks * bsize,
     authorityEnds: new Date(new X509Certificate(keyring.authority.certificatePem).validTo).toISOString(),
     hasRecoveryKey: keyring.recoveryPublicKey !== undefined,
+  }
+}
+
+export function lacksSpace(dataDirectory: string): boolean {
+  try {
+    const { bavail, bsize } = statfsSync(dataDirectory)
+    return bavail * bsize < scarceBytes
+  } catch {
+    // A disk that has failed has its own warning.
+    return false
   }
 }
 

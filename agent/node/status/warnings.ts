@@ -210,13 +210,14 @@ export const nodeRolledBack = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'A node started from an older copy of its disk, or from a clone, and has not come back.',
-    remedy: "Read the agent's log on that node. If it is the only voter, run skein recover on another node.",
+    remedy: "Read the agent's log on that node. After a rollback of the only voter, run skein recover on another node.",
   },
-  (node: string) => ({
+  (node: string, isOnlyVoter: boolean) => ({
     subject: node,
     text: `${node} started from an older copy of its disk or from a clone, and has left the cluster`,
-    remedy:
-      "if it does not come back, read its agent's log; if it is the only voter, run skein recover on another node",
+    remedy: isOnlyVoter
+      ? 'it is the only voter, so run skein recover on the node with the newest data'
+      : "it downloads the state again; if it does not come back, read its agent's log",
   }),
 )
 
@@ -326,12 +327,11 @@ export const dataDamaged = defineWarning(
     causedBy: ['disk-failed'],
     summary: "A file of the node's cluster state is damaged, and is not repaired yet.",
     remedy:
-      'Start the other servers, and free disk space if it is low. If the warning stays, run skein backup take on a server that is ready, then replace this node.',
+      'Start the other servers, and keep 1 GB of the disk free. If the warning stays, run skein backup take on a server that is ready, then replace this node.',
   },
-  (file: string) => ({
+  (file: string, lacksSpace: boolean) => ({
     text: `${file} is damaged, and is not repaired yet`,
-    remedy:
-      'start the other servers, and free disk space if it is low; if this stays, run skein backup take on a server that is ready, then replace this node',
+    remedy: `${lacksSpace ? 'free disk space for the repair' : 'keep the other servers running'}; if this stays, run skein backup take on a server that is ready, then replace this node`,
   }),
 )
 
