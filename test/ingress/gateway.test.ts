@@ -131,9 +131,7 @@ test('a host without a ready pod is an incident, unless it has no pod on purpose
   await server.kubectl(['set', 'image', 'pod/web-1', 'web-1=skein.local/missing:1'])
   await until('the outage is an incident', async () => (await outages()).length > 0)
   expect(await outages()).toMatchObject([{ subject: 'default/ingressroute/blog' }])
-  expect(await server.ask('why', 'ingressroute.traefik.io/blog')).toContain(
-    `blog.internal (${nodeAddress}) does not serve`,
-  )
+  expect(await server.ask('why', 'ingressroute/blog')).toContain(`blog.internal (${nodeAddress}) does not serve`)
   await server.kubectl(['delete', 'pod/web-1', '--wait=false'])
   await untilEqual('the host is idle', state, 'idle')
   await untilEqual('the incident has ended', outages, [])

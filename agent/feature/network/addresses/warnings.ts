@@ -10,8 +10,6 @@ const remedyOf = ({ kind, namespace, name, reason, nodes: [node] = [] }: Address
       : "give the pool addresses of the servers' network, or restore their former network; see skein pool list"
   if (node && (reason === 'unannounced' || reason === 'no-proxy')) return `see skein status --node ${node}`
   if (kind === 'API') return 'see skein node list'
-  // Traefik's former API group has a kind of the same name.
-  if (kind === 'IngressRoute') return `see skein why ingressroute.traefik.io/${name} -n ${namespace}`
   return `see skein why ${kind.toLowerCase()}/${name} -n ${namespace}`
 }
 

@@ -23,7 +23,7 @@ export async function rangesOf(inquiry: QueryContext, scope: Scope): Promise<Key
   if (objects.length > 0) {
     if (selector !== undefined) throw new AdminRefusal('name objects, or select them by labels')
     return objects.flatMap((object) => {
-      const ranges = rangesOfObject(inquiry.registry.resources, object, namespace ?? 'default')
+      const ranges = rangesOfObject(inquiry.registry, object, namespace ?? 'default')
       inquiry.rights.name(ranges.map(({ from }) => from))
       return ranges
     })
@@ -51,10 +51,13 @@ export function neverExisted({ objects = [], namespace }: Scope): AdminRefusal {
 }
 
 /** The key range for `deployment/web`. Accepts any name that kubectl knows for a kind, and kinds no longer served. */
-function rangesOfObject(resources: readonly ServedResource[], text: string, namespace: string): KeyRange[] {
+function rangesOfObject(registry: QueryContext['registry'], text: string, namespace: string): KeyRange[] {
   const [, kind = '', name = ''] = /^([^/]+)\/([^/]+)$/.exec(text) ?? []
   if (name === '') throw new AdminRefusal(`${text}: name an object as in deployment/web`)
-  const found = resources.find((resource) => resource.storage !== undefined && isCalled(resource, kind.toLowerCase()))
+  const called = registry.resources.filter((one) => one.storage !== undefined && isCalled(one, kind.toLowerCase()))
+  // Traefik's kinds are served in two groups. Without a group, the name means the former one only if the object is there.
+  const found =
+    called.find((one) => one.group !== 'traefik.containo.us' || registry.view().get(one, namespace, name)) ?? called[0]
   if (found?.storage) {
     const key = objectKey({ ...found, group: found.storage.group }, found.namespaced ? namespace : '', name)
     return [{ from: key, to: key }]

@@ -36,6 +36,7 @@ const publishingKinds: Record<string, string> = {
   'ingresses.networking.k8s.io': 'Ingress',
   'gateways.gateway.networking.k8s.io': 'Gateway',
   'ingressroutes.traefik.io': 'IngressRoute',
+  'ingressroutes.traefik.containo.us': 'IngressRoute',
 }
 
 /** @param resource such as `deployments.apps` */
