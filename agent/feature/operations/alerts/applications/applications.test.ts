@@ -1,4 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
+import { X509Certificate } from 'node:crypto'
+import { rootCertificates } from 'node:tls'
 import { closeMemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
 import {
   cronjobs,
@@ -213,4 +215,15 @@ test('a deleted Deployment or Service is a missing backend, but a Deployment tha
   expect(codesAfter(60_000)).toEqual(['service-without-workload'])
   await client.resource(services, 'front').delete('front')
   expect(codesAfter(60_000)).toEqual(['ingress-without-service'])
+})
+
+test('the warning about a certificate says when it has expired', () => {
+  const pem = rootCertificates[0]!
+  const endMs = Date.parse(new X509Certificate(pem).validTo)
+  const all = { ...none, secrets: [{ metadata: { namespace: 'shop', name: 'tls' }, data: { 'tls.crt': btoa(pem) } }] }
+  const before = evaluate(all, [], endMs - 1)
+  expect(before).toMatchObject({ warnings: [{ text: expect.stringContaining('with the expiry date') }], nextMs: endMs })
+  expect(evaluate(all, before.warnings, endMs).warnings).toMatchObject([
+    { text: expect.stringContaining('expired on') },
+  ])
 })

@@ -8,7 +8,7 @@ import { diagnosed } from './diagnosed.ts'
 import { closedPort } from './diagnosis/service.ts'
 import { listenersOf } from './listeners.ts'
 import { currentOutages } from './outages.ts'
-import { crashLoop } from './warnings.ts'
+import { crashLoop, jobFailed } from './warnings.ts'
 
 /** Objects by their resource, each an hour old. */
 type Scene = Record<string, object[]>
@@ -58,7 +58,7 @@ const storedOn = (...servers: string[]): Scene => ({
   volumes: servers.map((primary) => ({ ...meta(primary), status: { primary } })),
 })
 
-function linesOf(scene: Scene, warnings: Warning[] = []): string {
+function linesOf(scene: Scene, warnings: Warning[] = [], { onlyAlerts = false } = {}): string {
   const all: Scene = { namespaces: [meta('shop')], nodes: [node('a'), node('b')], ...web({}), ...scene }
   const list = ({ resource }: { resource: string }) => (all[resource] ?? []) as ApiObject[]
   const view: ClusterView = {
@@ -70,7 +70,7 @@ function linesOf(scene: Scene, warnings: Warning[] = []): string {
   }
   const state = { view, nowMs, nodeCidr: '10.44.0.0/16', warnings }
   const [report] = diagnosed([{ node: 'a', linked: [], warnings }], 'a', state)
-  return [...currentOutages(state).map(({ warning }) => warning), ...report!.warnings!]
+  return [...(onlyAlerts ? [] : currentOutages(state)).map(({ warning }) => warning), ...report!.warnings!]
     .map(({ line }) => line)
     .join('\n')
 }
@@ -218,6 +218,41 @@ test("the alert of a crash loop names the full volume from another node's report
   expect(lines).toMatch(/crash loop, because its PVC on-a is full: enlarge it with kubectl patch pvc\/on-a .*1536Mi/)
 })
 
+test('a policy that shuts out the ingress is alerted, and so is a full pool', () => {
+  const alertsOf = (scene: Scene) => linesOf(scene, [], { onlyAlerts: true })
+  expect(alertsOf(serving(8080, [{ podSelector: {} }]))).toMatch(
+    /^the Ingress shop\/web .* NetworkPolicy only shuts out/,
+  )
+  // Its address is down, which has its own alert.
+  expect(alertsOf(serving('http', [{ podSelector: {} }]))).toBe('')
+  const refused = (message: string): Scene => {
+    const conditions = [{ status: 'False', reason: 'AllocationFailed', message }]
+    return { services: [{ ...meta('web'), spec: { type: 'LoadBalancer' }, status: { conditions } }] }
+  }
+  expect(alertsOf(refused('no address is free in the pool lan: add some'))).toContain(
+    'the pool lan has no free address',
+  )
+  expect(alertsOf(refused('10.0.0.1 is used by bank/db'))).toMatch(
+    /^[^\n]*not available: see skein why service\/web -n shop$/,
+  )
+})
+
+test("a CronJob's failure has the cause of its last failed Job, and the remedy edits the CronJob", () => {
+  const ownedBy = (kind: string, name: string) => ({ ownerReferences: [{ kind, name, controller: true }] })
+  const job = (name: string, lastTransitionTime: string, reason?: string) => ({
+    ...meta(name, ownedBy('CronJob', 'report')),
+    status: { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime, reason }] },
+  })
+  const status = { phase: 'Failed', ...inState({ terminated: { reason: 'Error', exitCode: 3 } }) }
+  const pods = [{ ...pod(status, { restartPolicy: 'Never' }), ...meta('first-x', ownedBy('Job', 'first')) }]
+  const failed = jobFailed({ kind: 'CronJob', namespace: 'shop', name: 'report' })
+  const lineOf = (...jobs: object[]) => linesOf({ jobs, pods }, [failed], { onlyAlerts: true })
+  expect(lineOf(job('first', past))).toMatch(/last run, because .* exited with status 3: read kubectl logs first-x/)
+  expect(lineOf(job('first', past), job('second', '2030-01-01T00:10:00Z', 'DeadlineExceeded'))).toMatch(
+    /activeDeadlineSeconds: raise that limit with kubectl edit cronjob\/report -n shop$/,
+  )
+})
+
 test("a Service's port is compared with the real sockets of a process", async () => {
   using server = Bun.listen({ hostname: '127.0.0.1', port: 0, socket: { data() {} } })
   const found = (await listenersOf(process.pid)).filter(({ port }) => port === server.port)
@@ -228,4 +263,6 @@ test("a Service's port is compared with the real sockets of a process", async ()
   expect(because([{ port: 1, isLoopback: false }])).toContain('listens on port 1, and not')
   expect(because([{ port: server.port, isLoopback: false }])).toBeUndefined()
   expect(because([])).toBeUndefined()
+  const ofUnready = (listeners: typeof found) => closedPort({ list: () => [] } as never, service, pod({}), listeners)
+  expect([ofUnready(found)?.because, ofUnready([{ port: 1, isLoopback: false }])]).toEqual([because(found), undefined])
 })

@@ -32,11 +32,11 @@ import { type ClusterState, objectsIn } from './view-objects.ts'
 import { apiExtensionUnavailable, deletionStuck, drainBlocked, subjectOf, workloadStuck } from './warnings.ts'
 
 /** Enough for the objects of an application to be applied or deleted, and for its pods to be scheduled. */
-const settleMs = 45_000
+export const settleMs = 45_000
 const maxListed = 20
 
 /** It runs in every round of alerts, so an index says without reading any object that a kind has no suspect. */
-function suspects<T extends KubernetesObject>(
+export function suspects<T extends KubernetesObject>(
   refs: ResourceRef[],
   isSuspect: (object: T) => unknown,
 ): (state: ClusterState) => { ref: ResourceRef; object: T }[] {
@@ -66,7 +66,7 @@ const webhooks = suspects<ValidatingWebhookConfiguration>(
   () => true,
 )
 
-const isOlder = ({ nowMs }: ClusterState, ms: number, time?: string | null): boolean =>
+export const isOlder = ({ nowMs }: ClusterState, ms: number, time?: string | null): boolean =>
   nowMs - Date.parse(time ?? '') > ms
 
 export function obstacles(state: ClusterState): Warning[] {

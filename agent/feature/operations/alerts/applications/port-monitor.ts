@@ -8,7 +8,7 @@ import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { isActive, isReady } from '../../../../control/object/pod.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { containersOf } from './diagnosis/container.ts'
-import { readable } from './diagnosis/objects.ts'
+import { maxStartMs, readable } from './diagnosis/objects.ts'
 import { closedPort, selects } from './diagnosis/service.ts'
 import { containerProcesses, type Listener, listenersOf } from './listeners.ts'
 import { expectsPods } from './missing-backends.ts'
@@ -76,7 +76,7 @@ export class PortMonitor {
     const state = this.#options.state()
     const [found, current]: [Warning[], Map<string, Listener[]>] = [[], new Map()]
     let processes: Map<string, number> | undefined
-    for (const pod of this.#pods.list().filter((one) => isActive(one) && isReady(one) && isObservable(one))) {
+    for (const pod of this.#pods.list().filter((one) => isActive(one) && containerIdOf(one) && isObservable(one))) {
       const [id, { namespace }] = [containerIdOf(pod), named(pod)]
       const objects = objectsIn(state, namespace)
       const isWatched = (one: Service) =>
@@ -84,13 +84,17 @@ export class PortMonitor {
       for (const service of objects.list(services)!.filter(isWatched)) {
         let listeners = this.#listeners.get(id)
         // A busy pod's table is long, so it is not read again once the port was open.
-        if (!listeners?.length || closedPort(objects, service, pod, listeners)) {
+        if (!listeners?.length || !isReady(pod) || closedPort(objects, service, pod, listeners)) {
           processes ??= await containerProcesses()
           listeners = processes.has(id) ? await listenersOf(processes.get(id)!) : []
         }
         current.set(id, listeners)
         const diagnosis = closedPort(objects, service, pod, listeners)
-        if (diagnosis) found.push(servicePortClosed({ ...named(service), kind: 'Service' }, diagnosis))
+        if (!diagnosis) continue
+        // A database may listen only at localhost while it is initialized.
+        if (isReady(pod) || state.nowMs - Date.parse(pod.status?.startTime ?? '') > maxStartMs - intervalMs)
+          found.push(servicePortClosed({ ...named(service), kind: 'Service' }, diagnosis))
+        else this.#queue.addAfter('', intervalMs)
       }
     }
     const confirmed = found.filter(({ subject }) => this.#suspects.has(subject))

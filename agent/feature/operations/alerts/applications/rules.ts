@@ -148,7 +148,10 @@ function expiryOf(secret: Secret): Problem[] {
     const endMs = Date.parse(validTo)
     // Short-lived certificates are normally renewed before their last sixth.
     const fromMs = endMs - Math.min(expiryNoticeMs, (endMs - Date.parse(validFrom)) / 6)
-    return [{ warning: tlsSecretExpiring(named(secret), endMs), objects: [secret], fromMs }]
+    return [
+      { warning: tlsSecretExpiring(named(secret), endMs), objects: [secret], fromMs, untilMs: endMs },
+      { warning: tlsSecretExpiring(named(secret), endMs, true), objects: [secret], fromMs: endMs },
+    ]
   } catch {
     // Charts and operators create TLS Secrets with placeholders, which do not expire.
     return []

@@ -140,7 +140,7 @@ export const servicePortClosed = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
-    summary: "A ready pod listens on none of its Service's target ports, or only at localhost.",
+    summary: "A ready pod listens on none of its Service's target ports, or a pod listens only at localhost.",
     remedy: "Correct the Service's targetPort, or the address on which the application listens.",
   },
   (service: Named, diagnosis: Diagnosis) => aboutCause(service, 'has its connections refused', diagnosis),
@@ -154,10 +154,23 @@ export const backendUnreachable = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary:
-      'A port, an IngressClass or a NetworkPolicy keeps a Service or Ingress from its pods. Only skein health and the dashboard show it.',
+      'A port, an IngressClass or a NetworkPolicy keeps a Service or Ingress from its pods. It is alerted if a NetworkPolicy blocks an Ingress or a load balancer.',
     remedy: 'Correct the stated cause.',
   },
   (object: Named, diagnosis: Diagnosis) => aboutCause(object, 'cannot reach its pods', diagnosis),
+)
+
+export const serviceWithoutAddress = defineWarning(
+  {
+    code: 'service-without-address',
+    isForTenants: true,
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary: 'No pool has an address for a LoadBalancer Service. Only health and alerts show it.',
+    remedy: 'Add addresses, or correct the address or pool that the Service requests.',
+  },
+  (service: Named, diagnosis: Diagnosis) => aboutCause(service, 'has no external address', diagnosis),
 )
 
 export const serviceWithoutWorkload = defineWarning(
@@ -219,8 +232,11 @@ export const tlsSecretExpiring = defineWarning(
     summary: 'The certificate in a TLS Secret that Skein does not manage expires soon, or has expired.',
     remedy: 'Renew the certificate, or delete the Secret if it is unused.',
   },
-  (secret: Named, endMs: number) => ({
-    ...about(secret, `has a certificate with the expiry date ${new Date(endMs).toISOString().slice(0, 10)}`),
+  (secret: Named, endMs: number, hasExpired?: boolean) => ({
+    ...about(
+      secret,
+      `has a certificate ${hasExpired ? 'that expired on' : 'with the expiry date'} ${new Date(endMs).toISOString().slice(0, 10)}`,
+    ),
     remedy: 'renew it, or delete the Secret if it is unused',
   }),
 )

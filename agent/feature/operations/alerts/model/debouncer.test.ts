@@ -18,3 +18,15 @@ test('a changed diagnosis is sent once, if it outlasts the delay by a minute', (
   ])
     expect([due(600, quiet, hung), due(900, quiet, hung)]).toEqual([undefined, undefined])
 })
+
+test('a warning that becomes critical is sent again, but not one that eases', () => {
+  const debouncer = new Debouncer()
+  const due = (seconds: number, severity: 'warning' | 'critical', sent: 'warning' | 'critical') =>
+    debouncer.due(
+      { active: [{ ...base, severity }], open: [{ ...base, severity: sent }], uncertain: [], nowMs: seconds * 1000 },
+      10_000,
+    )?.wrong[0]?.severity
+  expect([due(0, 'critical', 'warning'), due(10, 'critical', 'warning')]).toEqual([undefined, 'critical'])
+  for (const severity of ['critical', 'warning'] as const)
+    expect([due(20, severity, 'critical'), due(99, severity, 'critical')]).toEqual([undefined, undefined])
+})

@@ -37,9 +37,14 @@ export class Debouncer {
       !mayBeUnlisted(sent, active)
     const isRevised = ({ id, title, isDiagnosis }: ActiveAlert) =>
       isDiagnosis && open.some((sent) => sent.id === id && sent.title !== undefined && sent.title !== title)
+    // A warning with two stages, such as a volume that is nearly full and then full. Incidents have their own rule.
+    const isEscalated = (alert: ActiveAlert) =>
+      alert.severity === 'critical' &&
+      alert.title === undefined &&
+      open.some((sent) => sent.id === alert.id && sent.code === alert.code && sent.severity === 'warning')
     const isNew = (alert: ActiveAlert) => !open.some((sent) => isSameAlert(alert, sent))
     const changes = {
-      wrong: active.filter((alert) => !alert.isMuted && (isNew(alert) || isRevised(alert))),
+      wrong: active.filter((alert) => !alert.isMuted && (isNew(alert) || isRevised(alert) || isEscalated(alert))),
       over: open.filter(isCleared),
     }
     const revised = new Map(changes.wrong.filter(isRevised).map(({ id, title }) => [id, title]))

@@ -8,6 +8,7 @@ const downCodes = [
   'address-down',
   'backend-unreachable',
   'service-port-closed',
+  'service-without-address',
 ]
 /** A route leads nowhere. That is an outage, unless the application was deleted on purpose. */
 const deadEndCodes = ['service-without-workload', 'ingress-without-service']

@@ -17,6 +17,8 @@ export interface Diagnosis {
   isOwnFault?: boolean
   /** The pod's status shows only a consequence of it. */
   isIndirect?: boolean
+  /** A NetworkPolicy drops the traffic. The address still counts as serving, so it raises no alert. */
+  isByPolicy?: boolean
 }
 
 /** The objects of one namespace and the cluster-scoped objects, as far as the user may read them. */

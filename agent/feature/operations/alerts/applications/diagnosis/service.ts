@@ -3,10 +3,20 @@ import { matchesLabelSelector } from '../../../../../../api/resource/selection/s
 import { ingressclasses, pods, services } from '../../../../../../api/schema/generated/resources.ts'
 import type { Pod, Service, ServicePort } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress, IngressServiceBackend } from '../../../../../../api/schema/generated/types/networking-v1.ts'
-import { isActive } from '../../../../../control/object/pod.ts'
+import { isActive, isReady } from '../../../../../control/object/pod.ts'
 import { isOurIngress } from '../../../../network/ingress/light-index.ts'
 import { containersOf } from './container.ts'
-import { type Diagnosis, firstOf, inTemplate, type Objects, ownerOf, ownFault, readable, safe } from './objects.ts'
+import {
+  byMessage,
+  type Diagnosis,
+  firstOf,
+  inTemplate,
+  type Objects,
+  ownerOf,
+  ownFault,
+  readable,
+  safe,
+} from './objects.ts'
 import { blockedPort } from './policy.ts'
 
 export function backendsOf({ spec }: Ingress): IngressServiceBackend[] {
@@ -43,9 +53,9 @@ function shutPort(objects: Objects, used: ServicePort, pod: Pod, isFromProxy: bo
   const { port, targetPort = port, protocol = 'TCP' } = used
   const declared = declaredBy(pod).find((one) => one.name === targetPort || one.containerPort === targetPort)
   const number = declared?.containerPort ?? Number(targetPort)
-  return pod.spec?.hostNetwork
-    ? undefined
-    : blockedPort(objects, pod, { number, name: declared?.name, protocol }, isFromProxy)
+  if (pod.spec?.hostNetwork) return undefined
+  const found = blockedPort(objects, pod, { number, name: declared?.name, protocol }, isFromProxy)
+  return found && { ...found, isByPolicy: true }
 }
 
 /** A container may listen on a port that it does not declare, so a number is suspect only if other ports are declared. */
@@ -113,7 +123,8 @@ export function closedPort(
   const local = listeners.find(({ port }) => numbers.includes(port))
   if (local)
     return ownFault(`${subject} port ${local.port} only at localhost`, `make it listen on 0.0.0.0 ${inTemplate(pod)}`)
-  if (open.length === 0) return undefined
+  // A pod that is not ready may open its main port later.
+  if (open.length === 0 || !isReady(pod)) return undefined
   const isMixed = objects
     .list(pods)
     ?.some((one) => isActive(one) && selects(service, one) && ownerOf(one) !== ownerOf(pod))
@@ -124,6 +135,24 @@ export function closedPort(
       : retarget(service, ports[0]!, open),
   )
 }
+
+export const allocationFailureOf = ({ spec, status }: Service): string | undefined =>
+  spec?.type === 'LoadBalancer'
+    ? status?.conditions?.find(({ status, reason }) => status === 'False' && reason === 'AllocationFailed')?.message
+    : undefined
+
+/** Other refusals can name the Service of another namespace. */
+export const missingAddress = (service: Service): Diagnosis =>
+  byMessage(allocationFailureOf(service), [
+    [
+      /^no address is free in the pool ([^\s:]+)/,
+      (pool) =>
+        ownFault(
+          `the pool ${pool} has no free address`,
+          'add a pool, or delete a Service that is unused; see skein pool list',
+        ),
+    ],
+  ]) ?? ownFault('the address or pool that it requests is not available', `see skein why ${targetOf(service)}`)
 
 export const selects = ({ spec }: Service, { metadata }: Pod): boolean =>
   matchesLabelSelector({ matchLabels: spec?.selector }, metadata?.labels)
