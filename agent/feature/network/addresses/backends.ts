@@ -2,8 +2,9 @@
 
 import { isMuted } from '../../../../api/object/health/alerts-opt-out.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Service, ServicePort } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint } from '../../../../api/schema/generated/types/discovery-v1.ts'
+import type { Ingress, IngressServiceBackend } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { candidateSlices } from '../../../network/address/endpoint-selection.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import type { AddressState } from './shared/address-state.ts'
@@ -51,6 +52,17 @@ function judgeService(key: string, facts: BackendFacts): Verdict {
   const isExpected = unready.length > 0 || (Boolean(found?.length) && !isOfOtherSites)
   if (isExpected) return { state: 'down', reason: 'no-ready-pod', nodes: nodesOf(endpoints), ...about }
   return found ? { state: 'idle', reason: 'scaled-to-zero' } : { state: 'unknown', reason: 'no-ready-pod' }
+}
+
+/** Whether every path of the host names a port that its Service lacks. A missing Service may have been deleted on purpose. */
+export function lacksPorts({ metadata, spec }: Ingress, host: string | undefined, facts: BackendFacts): boolean {
+  const paths = (spec?.rules ?? []).flatMap((rule) => ((rule.host || undefined) === host && rule.http?.paths) || [])
+  const lacksPort = ({ name, port = {} }: IngressServiceBackend): boolean => {
+    const { type, ports } = facts.service(`${metadata!.namespace}/${name}`)?.spec ?? {}
+    const isNamed = (one: ServicePort) => (port.name ? one.name === port.name : one.port === port.number)
+    return type !== 'ExternalName' && ports !== undefined && !ports.some(isNamed)
+  }
+  return paths.length > 0 && paths.every(({ backend }) => backend.service && lacksPort(backend.service))
 }
 
 /** Returns a function that judges the Services of one address, and each Service only once. One that serves is enough. */

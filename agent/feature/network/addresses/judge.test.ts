@@ -7,6 +7,7 @@ import { type AddressFacts, judgeAddresses } from './judge.ts'
 import { readStates } from './peer-rpc.ts'
 import { type AddressState, addressStateText } from './shared/address-state.ts'
 import { announceMs, podStartMs, Timeline } from './timeline.ts'
+import { workloadsBehind } from './workloads.ts'
 
 const address = '192.168.1.240'
 const createdMs = Date.parse('2027-01-01T00:00:00Z')
@@ -50,11 +51,34 @@ function factsOf({ front, pods = [pod('b')], silent = [], ...rest }: Scene): Add
 
 const route = { object: { kind: 'Ingress', metadata }, host: 'shop.test', port: 80, backends: ['shop/web'] }
 const atNodes: Scene = { loadBalancers: new Set(), publications: { announcements: [], routes: [route] } }
+const toPort = (number: number): Scene => {
+  const paths = [{ backend: { service: { name: 'web', port: { number } } } }]
+  const object = { ...route.object, spec: { rules: [{ host: route.host, http: { paths } }] } }
+  return {
+    ...atNodes,
+    service: () => ({ metadata, spec: { ports: [{ port: 80 }] } }),
+    publications: { announcements: [], routes: [{ ...route, object, backends: [] }] },
+  }
+}
+/** The Service selects `app`, and has no endpoint. The Deployment of its name has the label web. */
+const selecting = (app: string): Scene => {
+  const deployment = (name: string, replicas: number) => ({
+    metadata: { name },
+    spec: { replicas, template: { metadata: { labels: { app: name } } } },
+  })
+  const list = ({ resource }: { resource: string }) =>
+    resource === 'deployments' ? [deployment('web', 1), deployment('blue', 0)] : []
+  return { pods: [], workloadsOf: () => workloadsBehind({ metadata, spec: { selector: { app } } }, { list } as never) }
+}
 const unheld = { state: 'unheld', holder: undefined } as const
 const portTaken = { ports: [443], taken: [{ port: 80, by: 'another program' }] }
 
 test.each<[string, Scene, string]>([
   ['a holder with a ready pod', {}, 'serving'],
+  ['a mistyped selector', selecting('wbe'), 'down no-ready-pod'],
+  ['a selected workload that is scaled to zero', selecting('blue'), 'idle scaled-to-zero'],
+  ['an Ingress that names a wrong port', toPort(81), 'down no-port'],
+  ['an Ingress that only redirects', toPort(80), 'idle scaled-to-zero'],
   ['no holder', { front: unheld }, 'down unannounced'],
   ['a new subnet', { front: { state: 'no-network' } }, 'down no-network'],
   ['another network', { front: { state: 'unobserved' }, pods: [] }, 'unknown unobserved'],

@@ -4,6 +4,7 @@ import { isMuted } from '../../../../api/object/health/alerts-opt-out.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import type { ObjectMeta } from '../../../../api/schema/generated/types/meta-v1.ts'
+import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { statusAddresses } from '../../../network/ownership/claims.ts'
 import { proxyStateOf, runsProxy } from '../../../network/ownership/ingress-state.ts'
@@ -11,7 +12,7 @@ import { reportOf } from '../../../network/ownership/node-report.ts'
 import type { Announcement, Publications } from '../../../network/ownership/publications.ts'
 import { serviceSiteOf } from '../../../network/ownership/service-site.ts'
 import { isServedByNodes } from '../../../network/services/service-frontends.ts'
-import { type BackendFacts, backendJudge, type Verdict } from './backends.ts'
+import { type BackendFacts, backendJudge, lacksPorts, type Verdict } from './backends.ts'
 import type { AddressState } from './shared/address-state.ts'
 
 export interface AddressFacts
@@ -68,9 +69,9 @@ export function judgeAddresses(facts: AddressFacts): Judged[] {
   })
   const ofRoutes = publications.routes.flatMap(({ object, host, port, poolService, backends }) => {
     const own = poolService ? (fronts.get(poolService) ?? []) : atNode(runsProxy(node) ? ownAddresses[0] : undefined)
-    return own.flatMap((front) =>
-      judge(object.kind!, object, { ...front, proxyPort: port }, judgeBackends(backends), host),
-    )
+    const isMisrouted = object.kind === 'Ingress' && backends.length === 0 && lacksPorts(object as Ingress, host, facts)
+    const verdict: Verdict = isMisrouted ? { state: 'down', reason: 'no-port' } : judgeBackends(backends)
+    return own.flatMap((front) => judge(object.kind!, object, { ...front, proxyPort: port }, verdict, host))
   })
   return [...ofApi, ...ofServices, ...ofRoutes].slice(0, maxAddresses)
 }

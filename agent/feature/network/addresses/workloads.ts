@@ -11,23 +11,33 @@ interface Workload extends KubernetesObject {
   status?: { desiredNumberScheduled?: number }
 }
 
-/** The workloads that want at least one pod which the Service selects. */
+const wantsPods = ({ metadata, spec, status }: Workload): boolean =>
+  !metadata?.deletionTimestamp && (spec?.replicas ?? status?.desiredNumberScheduled ?? 0) > 0
+
+/**
+ * The workloads that want at least one pod which the Service selects. If the selector matches no workload at all, the workload with the
+ * Service's name was meant. It is then listed under the Service's subject, because the Service is what must be corrected.
+ */
 export function workloadsBehind(
   { metadata, spec }: Service,
   view: Pick<ClusterView, 'list'>,
 ): { subject: string; object: KubernetesObject }[] {
   const matchLabels = spec?.selector ?? {}
   if (Object.keys(matchLabels).length === 0) return []
-  const isBehind = (one: Workload): boolean =>
-    !one.metadata?.deletionTimestamp &&
-    (one.spec?.replicas ?? one.status?.desiredNumberScheduled ?? 0) > 0 &&
-    matchesLabelSelector({ matchLabels }, one.spec?.template?.metadata?.labels)
-  return [deployments, statefulsets, daemonsets].flatMap((ref) =>
-    (view.list(ref, metadata!.namespace) as Workload[]).filter(isBehind).map((object) => ({
-      subject: `${metadata!.namespace}/${ref.kind.toLowerCase()}/${object.metadata!.name}`,
+  const { namespace, name } = metadata!
+  const all = [deployments, statefulsets, daemonsets].flatMap((ref) =>
+    (view.list(ref, namespace) as Workload[]).map((object) => ({
+      subject: `${namespace}/${ref.kind.toLowerCase()}/${object.metadata!.name}`,
       object,
     })),
   )
+  const selected = all.filter(({ object }) =>
+    matchesLabelSelector({ matchLabels }, object.spec?.template?.metadata?.labels),
+  )
+  const meant = all.flatMap(({ object }) =>
+    object.metadata!.name === name ? { subject: `${namespace}/service/${name}`, object } : [],
+  )
+  return (selected.length > 0 ? selected : meant).filter(({ object }) => wantsPods(object))
 }
 
 /** Completes the outage of an edge node, which does not see workloads. It is dropped if they have opted out of alerts. */

@@ -39,6 +39,7 @@ export const addressReasons = {
   'no-network': 'no server is on its network',
   unannounced: 'no server announces it',
   'no-proxy': 'no ingress proxy answers for it',
+  'no-port': 'its Service does not have the port that it names',
   'no-ready-pod': 'it has no ready pod',
   'pods-unreachable': 'the servers of its pods do not respond',
   'outdated-rules': "the server's forwarding rules are out of date",

@@ -1,10 +1,10 @@
 import { type AddressState, addressReasons, placeText } from '../../addresses/index.ts'
 import type { Overview } from '../shared/overview.ts'
 
-/** Adds the hosts that are observed to be down. The overview already names each Service that has no ready endpoint. */
+/** Adds the hosts that are observed to be down. The overview already names each Service that lacks a ready endpoint or a port. */
 export function withOutages(routes: readonly Overview[], states: readonly AddressState[]): Overview[] {
   const outages = Map.groupBy(
-    states.filter(({ state, reason }) => state === 'down' && reason !== 'no-ready-pod'),
+    states.filter(({ state, reason }) => state === 'down' && reason !== 'no-ready-pod' && reason !== 'no-port'),
     ({ kind, namespace, name }) => `${kind} ${namespace}/${name}`,
   )
   return routes.map((route) => {

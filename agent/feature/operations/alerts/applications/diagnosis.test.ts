@@ -223,7 +223,6 @@ test('a policy that shuts out the ingress is alerted, and so is a full pool', ()
   expect(alertsOf(serving(8080, [{ podSelector: {} }]))).toMatch(
     /^the Ingress shop\/web .* NetworkPolicy only shuts out/,
   )
-  // Its address is down, which has its own alert.
   expect(alertsOf(serving('http', [{ podSelector: {} }]))).toBe('')
   const refused = (message: string): Scene => {
     const conditions = [{ status: 'False', reason: 'AllocationFailed', message }]

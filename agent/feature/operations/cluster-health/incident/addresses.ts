@@ -16,9 +16,9 @@ type Unserved = Warning & Required<Pick<Warning, 'unserved'>>
 function explains({ details }: Incident, { subject: own, unserved, aboutNodes = [] }: Unserved): boolean {
   const { address, reason, workloads } = unserved
   return details.some(({ code, subject, node }) => {
-    if (workloads.includes(subject)) return code !== 'workload-moved'
+    if (workloads.includes(subject)) return code !== 'workload-moved' && code !== 'address-down'
     // A mistake in the object itself, such as a wrong port.
-    if (subject === own) return code !== 'address-down' && reason === 'no-ready-pod'
+    if (subject === own) return code !== 'address-down' && ['no-ready-pod', 'no-port'].includes(reason)
     return causeCodes[reason]?.includes(code) && (node ? aboutNodes.includes(node) : subject === address)
   })
 }
