@@ -153,5 +153,15 @@ export function mergeRecords(records: readonly NodeRecord[], fromMs: number, toM
   })
   const keyOf = ({ type, namespace, name, host, site }: Subject): string =>
     [type, namespace, name, host, site].join(' ')
-  return merged.sort((a, b) => a.availability - b.availability || keyOf(a).localeCompare(keyOf(b)))
+  // A new route is at the nodes' own addresses until its pool address is assigned.
+  const atPools = new Set(merged.filter(({ address }) => address).map(keyOf))
+  const isSuperseded = (one: SubjectAvailability): boolean =>
+    one.type === 'address' &&
+    !one.address &&
+    atPools.has(keyOf(one)) &&
+    one.outageCount === 0 &&
+    one.servingSeconds < 60
+  return merged
+    .filter((one) => !isSuperseded(one))
+    .sort((a, b) => a.availability - b.availability || keyOf(a).localeCompare(keyOf(b)))
 }

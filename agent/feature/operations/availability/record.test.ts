@@ -133,3 +133,16 @@ test('at the limits, a flapping workload loses its own history, and a namespace 
   record.prune(windowMs + 1500, ({ namespaceUid }) => namespaceUid === 'u1')
   expect([...record.tracks.values()].map(({ changes }) => changes)).toEqual([[at(1, 'down'), at(2, 'serving')]])
 })
+
+test('a route that got its pool address right after its creation is listed once', () => {
+  const addressesAfter = (seconds: number) => {
+    const subject = { ...db, type: 'address', kind: 'Ingress' }
+    const tracks = [
+      { id: observerId, sinceMs: 0, changes: [at(0, 'serving')] },
+      { id: 'nodes', subject, sinceMs: 0, changes: [at(0, 'serving'), at(seconds, 'idle')] },
+      { id: 'pool', subject: { ...subject, address: 'x' }, sinceMs: seconds * 1000, changes: [at(seconds, 'serving')] },
+    ]
+    return mergeRecords([{ node: 's1', tracks }], 0, 1000_000).map(({ address }) => address)
+  }
+  expect([addressesAfter(2), addressesAfter(500)]).toEqual([['x'], [undefined, 'x']])
+})

@@ -3,7 +3,7 @@ import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf } from '../../../framework/warning.ts'
 import { type AddressState, addressDown } from '../../network/addresses/index.ts'
 import { responderFailing } from '../../network/load-balancer/announce/warnings.ts'
-import { workloadUnavailable } from '../alerts/applications/warnings.ts'
+import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
 import type { Outage } from './incident/outages.ts'
 import { withAddressStates } from './published-addresses.ts'
 import { clusterHealth } from './summary.ts'
@@ -76,4 +76,10 @@ test('a cluster is not healthy while an address is down, but is while one is idl
   const idle = healthWith({ state: 'idle', reason: 'scaled-to-zero' })
   expect(idle.state).toBe('healthy')
   expect(healthText(idle)).toMatch(/192.168.1.240 +Service shop\/web +- +idle: no workload/)
+})
+
+test('a crash loop without a ready pod ranks above an outage that is not critical yet', () => {
+  const [early, crashing] = ['early', 'crashing'].map((name) => ({ kind: 'Deployment', namespace: 'shop', name }))
+  const outages = [early!, crashing!].map((one) => ({ warning: workloadUnavailable(one), nodes: [] }))
+  expect(summaryOf([crashLoop(crashing!, 'pod', 'main')], outages)[0]).toContain('critical workload-crash-loop')
 })

@@ -1,8 +1,7 @@
 /** Ingresses and load balancers that no client reaches, although no address is down. Pure. */
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { ingresses, namespaces, networkpolicies, services } from '../../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
-import type { NetworkPolicy } from '../../../../../api/schema/generated/types/networking-v1.ts'
+import type { Ingress, NetworkPolicy } from '../../../../../api/schema/generated/types/networking-v1.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Diagnosis } from './diagnosis/objects.ts'
 import { allocationFailureOf, diagnoseIngress, diagnoseService, missingAddress } from './diagnosis/service.ts'
@@ -17,7 +16,7 @@ const maxListed = 20
 const isolating = suspects<NetworkPolicy>([networkpolicies], ({ spec }) => spec?.policyTypes?.includes('Ingress'))
 const unallocated = suspects<Service>([services], allocationFailureOf)
 
-const isDue = (state: ClusterState, object: KubernetesObject): boolean =>
+const isDue = (state: ClusterState, object: Service | Ingress): boolean =>
   isOlder(state, settleMs, object.metadata?.creationTimestamp) &&
   !isMuted(object, state.view.get(namespaces, '', named(object).namespace)?.object)
 
@@ -28,7 +27,7 @@ export const unpublished = (state: ClusterState): Warning[] =>
 function shutOut(state: ClusterState): Warning[] {
   return [...new Set(isolating(state).map(({ object }) => named(object).namespace))].flatMap((namespace) => {
     const objects = objectsIn(state, namespace)
-    const warningOf = (kind: string, object: KubernetesObject, diagnosis?: Diagnosis) =>
+    const warningOf = (kind: string, object: Service | Ingress, diagnosis?: Diagnosis) =>
       diagnosis?.isByPolicy && isDue(state, object) ? backendUnreachable({ ...named(object), kind }, diagnosis) : []
     const balancers = objects.list(services)!.filter(({ spec }) => spec?.type === 'LoadBalancer')
     return [

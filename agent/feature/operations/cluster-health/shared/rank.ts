@@ -14,7 +14,9 @@ const downCodes = [
 const deadEndCodes = ['service-without-workload', 'ingress-without-service']
 
 /** Whether an application is down. That is so minutes before the incident becomes critical. */
-export const isOutage = ({ code, details }: Incident): boolean =>
+export const isOutage = ({ code, severity, details }: Incident): boolean =>
+  // A crash loop is critical only while its workload has no ready pod.
+  (code === 'workload-crash-loop' && severity === 'critical') ||
   [{ code }, ...details].some((one) => downCodes.includes(one.code))
 
 /** Lower is more urgent. */
