@@ -27,3 +27,5 @@ export const deferClaimMs = 60_000
 export const witnessPollMs = 30_000
 /** A pair without its arbiter survives no failure. After this time one server gets the only vote, and survives the other. */
 export const arbiterPatienceMs = 60_000
+/** A witness that was replaced is used again when it has responded for this long. */
+export const witnessSteadyMs = 120_000

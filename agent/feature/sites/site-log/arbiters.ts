@@ -2,8 +2,9 @@ import { formatWitness, siteArbiter } from '../../../../api/object/site-kind.ts'
 import { missedPulseMs } from '../../../../mesh/clock/mesh-timing.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type Arbiter, createRouterArbiter, grantAfter } from '../../../../mesh/pair/arbiter.ts'
+import { StandIn } from '../../../../mesh/pair/stand-in.ts'
 import { nameOf } from '../../../../mesh/site-log/message.ts'
-import type { SiteLogOptions } from '../../../../mesh/site-log/options.ts'
+import type { SiteLogOptions, SiteLogStatus } from '../../../../mesh/site-log/options.ts'
 import type { Needs } from './needs.ts'
 import type { Registrations } from './registrations.ts'
 import { serversOf, specOf } from './site-facts.ts'
@@ -13,7 +14,7 @@ export function arbitersOf(
   node: Needs,
   site: string,
   registrations: Registrations,
-  generation: () => number,
+  status: () => Pick<SiteLogStatus, 'generation' | 'arbiter'>,
   hearsGuardOf: (node: string) => boolean = () => false,
 ): SiteLogOptions['arbiter'] {
   const { mesh, keyring } = node
@@ -37,11 +38,12 @@ export function arbitersOf(
     claim: async ({ pairing, claimant }) =>
       cluster.silentForMs === 0 &&
       registrations.update(site, (stored) => {
-        if (stored?.generation !== generation()) return undefined
+        if (stored?.generation !== status().generation) return undefined
         const grant = grantAfter(stored.grant, { pairing: pairing.id, to: claimant })
         return grant && { ...stored, grant }
       }),
   }
+  const standIn = new StandIn()
   return (name) => {
     if (name !== undefined)
       return [router, cluster].find((arbiter) => arbiter.name === name) ?? node.witnesses.named(name)
@@ -49,6 +51,10 @@ export function arbitersOf(
     if (choice.kind !== 'witness') return choice.kind === 'router' ? router : cluster
     const keys = serversOf(node, site).flatMap((server) => node.cluster.membership.nodeNamed(server)?.key ?? [])
     // A witness serves exactly two servers.
-    return node.witnesses.of(formatWitness(choice), `site/${site}/${generation()}`, keys) ?? cluster
+    const { generation, arbiter } = status()
+    const witness = node.witnesses.of(formatWitness(choice), `site/${site}/${generation}`, keys)
+    // A cluster of two is no third vote. The router never stands in, because it can allow two writers.
+    if (witness === undefined || cluster.needsBothAtBoot) return witness ?? cluster
+    return standIn.choose(witness, cluster, arbiter, performance.now())
   }
 }

@@ -47,7 +47,7 @@ export async function openLog(
       node,
       site,
       registrations,
-      () => log.status.generation,
+      () => log.status,
       (name) => hearsGuardOf(guard, name),
     ),
     weightOf: (name) => volumesOn(log.records, name).length,

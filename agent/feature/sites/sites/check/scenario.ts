@@ -43,7 +43,7 @@ export class Scenario {
     const arbiter = clusterArbiter(serverSites, (name) => facts.siteSpecs.get(name))
     this.hasClusterQuorum = this.#hasQuorum(configurationOf(facts.voters, arbiter?.kind), arbiter)
     const configuration = this.#siteConfiguration()
-    this.hasSiteQuorum = configuration && this.#hasQuorum(configuration, siteArbiter(facts.siteSpecs.get(site)))
+    this.hasSiteQuorum = configuration && this.#hasQuorum(configuration, arbiterInUse(site, facts))
   }
 
   #hasQuorum(configuration: Configuration, arbiter: ArbiterChoice | undefined): boolean {
@@ -65,7 +65,7 @@ export class Scenario {
     const { site, facts } = this
     const log = facts.siteLogs.get(site)
     if (!log) return undefined
-    const arbiter = siteArbiter(facts.siteSpecs.get(site))
+    const arbiter = arbiterInUse(site, facts)
     const servers = serversOf(site, facts)
     const leader = log === 'planned' ? servers.map(nameOf)[0] : log.leader
     const volumes = [...facts.storage.values()].flatMap(({ volume }) => (volume && siteOwnerOf(volume) ? volume : []))
@@ -89,6 +89,13 @@ export class Scenario {
   }
 }
 
+/** The cluster stands in for a witness that is silent. */
+function arbiterInUse(site: string, { siteSpecs, siteLogs }: ClusterFacts): ArbiterChoice {
+  const [chosen, log] = [siteArbiter(siteSpecs.get(site)), siteLogs.get(site)]
+  const isReplaced = chosen.kind === 'witness' && log !== 'planned' && log?.arbiter?.startsWith('cluster/')
+  return isReplaced ? { kind: 'cluster' } : chosen
+}
+
 function configurationOf(voters: readonly string[], arbiter?: string): Configuration {
   return { ...emptyConfiguration, voters, pairing: arbiter && voters.length === 2 ? { id: 1, arbiter } : undefined }
 }
@@ -99,7 +106,7 @@ export const serversOf = (site: string, { nodes }: ClusterFacts): Node[] =>
 export function thirdVoteOf(site: string, facts: ClusterFacts): ThirdVote | undefined {
   const servers = serversOf(site, facts)
   if (servers.length < 2 || !facts.siteLogs.has(site)) return undefined
-  const arbiter = siteArbiter(facts.siteSpecs.get(site))
+  const arbiter = arbiterInUse(site, facts)
   const kindOf = (): ThirdVote['kind'] => {
     if (servers.length > 2) return 'third-server'
     if (arbiter.kind !== 'witness') return arbiter.kind

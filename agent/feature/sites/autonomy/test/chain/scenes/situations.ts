@@ -171,6 +171,31 @@ export const situations = {
       primary.cutPower()
     },
   },
+  'dead-witness': {
+    situation: 'The primary loses power while the witness has been down for two minutes',
+    result: 'fails over',
+    remark: "The cluster's voters stand in for the witness, unless the cluster has only these two servers.",
+    shapes: { thirdVote: ['witness'] },
+    async act({ shop, primary }) {
+      shop.setArbiter(false)
+      await shop.wait(110, 130)
+      primary.cutPower()
+    },
+  },
+  'witness-returns': {
+    situation: 'The witness returns, then the site is cut off, and then the primary loses power',
+    result: 'fails over',
+    shapes: { thirdVote: ['witness'] },
+    async act({ shop, primary }) {
+      shop.setArbiter(false)
+      await shop.wait(110, 130)
+      shop.setArbiter(true)
+      await shop.wait(0, 200)
+      shop.setLine(false)
+      await shop.wait(70, 90)
+      primary.cutPower()
+    },
+  },
   'outdated-mirror': {
     situation: 'The primary loses power while the mirror is outdated or resynchronizing',
     result: { mirrored: 'waits' },
