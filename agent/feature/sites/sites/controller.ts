@@ -14,15 +14,18 @@ import type { Member } from '../../../../mesh/identity/member.ts'
 import type { Membership } from '../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { crdNameOf, isEstablished } from '../../../control/controller-runtime/built-in-crd.ts'
+import { nameOf } from '../../../control/object/meta.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { bindingWarnings } from './bindings.ts'
 import { voterZones } from './check/voter-zones.ts'
+import { readDataHolders } from './data-holders.ts'
+import { hasMoved, settleMs as settleTimes } from './discovery.ts'
 import { discoverSitesWithEdges, type EdgeMember } from './edge-discovery.ts'
 import { assignmentPatch, storedAssignment } from './node-labels.ts'
 import { syncSite } from './site-objects.ts'
 import { type SiteSummary, summarize, validSiteOf, voterCount } from './summary.ts'
-import { unconfirmedSiteWarning } from './warnings.ts'
+import { movedServerWarning, unconfirmedSiteWarning } from './warnings.ts'
 
 export interface SiteControllerOptions {
   client: Client
@@ -50,6 +53,8 @@ export class SiteController {
   #proposedMs = new Map<string, number>()
   /** The bound site that each edge node has chosen without a token for it. */
   #unconfirmed = new Map<string, string>()
+  /** The servers that stay in a site only because of their data, and since when (`performance.now()`). */
+  #heldBack = new Map<string, { site: string; sinceMs: number }>()
   readonly #reconciler = new Reconciler({
     reconcile: () => this.#reconcile(),
     failed: ({ message }) => this.#options.log.warn('the sites were not updated; trying again', { error: message }),
@@ -73,7 +78,10 @@ export class SiteController {
 
   get bindingWarnings(): Warning[] {
     const unconfirmed = [...this.#unconfirmed].map(([node, site]) => unconfirmedSiteWarning(node, site))
-    return [...bindingWarnings(this.#namespaces.list(), this.summaries), ...unconfirmed]
+    const moved = [...this.#heldBack].flatMap(([node, { site, sinceMs }]) =>
+      performance.now() - sinceMs >= settleTimes.partial ? movedServerWarning(node, site) : [],
+    )
+    return [...bindingWarnings(this.#namespaces.list(), this.summaries), ...unconfirmed, ...moved]
   }
 
   get #boundSites(): Set<string | undefined> {
@@ -104,7 +112,7 @@ export class SiteController {
     // A linearizable read, after which this node has everything that earlier leaders wrote.
     if (!this.#hasCaughtUp) await client.resource(nodes).list({ limit: 1 })
     this.#hasCaughtUp = true
-    const { writes, requeueMs } = this.#labelNodes()
+    const { writes, requeueMs } = this.#labelNodes(await this.#dataHolders())
     writes.push(...this.#recordEdgeSites())
     const stored = this.#storedSites()
     const allNodes = this.#nodes.list()
@@ -143,17 +151,27 @@ export class SiteController {
     return this.#areSitesListed ? this.#sites.list() : undefined
   }
 
-  #labelNodes(): { writes: Promise<unknown>[]; requeueMs?: number } {
+  /** Undefined while no server of a bound site is behind another router, because the volumes then decide nothing. */
+  async #dataHolders(): Promise<Set<string> | undefined> {
+    if (!this.#peers().some((peer) => peer.isBound && hasMoved(peer))) return undefined
+    const bound = new Set(this.#namespaces.list().filter(boundSiteOf).map(nameOf))
+    return readDataHolders(this.#options.client, bound, this.#nodes.list())
+  }
+
+  #labelNodes(holders: Set<string> | undefined): { writes: Promise<unknown>[]; requeueMs?: number } {
     const nowMs = performance.now()
     const { membership } = this.#options
-    const before = this.#proposedMs
+    const [before, heldBefore] = [this.#proposedMs, this.#heldBack]
     const writes: Promise<unknown>[] = []
     let requeueMs: number | undefined
     this.#proposedMs = new Map()
     this.#unconfirmed = new Map()
+    this.#heldBack = new Map()
     const [edges, bound] = [this.#members(membership.edges), this.#boundSites]
     const unplaced = new Set(edges.flatMap(({ name, label, site }) => ((label ?? site) === undefined ? name : [])))
-    for (const [name, { assignment, settleMs }] of discoverSitesWithEdges(this.#peers(), edges)) {
+    const peers = this.#peers().map((peer) => ({ ...peer, holdsData: holders?.has(peer.name) ?? true }))
+    for (const [name, { assignment, settleMs, isHeldBack }] of discoverSitesWithEdges(peers, edges)) {
+      if (isHeldBack) this.#heldBack.set(name, heldBefore.get(name) ?? { site: assignment.site, sinceMs: nowMs })
       const node = this.#nodes.get(name)
       // The node itself reports its flag and its neighbours, and the site would give it Secrets.
       if (unplaced.has(name) && bound.has(assignment.site)) {

@@ -94,3 +94,22 @@ test.each([
 ])('a site with bound namespaces remains when it %s', (_, steps, expected) => {
   expect(labels(after(steps, ['site-c']))).toBe(expected)
 })
+
+test.each<[string, string[]]>([
+  ['the router changes before the death of its partner is noticed', []],
+  ['it is carried to another site', ['a', 'b']],
+])('a server with protected data stays in its site when %s', (_, neighbours) => {
+  const members = after(['1:a,b 2:c,d'], ['site-c'])
+  const [a, b, c, d] = members as [SiteMember, SiteMember, SiteMember, SiteMember]
+  Object.assign(d, { router: neighbours.length > 0 ? '1' : '3', neighbours })
+  if (neighbours.length > 0) for (const other of [a, b]) other.neighbours = [...other.neighbours, 'd']
+  const withoutData = discoverSites(members).get('d')!
+  expect([withoutData.assignment.site === 'site-c', withoutData.settleMs]).toEqual([false, settleMs.partial])
+  d.holdsData = true
+  settle(members, ['site-c'])
+  expect([labels(members), discoverSites(members).get('d')!.isHeldBack]).toEqual(['a a c c', true])
+  c.isGone = true
+  expect(discoverSites(members).get('d')).toMatchObject({ assignment: { site: 'site-c' }, isHeldBack: false })
+  d.label = 'chosen'
+  expect(discoverSites(members).get('d')!.assignment.site).toBe('chosen')
+})

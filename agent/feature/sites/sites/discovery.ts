@@ -23,6 +23,8 @@ export interface SiteMember {
   label?: string
   /** A namespace is bound to the site of that label. */
   isBound?: boolean
+  /** It has a volume or a replica of such a namespace. */
+  holdsData?: boolean
   assigned?: Assignment
 }
 
@@ -30,6 +32,8 @@ export interface Proposal {
   assignment: Assignment
   /** It is applied after it has stayed the same for this long. */
   settleMs: number
+  /** It seems to be in another place, and stays in its site only because of its data. */
+  isHeldBack?: boolean
 }
 
 /** `partial` is longer than the time for which a node still lists a neighbour that has left. */
@@ -63,7 +67,10 @@ export function discoverSites(members: readonly SiteMember[]): Map<string, Propo
       if (isRenamed && (isComplete || ownName(member))) delayMs = 0
       else if (member.label === undefined) delayMs = network.length === 1 && others.length > 0 ? settleMs.alone : 0
       else if (site === member.label && !hasMoved(member)) delayMs = 0
-      proposals.set(member.name, { assignment, settleMs: delayMs })
+      // The server that seems to have stayed may have died, which is noticed later than a new router.
+      const isLeaving = !ownName(member) && seemsToLeaveBoundSite(member, others)
+      if (isLeaving && site !== member.label) delayMs = settleMs.partial
+      proposals.set(member.name, { assignment, settleMs: delayMs, isHeldBack: isLeaving && member.holdsData })
     }
   }
   return proposals
@@ -95,14 +102,19 @@ function ownName({ flag, label, assigned }: SiteMember): string | undefined {
 const differ = (a: string | undefined, b: string | undefined): boolean => a !== undefined && b !== undefined && a !== b
 
 /** It is behind another router than before: it was moved, or the router was replaced. */
-function hasMoved({ router, assigned }: SiteMember): boolean {
+export function hasMoved({ router, assigned }: SiteMember): boolean {
   return differ(router, assigned?.router)
 }
 
-/** A site with bound namespaces loses a node only if that node has moved, and another is heard to have stayed. */
+/** A site with bound namespaces loses a node only if that node seems to have left, and holds none of their data. */
 function isAnchored(member: SiteMember, others: readonly SiteMember[]): boolean {
+  return member.isBound === true && (member.holdsData === true || !seemsToLeaveBoundSite(member, others))
+}
+
+/** It has moved, and another node of its site is heard to have stayed. */
+function seemsToLeaveBoundSite(member: SiteMember, others: readonly SiteMember[]): boolean {
   const hasStayed = (other: SiteMember): boolean => other.label === member.label && !other.isGone && !hasMoved(other)
-  return member.isBound === true && !(hasMoved(member) && others.some(hasStayed))
+  return member.isBound === true && hasMoved(member) && others.some(hasStayed)
 }
 
 /** Whether a node of its site may still be behind its former router. */

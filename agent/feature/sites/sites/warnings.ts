@@ -66,6 +66,22 @@ export const unconfirmedSiteWarning = defineWarning(
   }),
 )
 
+export const movedServerWarning = defineWarning(
+  {
+    code: 'site-server-moved',
+    severity: 'warning',
+    scope: 'cluster',
+    causedBy: [],
+    summary: 'A server seems to have left its site, but stays in it because it holds data of a protected namespace.',
+    remedy: 'Bring it back. If it was moved on purpose, set its label skein.local/site.',
+  },
+  (node: string, site: string) => ({
+    subject: node,
+    text: `${node} is no longer on the network of the site ${site}, but stays in that site because it holds protected data`,
+    remedy: `bring it back; if it was moved on purpose, drain it and run kubectl label node ${node} --overwrite skein.local/site=SITE`,
+  }),
+)
+
 export const bindingWarning = defineWarning(
   {
     code: 'namespace-binding',
