@@ -75,6 +75,8 @@ export interface SettingsSpec<K extends Keys> {
   checkCombination?(data: SettingsData, reject: (key: string, message: string) => void): void
   /** What the reader does about an unknown key, if it does not ignore it. Ends the warning about such a key. */
   unknownKeyEffect?: string
+  /** The API refuses a new unknown key, because its effect is harmful. */
+  refusesUnknownKeys?: boolean
 }
 
 export interface Inspection<K extends Keys> {

@@ -66,6 +66,8 @@ const webhook = 'https://chat.test/hush'
 
 test.each<[string, Write, string[]]>([
   ['a schedule', configMap('skein-snapshots', { every: '5s', keep: '0' }), ['data[every]', 'data[keep]']],
+  ['a mistyped key of a schedule', configMap('skein-snapshots', { kepe: '3' }), ['data[kepe]']],
+  ['a mistyped key of a receiver', receiver({ webhook, tokn: 'hush' }), ['data[tokn]']],
   ['a receiver without keys', receiver({}), ['data[webhook]']],
   [
     'a webhook',
@@ -108,7 +110,7 @@ test.each<[string, Write]>([
 })
 
 test.each<[Write, string]>([
-  [receiver({ webhook, tokn: 'hush' }), 'data[tokn]: unknown key; the nearest valid key is \\"token\\"'],
+  [configMap('kube-dns', { host: '' }), 'data[host]: unknown key; the nearest valid key is \\"hosts\\"'],
   [secret('skein-notify-ops', 'Opaque', { webhook }), 'only if its type is skein.local/notify'],
   [secret('skein-default-certificate', 'Opaque', { 'tls.crt': 'hush' }), 'has no certificate in tls.crt'],
   [configMap('admission-configuration', { PodSecurty: '' }), 'PodSecurity'],
@@ -135,19 +137,20 @@ test.each<[Write, string]>([
 })
 
 test('a stored invalid Secret can be corrected key by key, and must stay valid from then on', async () => {
-  const { path, object } = receiver({ webhook: 'hush', after: '1' })
+  const { path, object } = receiver({ webhook: 'hush', after: '1', tokn: 'hush' })
   await t.client.resource(secrets, 'kube-system').create(object)
   const patch = async (changes: object) => (await send('PATCH', `${path}/skein-notify-ops`, changes)).refused
   expect(await patch({ metadata: { labels: { team: 'a' } } })).toEqual([])
   expect(await patch({ stringData: { webhook: 'hush-2' } })).toEqual(['data[webhook]'])
   expect(await patch({ stringData: { webhook } })).toEqual([])
-  expect(await patch({ stringData: { after: '5m' } })).toEqual([])
+  expect(await patch({ stringData: { aftr: '5m' } })).toEqual(['data[aftr]'])
+  expect(await patch({ data: { tokn: null }, stringData: { after: '5m' } })).toEqual([])
   expect(await patch({ data: { webhook: null }, stringData: { mail: 'ann@shop.test' } })).toEqual(['data[smtp]'])
 })
 
 test('the warnings of one write are limited', async () => {
   const data = Object.fromEntries(Array.from({ length: 5000 }, (_, index) => [`key${index}`, '']))
-  const { warnings } = await create(configMap('skein-snapshots', data))
+  const { warnings } = await create(configMap('kube-dns', data))
   expect(warnings.match(/unknown key/g)).toHaveLength(8)
   expect(warnings).toContain('more warnings are not shown')
 })

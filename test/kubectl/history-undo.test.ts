@@ -109,9 +109,10 @@ test('kubectl cannot write invalid settings, but can correct stored ones, and th
     })
   }
   expect(await apply({ every: '6h', kepe: '3' })).toMatchObject({
-    code: 0,
-    stderr: expect.stringContaining('Warning: data[kepe]: unknown key; the nearest valid key is "keep"'),
+    code: 1,
+    stderr: expect.stringContaining('data[kepe]: unknown key; the nearest valid key is "keep"'),
   })
+  expect((await apply({ every: '6h' })).code).toBe(0)
   expect((await onSchedule('patch', '-p', '{"data":{"every":"daily"}}')).stderr).toContain(refusal)
 
   // As an earlier release stored it.

@@ -72,21 +72,25 @@ export function secretSettings<K extends Keys>(
 
 function schemaFindings(schema: SettingsSchema, data: SettingsData, isSecret: boolean): Finding[] {
   const { problems, unknownKeys } = schema.inspect(data)
+  const isUnchangedAt = (key: string) => (stored: ApiObject) => {
+    const storedData = (stored as ConfigMap | Secret).data
+    return (isSecret ? decodeSecretData(storedData) : storedData)?.[key] === data[key]
+  }
   const errors = problems.map(({ key, message }): Finding => {
-    const [field, value] = [`data[${key}]`, data[key]]
-    const isUnchanged = (stored: ApiObject) => {
-      const storedData = (stored as ConfigMap | Secret).data
-      return (isSecret ? decodeSecretData(storedData) : storedData)?.[key] === value
-    }
+    const [field, value, isUnchanged] = [`data[${key}]`, data[key], isUnchangedAt(key)]
     if (value !== undefined && !isSecret) return invalidValue(field, value, message, isUnchanged)
     const [reason, prefix] =
       value === undefined ? ['FieldValueRequired', 'Required value'] : ['FieldValueInvalid', 'Invalid value']
     return { severity: 'error', reason, field, message: `${prefix}: ${message}`, isUnchanged }
   })
-  const { keys, unknownKeyEffect = 'This release ignores the key' } = schema.spec
-  const warnings = unknownKeys.slice(0, maxUnknownKeys).map((key) => {
+  const { keys, refusesUnknownKeys, unknownKeyEffect = 'This release ignores the key' } = schema.spec
+  const unknown = unknownKeys.slice(0, maxUnknownKeys).map((key): Finding => {
     const nearest = nearestKey(key, Object.keys(keys))
-    return warningAbout(`data[${key}]`, `unknown key; the nearest valid key is "${nearest}". ${unknownKeyEffect}`)
+    const warning = warningAbout(
+      `data[${key}]`,
+      `unknown key; the nearest valid key is "${nearest}". ${unknownKeyEffect}`,
+    )
+    return refusesUnknownKeys ? { ...warning, severity: 'error', isUnchanged: isUnchangedAt(key) } : warning
   })
-  return [...errors, ...warnings]
+  return [...errors, ...unknown]
 }

@@ -86,6 +86,7 @@ export const receiverSchema = new SettingsSchema({
     after: { default: '1m', parse: parseDelay },
   },
   checkCombination,
+  refusesUnknownKeys: true,
   unknownKeyEffect: 'While the key is there, this release sends no alerts to this receiver',
 })
 

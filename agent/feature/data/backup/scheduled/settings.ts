@@ -34,6 +34,7 @@ export const scheduleSchema = new SettingsSchema({
     },
   },
   // A misspelled `keep` must not let the default remove snapshots.
+  refusesUnknownKeys: true,
   unknownKeyEffect: 'While the key is there, this release takes a backup daily and removes none',
 })
 

@@ -76,6 +76,7 @@ export const backupSchema = new SettingsSchema({
     volumes: volumesSchema.spec.keys.enabled,
     volumeRate: volumesSchema.spec.keys.rate,
   },
+  refusesUnknownKeys: true,
   unknownKeyEffect: 'While the key is there and keep is not set, this release keeps 1000 backups',
 })
 
