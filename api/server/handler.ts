@@ -25,6 +25,7 @@ import type { Delegate } from './request/delegate.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import type { MemoryGate } from './request/memory-gate.ts'
 import { assertNarrow, narrowPatchOf } from './request/narrow-patch.ts'
+import { nodeMetricsAccess } from './request/node-metrics.ts'
 import type { ObjectLimit } from './request/object-limit.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
@@ -100,7 +101,7 @@ export class Handler {
     try {
       call = await this.identify(request, info, certificate, via, address)
       const narrow = narrowPatchOf(this.serving.authorizer, call)
-      this.authorize(call, narrow?.verb)
+      this.authorize(call, nodeMetricsAccess(this.serving.authorizer, call) ?? call.attributes(narrow?.verb))
       if (this.#readsBody(info)) {
         const tenant = tenantOf(call.user)
         // Its response cannot be refused once the write is done.
@@ -167,9 +168,8 @@ export class Handler {
     return call
   }
 
-  authorize(call: Call, verb?: string): void {
+  authorize(call: Call, attributes = call.attributes()): void {
     const { auditContext } = call.info
-    const attributes = call.attributes(verb)
     const { allowed, reason } = this.serving.authorizer.authorize(attributes)
     auditContext?.annotate('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid')
     auditContext?.annotate('authorization.k8s.io/reason', reason)

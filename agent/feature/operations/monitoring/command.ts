@@ -122,8 +122,8 @@ async function setupOf(flags: Flags) {
   const server = urlOf('--server', flags.server, ['https:'], 'https://server-1:6443')
   const remoteWrite = urlOf('--remote-write', flags.remoteWrite, ['https:', 'http:'], 'https://archive/api/v1/write')
   const { credentials = server ? outsideCredentials : podCredentials } = flags
-  const { cluster, operated } = await askNode(flags, monitoringSetupCall, { namespace })
-  return { options: { cluster, server, credentials, remoteWrite }, operated }
+  const { cluster, operated, acceptsMetricsPermission } = await askNode(flags, monitoringSetupCall, { namespace })
+  return { options: { cluster, server, credentials, remoteWrite, acceptsMetricsPermission }, operated }
 }
 
 /** The error does not repeat the text, which may contain a password. */

@@ -17,14 +17,19 @@ import {
 
 const name = 'skein-monitoring'
 
-export function monitoringObjects(namespace: string, options: ScrapeOptions, operated?: OperatedPrometheus): object[] {
+export function monitoringObjects(
+  namespace: string,
+  options: ScrapeOptions & { acceptsMetricsPermission?: boolean },
+  operated?: OperatedPrometheus,
+): object[] {
   const metadata = { name, namespace }
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata }
   if (options.server) {
     const annotations = { 'kubernetes.io/service-account.name': name }
     const type = 'kubernetes.io/service-account-token'
     const token = { apiVersion: 'v1', kind: 'Secret', type, metadata: { ...metadata, annotations } }
-    return [account, token, ...rights(namespace, name, ['nodes'], 'nodes/proxy')]
+    const pages = options.acceptsMetricsPermission ? 'nodes/metrics' : 'nodes/proxy'
+    return [account, token, ...rights(namespace, name, ['nodes'], pages)]
   }
   if (operated) {
     const discovered = ['nodes', 'services', 'endpoints', 'pods']
