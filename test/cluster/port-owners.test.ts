@@ -5,11 +5,13 @@ import { join as joinPath } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
 import { addNodes, fakeNode } from '../../agent/control/test/fake-worker.ts'
 import { controllers as featureControllers } from '../../agent/feature/network/load-balancer/controller/load-balancers.ts'
+import { sshRisks } from '../../agent/feature/network/load-balancer/risks.ts'
 import { type Network, startNetwork } from '../../agent/network/network.ts'
 import type { NetworkOptions } from '../../agent/network/network-options.ts'
+import { reportAnnotation, reportOf } from '../../agent/network/ownership/node-report.ts'
 import { type Echo, echo, source } from '../../agent/network/test/echo.ts'
 import { join, Namespace } from '../../agent/network/test/namespace.ts'
-import { endpointslices, events, namespaces, pods, services } from '../../api/schema/generated/resources.ts'
+import { endpointslices, events, namespaces, nodes, pods, services } from '../../api/schema/generated/resources.ts'
 import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import { systemClock as clock } from '../../mesh/clock/clock.ts'
 import { silentLogger as log } from '../../mesh/logger/logger.ts'
@@ -248,6 +250,39 @@ test('a Service that multiplies to too many rules is refused, or skipped where i
   await until('the warning', () =>
     linesOf(network.warnings).some((one) => /lab\/wide is not served.*60100 rules/.test(one)),
   )
+})
+
+test('no grant takes port 22 from sshd, except for a Service that had it before the upgrade', async () => {
+  const annotations = { 'skein.local/allowed-ports': '22' }
+  await t.client.resource(namespaces).patch('lab', { metadata: { annotations } }, { type: 'merge' })
+  const refused = 'pending TCP port 22 of the node one is in use by a program of the host'
+  const risks = async () => sshRisks([await t.client.resource(nodes).get('one')]).risks.map(({ code }) => code)
+  await create('lab/git', [22])
+  await answers(lan, 22, 'lab')
+  servers.push(await echo('sshd', '0.0.0.0', 22))
+  await answers(lan, 22, 'sshd')
+  await becomes('lab/git', refused)
+
+  await network.stop()
+  await untilEqual(
+    'the report of release 0.5.0',
+    async () => {
+      const { keepsSshPort, ...earlier } = reportOf(await t.client.resource(nodes).get('one'))
+      const metadata = { annotations: { [reportAnnotation]: JSON.stringify(earlier) } }
+      await t.client.resource(nodes).patch('one', { metadata }, { type: 'merge' })
+      return stateOf('lab/git')
+    },
+    lan,
+  )
+  network = await startNetwork(options)
+  await answers(lan, 22, 'lab')
+  await untilEqual('the risk', risks, ['ssh-port-taken'])
+
+  await remove('lab/git')
+  await untilEqual('no risk', risks, [])
+  await create('lab/git', [22])
+  await becomes('lab/git', refused)
+  await answers(lan, 22, 'sshd')
 })
 
 test('--node-ip chooses the only address at which LoadBalancers answer', async () => {

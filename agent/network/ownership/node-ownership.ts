@@ -17,6 +17,7 @@ import { proxyStateOf } from './ingress-state.ts'
 import { hostNetworkPorts, hostPortClaims, type Permit, podPermit, servicePermit } from './node-permits.ts'
 import { type Listener, type NodeReport, ownershipFieldsOf, reportAnnotation, reportOf } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
+import { keepsSshPort, sshPort } from './ssh-port.ts'
 import { manyPortsRefused, nodeIpMissing, portRefused } from './warnings.ts'
 
 export interface NodeOwnershipOptions extends HostFactsOptions {
@@ -53,6 +54,7 @@ export class NodeOwnership {
   #nodeFaces: unknown
   #isStale = true
   #isTelling = false
+  #keepsSshPort = true
   #timer: ReturnType<typeof setTimeout> | undefined
 
   constructor(options: NodeOwnershipOptions) {
@@ -75,6 +77,7 @@ export class NodeOwnership {
 
   start(view: ClusterView): void {
     this.#view = view
+    this.#keepsSshPort = keepsSshPort(this.#node)
     if (this.#node) this.#host.remember(reportOf(this.#node), this.#options.clock.monotonicMs())
   }
 
@@ -158,6 +161,8 @@ export class NodeOwnership {
       own: { name, report: this.#report },
     })
     this.#owners = owners
+    this.#keepsSshPort ||= !owners.isTakenOn(name, sshPort)
+    this.#report.keepsSshPort = this.#keepsSshPort
     for (const [key, known] of this.#services) {
       const permit = servicePermit(owners, known.object, name)
       if (!Bun.deepEquals(permit, known.permit)) serviceKeys.add(key)
@@ -205,7 +210,8 @@ export class NodeOwnership {
     const declared = [...ofPods, ...this.#publishedListeners]
     const proxyPorts = proxyStateOf(this.#node ?? {}).ports
     try {
-      return this.#host.look({ hostPorts, declared, proxyPorts }, this.#options.clock.monotonicMs())
+      const report = this.#host.look({ hostPorts, declared, proxyPorts }, this.#options.clock.monotonicMs())
+      return { ...report, keepsSshPort: this.#keepsSshPort }
     } catch (error) {
       // Out of file descriptors, for instance. The next look is seconds away.
       this.#options.log.warn("the host's sockets and addresses cannot be read", { error: String(error) })

@@ -34,6 +34,8 @@ export interface NodeReport {
   ownPorts: number[]
   /** TCP ports that are kept free even while nothing listens there: SSH and the API. */
   keptPorts: number[]
+  /** Whether a program of the host keeps TCP port 22 in spite of a grant. Absent in release 0.5.0. See ssh-port.ts. */
+  keepsSshPort?: boolean
   listeners: Listener[]
   hostPorts: HostPortClaim[]
   /** Absent in release 0.3.0. See api/object/capabilities.ts. */

@@ -64,6 +64,10 @@ function refusalOf(asking: Service, { report, proxy, others = [], grants }: Worl
 const listening = (port: number, address?: string, protocol = 'TCP') => ({
   report: { listeners: [{ protocol, port, address }] },
 })
+const withSshd = (listener: { port?: number; address?: string }) => ({
+  report: { keepsSshPort: true, listeners: [{ protocol: 'TCP', port: 22, ...listener }] },
+  grants: { 'skein.local/allowed-ports': '22' },
+})
 const serving = { proxy: { ports: [80] } }
 const yielded = { taken: [{ port: 80, by: 'the Service lab/web' }] }
 const pooled = { others: [service('shop/web', 'user', 20, 80, { type: 'LoadBalancer' }, '192.168.1.240')] }
@@ -82,11 +86,16 @@ test.each<[string, Service, World, string]>([
   ['a free port 22 from before the upgrade', balanced('earlier release', 22), {}, 'served'],
   ["sshd's port from before the upgrade", balanced('earlier release', 22), listening(22), 'program of the host'],
   [
-    'a granted port',
+    'a granted port 22 from before the upgrade',
     balanced('user', 22),
     { ...listening(22), grants: { 'skein.local/allowed-ports': '20-25' } },
     'served',
   ],
+  ["sshd's port, in spite of a grant", balanced('administrator', 22), withSshd({}), 'or move sshd'],
+  ["the same, by a node's address in externalIPs", external('user', lan, 22), withSshd({}), 'or move sshd'],
+  ['a granted port 22 after sshd has moved', balanced('user', 22), withSshd({ port: 2222 }), 'served'],
+  ['the same, to another address', balanced('user', 22), withSshd({ address: '100.64.0.7' }), 'served'],
+  ['port 22 of an address that is no node', external('user', '203.0.113.5', 22), withSshd({}), 'served'],
   ['a grant for UDP', balanced('user', 22), { grants: { 'skein.local/allowed-ports': 'UDP/22' } }, 'reserved for SSH'],
   ['port 53 beside a local resolver', balanced('user', 53), listening(53, '127.0.0.53'), 'served'],
   ['TCP beside a listener of UDP', balanced('user', 53), listening(53, undefined, 'UDP'), 'served'],

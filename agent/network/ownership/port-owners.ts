@@ -77,6 +77,13 @@ export class PortOwners {
     return owner
   }
 
+  /** Whether some claim has this port at an address of the node. */
+  isTakenOn(nodeName: string, port: Omit<PortAddress, 'address'>): boolean {
+    const host = this.reservations.hosts.find(({ name }) => name === nodeName)
+    const addresses = [everyAddressOf(nodeName), ...(host?.addresses ?? [])]
+    return addresses.some((address) => this.ownerOf({ ...port, address }, siteOf(host?.node)) !== undefined)
+  }
+
   /** Why `owner` does not have a place that it claims, and what to do; undefined when it has it. */
   refusal(owner: string, place: PortAddress): string | undefined {
     const isAlone = this.#soleOwners.get(`${place.protocol} ${place.port}`) === owner

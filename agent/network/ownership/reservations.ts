@@ -14,6 +14,7 @@ import type { ApiAddress } from './api-address.ts'
 import { type Claim, everyAddressOf, nodesClass, type PortAddress, statusAddresses } from './claims.ts'
 import { type ProxyState, proxyStateOf } from './ingress-state.ts'
 import { isAddress, type NodeReport, reportOf } from './node-report.ts'
+import { isSshListener, sshPort } from './ssh-port.ts'
 
 export interface ReservationSources {
   nodes: readonly Node[]
@@ -102,6 +103,10 @@ export class Reservations {
     const ofAddress = hosts.length > 0 ? undefined : this.#addressUse(claim, place, holder)
     if (ofAddress && !this.#isAddressGranted(claim, address))
       return `${address} is ${ofAddress}: choose another address, ${grant(allowedAddressesAnnotation, address)}`
+    const ofSsh =
+      protocol === sshPort.protocol && port === sshPort.port && hosts.find((host) => servesSsh(host, address))
+    if (ofSsh)
+      return `TCP port 22 of the node ${ofSsh.name} is in use by a program of the host: choose another port or a pool address, or move sshd to another port`
     if (this.isPortGranted(claim, place)) return undefined
     const remedy = `choose another port, ${grant(allowedPortsAnnotation, `${protocol}/${port}`)}`
     if (hosts.length === 0 && claim.kind === 'externalIP' && meshPorts.includes(port))
@@ -174,6 +179,11 @@ export class Reservations {
     if (author === 'unknown' && (kind === 'externalIP' || statusAddresses(service).includes(address))) return true
     return this.hosts.some(({ proxy }) => proxy.taken.some((one) => one.port === port && one.by === owner))
   }
+}
+
+function servesSsh({ report }: Host, address: string): boolean {
+  const isThere = (at: string | undefined): boolean => at === undefined || at === address || !isAddress(address)
+  return report.keepsSshPort === true && report.listeners.some((one) => isSshListener(one) && isThere(one.address))
 }
 
 function hostOf(node: Node, own: ReservationSources['own']): Host {

@@ -14,7 +14,7 @@ export const loadBalancer = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./announce/warnings.ts')],
+  warnings: () => [import('./announce/warnings.ts'), import('./risks.ts')],
   controllers: () => import('./controller/load-balancers.ts'),
   hooks: {
     uninstallBeforePods: () => import('./responder/stop.ts'),

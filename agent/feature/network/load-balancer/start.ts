@@ -2,6 +2,8 @@ import { createHmac } from 'node:crypto'
 import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { clusterKeyPair } from '../../../../mesh/identity/cluster-key.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import { trustedKeySets } from '../../../cluster/certificate/trust.ts'
@@ -18,6 +20,7 @@ import { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import { commonKeyOf } from './announce/bid-keys.ts'
 import type { loadBalancerFlags } from './flags.ts'
 import { ResponderFiles } from './responder/files.ts'
+import { sshRisks } from './risks.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
@@ -66,6 +69,7 @@ export async function start(node: Needs): Promise<Started> {
     },
     status: () => (addresses.api.length > 0 ? { apiAddresses: addresses.api.map(apiAddressText) } : {}),
     warnings: () => addresses.announcer?.warnings ?? [],
+    risks: () => sshRisks(node.localApi.registry.view().list(nodes) as Node[]),
     admin: [
       handle(enablePoolsCall, async () => (await poolAdmin()).enablePools(client)),
       handle(addPoolCall, async (pool) => (await poolAdmin()).addPool(client, pool)),
