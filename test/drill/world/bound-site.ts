@@ -1,4 +1,5 @@
 import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import { witnessPollMs, witnessSteadyMs } from '../../../mesh/clock/mesh-timing.ts'
 import { guardGrantsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import releases from '../../../scripts/releases.json'
 import { guardDirectoryOf } from '../../lab/faults/server.ts'
@@ -58,9 +59,19 @@ export class BoundSite {
     if (this.binding.arbiter !== 'witness') return this.#world.cutOff(this.site, during)
     this.#world.log('the witness is down')
     await this.stopWitness()
-    await this.#witnessFaults.during('failure', during)
-    this.startWitness()
-    this.#world.log('the witness is back')
+    await this.#witnessFaults.during('failure', async () => {
+      await during()
+      this.startWitness()
+      this.#world.log('the witness is back')
+      // Until then, the site has only the guarantees of the default third vote.
+      const endMs = Date.now() + witnessSteadyMs + 2 * witnessPollMs
+      while (Date.now() < endMs && (await this.#hasStandIn())) await this.#world.sleep(3000)
+    })
+  }
+
+  async #hasStandIn(): Promise<boolean> {
+    const statuses = await Promise.all(this.servers.map((machine) => machine.status()))
+    return statuses.some((status) => status?.siteLog?.arbiter?.startsWith('cluster'))
   }
 
   async arbiterFaultsSince(startMs: number): Promise<Period[]> {

@@ -2,13 +2,35 @@ import { expect, test } from 'bun:test'
 import { autonomyLabel, bindingLabels, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { deleteObject } from '../../../../api/resource/write/delete.ts'
-import { customresourcedefinitions, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import {
+  customresourcedefinitions,
+  namespaces,
+  nodes,
+  persistentvolumes,
+} from '../../../../api/schema/generated/resources.ts'
 import { removeMember } from '../../../../mesh/identity/admission.ts'
 import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
+import { readDataHolders } from './data-holders.ts'
+import { settleMs } from './discovery.ts'
 import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
 import { siteLab } from './test/site-lab.ts'
 
 const merge = { type: 'merge' } as const
+
+const localVolume = (namespace: string, values: string[]) => ({
+  metadata: { name: namespace },
+  spec: {
+    capacity: { storage: '1Gi' },
+    accessModes: ['ReadWriteOnce'],
+    local: { path: '/data' },
+    claimRef: { namespace, name: 'data' },
+    nodeAffinity: {
+      required: {
+        nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values }] }],
+      },
+    },
+  },
+})
 
 test("labels, Sites and the home site follow --site, and a user's zone and values stay", async () => {
   await using lab = await siteLab()
@@ -74,4 +96,36 @@ test('a user can delete a Site only when it has no nodes', async () => {
   await lab.client.resource(sites).create({ metadata: { name: 'planned' }, spec: {} })
   await remove('planned')
   await lab.untilSites('site-a*:a,b site-c:c,d')
+}, 30_000)
+
+test('a server holds protected data if it has a local volume of a protected namespace', async () => {
+  await using lab = await siteLab()
+  for (const [namespace, values] of Object.entries({ till: ['c'], other: ['d'], shared: ['a', 'b'] }))
+    await lab.client.resource(persistentvolumes).create(localVolume(namespace, values))
+  const { items } = await lab.client.resource(nodes).list()
+  expect([...(await readDataHolders(lab.client, new Set(['till', 'shared']), items))]).toEqual(['c'])
+}, 30_000)
+
+test('a server that moves stays in its site, with a warning, until its protected volume is gone', async () => {
+  await using lab = await siteLab()
+  const { client, membership, controller } = lab
+  const announce = (name: string, router: string, neighbours: string[]) =>
+    membership.announce(name, { udp: [], webSocket: [] }, { rendezvous: [], listens: false, neighbours, router })
+  await Promise.all([announce('c', 'shop', ['d']), announce('d', 'shop', ['c'])])
+  await lab.until(async () => JSON.stringify(await client.resource(nodes).get('d')).includes('shop'))
+  await client.resource(namespaces).create({ metadata: { name: 'till', labels: bindingLabels('site-c') } })
+  await client.resource(persistentvolumes).create(localVolume('till', ['d']))
+  await Promise.all([announce('c', 'shop', []), announce('d', 'elsewhere', [])])
+  const { partial } = settleMs
+  settleMs.partial = 0
+  try {
+    await lab.until(() => controller.bindingWarnings.some(({ code }) => code === 'site-server-moved'))
+    expect((await lab.labelsOf('d'))[siteLabel]).toBe('site-c')
+    await client.resource(persistentvolumes).patch('till', { spec: { claimRef: null } }, merge)
+    // The controller does not watch volumes.
+    await client.resource(nodes).patch('d', { metadata: { labels: { x: 'y' } } }, merge)
+    await lab.until(async () => (await lab.labelsOf('d'))[siteLabel] === 'site-d')
+  } finally {
+    settleMs.partial = partial
+  }
 }, 30_000)

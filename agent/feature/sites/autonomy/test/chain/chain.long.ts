@@ -5,7 +5,11 @@ const seeds = Number(process.env.SEEDS ?? 10_000)
 test.each([
   ['every scene has its result', Math.ceil(seeds / 500), '*/*'],
   ['random faults keep the invariants', seeds, 'random'],
-  ['they do so with ARP, during the switch to grants, and in large sites', Math.ceil(seeds / 50), 'random-*'],
+  [
+    'they do so with ARP, during the switch to grants, with a stand-in for the witness, and in large sites',
+    Math.ceil(seeds / 50),
+    'random-*',
+  ],
 ])(
   '%s, with %d seeds',
   async (_, count, pattern) => {

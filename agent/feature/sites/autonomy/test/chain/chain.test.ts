@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { root } from '../../../../../../test/checks/source-files.ts'
 import { scenes } from './histories.ts'
 import { mutations } from './mutations.ts'
-import { randomHistory } from './random-history.ts'
+import { randomHistory, randomStandIn } from './random-history.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
@@ -46,6 +46,10 @@ test.each(chosen)('%s has its result with seed %d', async (name, seed) => {
 
 test('a mirror whose port becomes blocked turns into a copy that can take over', async () => {
   expect((await simulate(0, scenes.get('mode-port-blocked')!)).failure).toBeUndefined()
+})
+
+test('a fault while the cluster stands in for the witness keeps the invariants', async () => {
+  expect((await simulate(0, randomStandIn)).failure).toBeUndefined()
 })
 
 test('random faults keep the invariants, and a seed gives the same history again', async () => {

@@ -1,5 +1,5 @@
 import type { VolumeMode } from '../../../../../../api/object/volume-kind.ts'
-import { randomHistory, randomSwitch } from './random-history.ts'
+import { randomHistory, randomStandIn, randomSwitch } from './random-history.ts'
 import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
@@ -36,5 +36,6 @@ export const histories = new Map<string, History>([
   ['random', randomHistory],
   ['random-level-9', { ...randomHistory, lease: 'arp' }],
   ['random-switch', randomSwitch],
+  ['random-stand-in', randomStandIn],
   ['random-large', randomLargeSite],
 ])

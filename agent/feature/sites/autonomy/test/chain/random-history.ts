@@ -56,6 +56,27 @@ export const randomSwitch: History = {
   },
 }
 
+/** The witness comes and goes, and faults strike while the cluster takes its place or gives it back. */
+export const randomStandIn: History = {
+  shapes: { thirdVote: ['witness'] },
+  async run(shop) {
+    const { random } = shop.world
+    await shop.deploy()
+    const arbiter = () => shop.primary.siteLogs?.own?.status.arbiter
+    for (let step = random.integer(1, 3); step > 0; step--) {
+      const before = arbiter()
+      shop.setArbiter(!shop.isWitnessOn)
+      await shop.until(160, () => arbiter() !== before)
+    }
+    await shop.wait(0, random.pick([0.02, 0.5, 5]))
+    // A witness that only seemed dead must grant nothing that counts.
+    shop.setArbiter(true)
+    await anyFault(shop, random.pick(shop.servers))
+    await shop.wait(20, 70)
+    await shop.heal()
+  },
+}
+
 export function anyFault(shop: Shop, server: Server): unknown {
   const { random } = shop.world
   if (random.chance(0.6)) {
