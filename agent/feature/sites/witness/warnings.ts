@@ -7,7 +7,8 @@ export const witnessUnusable = defineWarning(
     scope: 'node',
     causedBy: ['offline', 'witness'],
     signals: 'witness',
-    summary: 'The node cannot use its witness, so it cannot take over from the other server.',
+    summary:
+      "The node cannot use its witness. In a cluster of more than two servers, the cluster's voters stand in for it.",
     remedy: 'Start the witness, and allow its UDP port. If it has moved or lost its disk, run skein witness set again.',
   },
   (endpoint: string, reason: string) => ({
