@@ -10,8 +10,8 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import { removeMember } from '../../../../mesh/identity/admission.ts'
 import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
-import { readDataHolders } from './data-holders.ts'
 import { settleMs } from './discovery.ts'
+import { readDataHolders } from './protect/data-holders.ts'
 import { siteDeletionGuard } from './site-admission/deletion-guard.ts'
 import { siteLab } from './test/site-lab.ts'
 

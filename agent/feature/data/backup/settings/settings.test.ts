@@ -159,7 +159,9 @@ test('the ConfigMaps that earlier releases read follow the object, and get their
     volumes: 'true',
     volumeRate: '2M',
   })
-  await write('skein-backup', { kepe: '30' })
+  expect(await messageOf(write('skein-backup', { kepe: '30' }))).toContain('data[kepe]: unknown key')
+  // As an earlier release stored it.
+  await client.resource(configmaps, 'kube-system').update({ metadata: { name: 'skein-backup' }, data: { kepe: '30' } })
   await settle()
   expect(earlier()).toEqual([{ every: '2h', keep: '1000' }, {}])
   expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('kepe: unknown key')])

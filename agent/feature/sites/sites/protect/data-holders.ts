@@ -1,10 +1,10 @@
-import type { Client } from '../../../../api/client/client.ts'
-import { holdersOf, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
-import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
-import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import { nameOf } from '../../../control/object/meta.ts'
-import { matchesNodeSelector } from '../../../control/object/node-selector.ts'
-import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
+import type { Client } from '../../../../../api/client/client.ts'
+import { holdersOf, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { matchesNodeSelector } from '../../../../control/object/node-selector.ts'
+import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 
 /** The names of the nodes that have a local volume, a primary or a replica of one of these namespaces. */
 export async function readDataHolders(
