@@ -28,9 +28,9 @@ const patienceMs = 300_000
 export async function runFirstPod(container: Container): Promise<string> {
   const { exitCode, stdout, stderr } = await container.run(['skein', 'check'], { timeoutMs: patienceMs })
   if (exitCode !== 0) throw new Error(`skein check ended with ${exitCode}:\n${stdout}${stderr}`)
-  await container.output(['skein', 'install', '--recovery-key-file', '/root/recovery-key', '--wait'], {
-    timeoutMs: patienceMs,
-  })
+  await container.output(['skein', 'install', '--wait'], { timeoutMs: patienceMs })
+  // There is no terminal that could show the key.
+  await container.output(['test', '-s', '/root/skein-recovery-key'])
   await container.output(['skein', 'status'])
   await container.output(['sh', '-c', 'mkdir -p ~/.kube && skein kubeconfig > ~/.kube/config'])
   await container.output(['kubectl', 'apply', '--filename=-'], { stdin: pod, timeoutMs: patienceMs })

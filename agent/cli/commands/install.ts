@@ -35,6 +35,7 @@ import { untilReady } from '../../host/systemd/readiness.ts'
 import { serviceExecutable } from '../../host/systemd/service-executable.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { embeddedClients } from '../../payload/embedded.ts'
+import { defaultKeyFile } from '../flags/default-key-file.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   checkedOptions,
@@ -55,12 +56,9 @@ type InstallFlags = NodeFlags & {
   showsRecoveryKey?: boolean
 }
 
-/** The service writes the recovery key here for a person at a terminal. If the wait is interrupted, health reports the file. */
-const shownKeyFile = '/root/skein-recovery-key'
-
 export const command: CommandModule<InstallFlags> = {
   description:
-    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one, and shows its recovery key on a terminal. An executable in a home directory is copied to /usr/local/bin.',
+    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one, and shows its recovery key on a terminal. Without a terminal, the key is written to /root/skein-recovery-key. An executable in a home directory is copied to /usr/local/bin.',
   examples: {
     'skein install --recovery-key-file /root/skein-recovery-key': 'Create a new cluster on this server.',
     'skein install --join /root/skein.token': 'Join an existing cluster with the token in this file.',
@@ -118,9 +116,12 @@ export const command: CommandModule<InstallFlags> = {
     const entry = await checkedEntry(options, tokenText)
     const waits = flags.wait ?? context.isInteractive
     const isWatched = waits && context.isInteractive && context.isTerminal && context.output === 'text'
-    const lacksKey = entry === 'creates' && options.recoveryKeyFile === undefined && !edits.has('recovery-key-file')
-    if (lacksKey && isWatched && !existsSync(shownKeyFile))
-      return command.run({ ...flags, recoveryKeyFile: shownKeyFile, showsRecoveryKey: true }, args, context)
+    // An interrupted first start may have written its key already.
+    const isBegun = existsSync(directory.nodeKey) && options.recoveryKeyFile !== undefined
+    const choosesKeyFile = entry === 'creates' && !isBegun && !edits.has('recovery-key-file')
+    const keyFile = choosesKeyFile ? defaultKeyFile(options.recoveryKeyFile) : undefined
+    // A person at a terminal sees the key instead. If the wait is interrupted, health reports the file.
+    if (keyFile) return command.run({ ...flags, recoveryKeyFile: keyFile, showsRecoveryKey: isWatched }, args, context)
     if (entry === 'creates') checkNewCluster(options, previous, flags.dataDir !== undefined, log)
     if (isTokenUnused) {
       log.warn(
@@ -160,10 +161,11 @@ export const command: CommandModule<InstallFlags> = {
       report(`node ${node} of cluster ${cluster} is ready`)
     }
     if (flags.showsRecoveryKey) {
-      report(`\n${recoveryKeyText(readFileSync(shownKeyFile, 'utf8').trim())}`)
-      rmSync(shownKeyFile)
+      report(`\n${recoveryKeyText(readFileSync(flags.recoveryKeyFile!, 'utf8').trim())}`)
+      rmSync(flags.recoveryKeyFile!)
     }
-    if (context.output === 'json') context.print(JSON.stringify(answer))
+    const recoveryKeyFile = entry === 'creates' ? options.recoveryKeyFile : undefined
+    if (context.output === 'json') context.print(JSON.stringify({ ...answer, recoveryKeyFile }))
     return 0
   },
 }
@@ -208,11 +210,6 @@ async function checkedEntry(options: NodeOptions, givenToken: string | undefined
     if (ofEdge) assertTokenFits(token, assignment, ofEdge.clusterKey, 'edge')
     else assertSameCluster(token, assignment, parseKeyring(keyring, readFileSync(keyring, 'utf8')))
   }
-  const { recoveryKeyFile } = options
-  const isBegun = existsSync(dataDirectoryAt(options.dataDirectory).nodeKey)
-  if (entry === 'creates' && !isBegun && recoveryKeyFile !== undefined && existsSync(recoveryKeyFile)) {
-    throw new CommandError(`--recovery-key-file ${recoveryKeyFile} already exists: specify a new file`)
-  }
   return entry
 }
 
@@ -226,6 +223,10 @@ async function recordMember(dataDirectory: string, configFile: string, log: Logg
 
 function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGiven: boolean, log: Logger): void {
   const { dataDirectory, recoveryKeyFile } = options
+  const isBegun = existsSync(dataDirectoryAt(dataDirectory).nodeKey)
+  if (!isBegun && recoveryKeyFile !== undefined && existsSync(recoveryKeyFile)) {
+    throw new CommandError(`--recovery-key-file ${recoveryKeyFile} already exists: specify a new file`)
+  }
   const other = otherNode(previous)
   if (other !== undefined && !isDirectoryGiven) throw new CommandError(otherNodeReason(dataDirectory, other))
   if (other !== undefined) log.warn(`${other} holds another node, whose data the new cluster does not use`)
