@@ -49,11 +49,13 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
     await till.ready()
     // Afterwards, because an uplink of 0.3.0 would not give the edge node the key that verifies invitations.
     await older.up(['--join', await office.token()])
+    await office.ask('kubeconfig', '--user', 'ann')
     await office.ask('snapshot', 'save', snapshot())
 
     await stolen.end('SIGKILL')
     await office.ask('node', 'remove', 'stolen', '--force')
     await late.up(['--join', await office.token()])
+    await office.ask('user', 'revoke', 'ann')
     await office.kubectl(['create', 'configmap', 'after-the-snapshot'])
     await until('the shop has it', async () => (await shop.kubectl(['get', 'configmaps'])).includes('after-the'))
     await office.powerOff()
@@ -95,6 +97,8 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
       await until('the change is merged', merged, patienceMs)
       await says(till, 'its uplink is office')
       await warns(shop, 'newer-state-kept')
+      const revoked = async () => JSON.parse(await office.ask('user', 'list', '--output', 'json')).revokedUsers
+      await until('the revocation after the snapshot applies again', async () => (await revoked()).length === 1)
       await shop.ready()
       await shop.kubectl(['create', 'configmap', 'after-the-rejoin'])
     },

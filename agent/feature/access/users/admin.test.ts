@@ -14,6 +14,7 @@ import { StoreError } from '../../../../mesh/store/store.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
+import { keepRevocations } from './kept-revocations.ts'
 import { recordIssued } from './record-issued.ts'
 import { shortId } from './shared/summary.ts'
 import { parsed, usersOfNode } from './test/users-of-node.ts'
@@ -202,4 +203,32 @@ test('deferred work sees a revocation by name or ID before the mirror does, and 
   expect(await check({ name: 'system:serviceaccount:shop:ci', uid: '1' })).toBe(
     'the ServiceAccount shop/ci was deleted',
   )
+})
+
+test('a node takes its revocations into a cluster that was restored from before them', async () => {
+  const [ann, laptop, eve, kim, old] = await Promise.all(
+    ['ann', 'bob', 'eve', 'kim', 'admin'].map((name) => kubeconfig(name)),
+  )
+  await node.admin.revoke({ id: idOf(laptop!) })
+  for (const name of ['ann', 'eve', 'kim', 'admin']) await node.admin.revoke({ name })
+  await node.admin.admit({ name: 'kim' })
+  const fresh = await kubeconfig('admin')
+  await keepRevocations(store, directory.pendingUsers)
+
+  await node.ledger.stop()
+  await store.close()
+  store = new MemoryStore({ clock: systemClock })
+  const restored = await usersOfNode(store, join(directory.root, 'restored'))
+  const later = { isSet: false, timeMs: Date.now() + dayMs, node: 's2' }
+  await restored.ledger.commit([
+    { kind: 'revokedName', subject: 'eve', value: later },
+    { kind: 'revokedName', subject: 'kim', value: { isSet: true, timeMs: 1, node: 's2' } },
+  ])
+  await restored.ledger.stop()
+  await restart()
+  await node.ledger.flusher.runNow()
+  expect(readdirSync(directory.pendingUsers)).toEqual([])
+  await restart()
+  // A later decision in the restored cluster stands, and an admission is not carried over.
+  expect(accepted(ann!, laptop!, old!, fresh, eve!, kim!)).toEqual([false, false, false, true, true, false])
 })

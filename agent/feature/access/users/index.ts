@@ -1,4 +1,5 @@
 export { daysOf, issueKubeconfig, type KubeconfigOrder, maxDays, serverUrl } from './issue.ts'
+export { keepRevocations } from './kept-revocations.ts'
 export { recordIssued } from './record-issued.ts'
 export { rolesOf } from './roles.ts'
 export { admitCall as admitUserCall, kubeconfigCall, listCall as listUsersCall, revokeCall } from './rpc.ts'

@@ -14,6 +14,7 @@ import type { Mesh } from '../../../cluster/mesh.ts'
 import { keptSnapshot, prepareEmptyState } from '../../../cluster/recovery/next-state.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
+import { keepRevocations } from '../../access/users/index.ts'
 import { saveEncryptedSnapshot } from '../../data/backup/index.ts'
 import { RestartRequested } from '../upgrade/index.ts'
 import { awaitedWarnings, invitationHandlers } from './invitations.ts'
@@ -68,17 +69,27 @@ function announceWhileAwaiting({ mesh, cluster, liveKeyring }: Needs): () => voi
 }
 
 /** Both servers of a pair continued alone. This one saves its state, and comes back as a node without a log. */
-async function giveUpLog({ cluster, liveKeyring, assignment, mesh, directory, log, ended }: Needs): Promise<void> {
-  log.error("both servers continued alone: this node saves its cluster state, restarts, and takes the other server's")
-  await prepareEmptyState(directory, {
-    saveState: (file) => saveEncryptedSnapshot({ store: cluster.store, liveKeyring, assignment, mesh }, file),
-  })
-  ended(new RestartRequested())
+async function giveUpLog(node: Needs): Promise<void> {
+  node.log.error(
+    "both servers continued alone: this node saves its cluster state, restarts, and takes the other server's",
+  )
+  await prepareEmptyState(node.directory, { saveState: (file) => saveNewerState(node, file) })
+  node.ended(new RestartRequested())
+}
+
+/** Of the changes that the cluster lacks, only revocations return to it automatically. */
+async function saveNewerState(
+  { cluster: { store }, liveKeyring, assignment, mesh, directory }: Needs,
+  file: string,
+): Promise<void> {
+  await keepRevocations(store, directory.pendingUsers)
+  await saveEncryptedSnapshot({ store, liveKeyring, assignment, mesh }, file)
 }
 
 const joinKeyOf = (set: Pick<Keyring, 'clusterSeed'>): string => joinKeyPair(set).publicKey.toString('hex')
 
-function peerRole({ mesh, cluster, liveKeyring, assignment, directory }: Needs): ReturningRole {
+function peerRole(node: Needs): ReturningRole {
+  const { mesh, cluster, liveKeyring, assignment, directory } = node
   const { consensus } = mesh
   const { store, membership } = cluster
   const hasQuorum = () => consensus.leadership.leader !== null && consensus.leaderSilenceMs < leaderSilenceMs
@@ -112,7 +123,7 @@ function peerRole({ mesh, cluster, liveKeyring, assignment, directory }: Needs):
       keyring,
       saveState:
         store.failure === undefined && store.durableRevision > restoredRevision
-          ? (file) => saveEncryptedSnapshot({ store, liveKeyring, assignment, mesh }, file)
+          ? (file) => saveNewerState(node, file)
           : undefined,
     }),
   }
