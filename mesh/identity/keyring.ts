@@ -46,6 +46,8 @@ export interface Keyring extends Keys {
      * repeats when a snapshot is restored twice. See rejoin/invitation.ts.
      */
     lineageSeed?: string
+    /** The cluster was restored as a test, and the original may still run. It must not act in the original's name. */
+    isPractice?: true
   }
   /** Absent until the first rotation. Read it through keys/key-sets.ts. */
   rotation?: {
@@ -69,8 +71,12 @@ export async function createKeyring(clusterName: string, nowMs: number): Promise
 
 /** The keyring with which a restore or recovery continues. */
 export function nextGeneration(keyring: Keyring): Keyring {
-  const { seed, generation } = keyring.operations
-  return { ...keyring, operations: { seed, generation: generation + 1, lineageSeed: randomBytes(32).toString('hex') } }
+  const { seed, generation, isPractice } = keyring.operations
+  const lineageSeed = randomBytes(32).toString('hex')
+  return {
+    ...keyring,
+    operations: { seed, generation: generation + 1, lineageSeed, ...(isPractice && { isPractice }) },
+  }
 }
 
 export async function createKeys(caName: string, nowMs: number): Promise<Keys> {

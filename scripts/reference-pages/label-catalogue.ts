@@ -97,6 +97,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/host', 'Node', "The host's addresses and the ports that are in use on it, as JSON."],
     ['skein.local/host-claims', 'Ingress, Gateway, route, Service', 'When the object claimed each host name. Clients cannot change it.'],
     ['skein.local/last-backup', 'PersistentVolume', 'The time of the last backup.'],
+    ['skein.local/backup-by-default', 'PersistentVolume', 'The volume was backed up in a protected namespace. Its backups continue if the protection is removed.'],
     ['skein.local/last-backup-id', 'PersistentVolume', 'The generation and the unique ID of the last backup.'],
     ['skein.local/last-backup-consistency', 'PersistentVolume', 'The [consistency](backups.md#consistency) of the last backup.'],
     ['skein.local/networks', 'Node', 'The local networks of the node, used to choose the node that announces a pool address.'],

@@ -1,7 +1,7 @@
 /** Encryption of Secrets on real nodes. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { decryptSnapshot } from '../../agent/feature/data/backup/archive/encryption.ts'
 import { loadRedactor } from '../../agent/feature/operations/support-bundle/known-secrets.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
@@ -76,12 +76,14 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
     .filter((name) => name.endsWith('.snapshot'))
     .sort()
   const unpacked = async (name: string) =>
-    Buffer.concat(await Array.fromAsync(decryptSnapshot(Bun.file(join(folder, name)).stream(), key)))
+    Buffer.concat(await Array.fromAsync(decryptSnapshot(Bun.file(resolve(folder, name)).stream(), key)))
   expect(containsMarker(await unpacked(names[0]!), marker)).toBe(true)
   expect(containsMarker(await unpacked(names.at(-1)!), marker)).toBe(false)
   const saved = join(first.directory, 'saved')
   await first.ask('snapshot', 'save', saved)
-  expect([marker, 'unrelated'].map((text) => containsMarker(readFileSync(saved), text))).toEqual([false, true])
+  const decrypted = await unpacked(saved)
+  expect([marker, 'unrelated'].map((text) => containsMarker(decrypted, text))).toEqual([false, true])
+  expect(containsMarker(readFileSync(saved), 'unrelated')).toBe(false)
 
   // A graceful stop would hand the vote to the other node, which is to lose its quorum.
   await first.end('SIGKILL')

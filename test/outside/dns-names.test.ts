@@ -1,5 +1,9 @@
 /** One node with BIND on its router, Avahi beside it, and Avahi on a laptop. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { ResponderFiles } from '../../agent/feature/network/load-balancer/responder/files.ts'
+import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
@@ -146,6 +150,30 @@ test(
       ),
     )
     expect(left).toEqual(['192.168.1.50', '192.168.1.60', '', '', '', ''])
+  },
+  timeoutMs,
+)
+
+test(
+  'a practice restore changes no record, announces no address, and sends no alert',
+  async () => {
+    await add('shop.test')
+    await until('mqtt is published', async () => (await bind.lookUp('mqtt.shop.test')) !== '')
+    await node.ask('notify', 'add', 'chat', '--after', '1d', '--webhook', 'http://192.168.1.9:9/')
+    const responder = ResponderFiles.of(dataDirectoryAt(node.dataDirectory)).directory
+    expect(existsSync(responder)).toBe(true)
+    const file = join(node.directory, 'backup')
+    await node.ask('backup', 'save', file, '--plain')
+    await node.end('SIGTERM')
+    await node.uninstall('--state')
+    await node.ask('backup', 'restore', file, '--name', node.name, '--practice')
+    await node.up()
+
+    await node.kubectl(['delete', 'service', 'mqtt', '--wait=false'])
+    expect(await node.ask('notify', 'test', 'chat').catch(String)).toContain('a practice cluster sends no alerts')
+    expect(await node.ask('dns', 'list').catch(String)).toContain('a practice cluster publishes no names')
+    expect(await bind.lookUp('mqtt.shop.test')).not.toBe('')
+    expect(existsSync(responder)).toBe(false)
   },
   timeoutMs,
 )

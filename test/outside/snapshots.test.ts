@@ -32,7 +32,10 @@ test.each([
     const lost = await lab.publicServer('s1', 1, equipment)
     const isFlag = source === 'a flag'
     await lost.up([...recoveryKey, ...(isFlag ? ['--snapshots', url, ...access] : [])])
-    if (!isFlag) await lost.ask('backup', 'add-destination', url, '--credentials', outside.path('credentials'))
+    if (!isFlag) {
+      const added = await lost.ask('backup', 'add-destination', url, '--credentials', outside.path('credentials'))
+      expect(added).toContain('volumes are backed up too')
+    }
     await lost.kubectl(['create', 'configmap', 'last', '--from-literal=word=kept'])
     const taken = JSON.parse(await lost.ask('snapshot', 'take', '--output', 'json'))
     expect(taken.problems).toEqual([])

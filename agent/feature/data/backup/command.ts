@@ -16,6 +16,7 @@ import { readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
+import { isEncrypted } from './archive/encryption.ts'
 import { decryptionKeyOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './archive/snapshot.ts'
 import { parseAddress } from './destination/address.ts'
 import type { Destination } from './destination/destination.ts'
@@ -166,21 +167,26 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
   name: 'save',
   summary: 'write a backup of the cluster to a file',
   description:
-    "The cluster's keys are encrypted with the recovery key. Secrets are encrypted with those keys if skein secrets status says so. Other objects are not encrypted. The contents of volumes are not included.",
+    'The file is encrypted like a scheduled backup, so a restore needs the recovery key. The contents of volumes are not included.',
   examples: { 'skein backup save /var/backups/skein.snapshot': 'Back up the cluster to this file.' },
   ignoredFlags: restoreFlags,
   declare(command) {
-    command.argument('<file>', 'file to write').option('--plain', "do not encrypt the cluster's keys")
+    command
+      .argument('<file>', 'file to write')
+      .option('--plain', "do not encrypt the file, which includes the cluster's keys")
   },
   async run(flags, [path = ''], context) {
     const { plain = false } = flags
     const file = outputFile(path)
     const sizeBytes = await writeSnapshot(nodeBytes(flags, saveSnapshotCall, { plain }), file)
-    const isSealed = !plain
+    const isWhollyEncrypted = isEncrypted(await Bun.file(file).slice(0, 8).bytes())
+    const otherwise = plain
+      ? "not encrypted, and it has the cluster's keys"
+      : 'most objects are not encrypted, because the node runs an earlier release'
     context.print(
       context.output === 'json'
-        ? JSON.stringify({ file, sizeBytes, isSealed })
-        : `${file}: ${sizeBytes} bytes; the cluster's keys are ${isSealed ? 'encrypted with the recovery key' : 'not encrypted: keep the file secret'}; objects are not encrypted, except Secrets if "skein secrets status" says so`,
+        ? JSON.stringify({ file, sizeBytes, isSealed: !plain })
+        : `${file}: ${sizeBytes} bytes; ${isWhollyEncrypted ? 'encrypted with the recovery key' : `${otherwise}: keep the file secret`}`,
     )
     return 0
   },
@@ -208,7 +214,10 @@ const restore: Subcommand<RestoreFlags> = {
         '--take-over',
         'the restored cluster replaces the old one, and writes to the backup destinations in its settings',
       )
-      .option('--practice', 'for a test: the restored cluster reads the backup destinations, and never writes to them')
+      .option(
+        '--practice',
+        'for a test: the restored cluster writes no backups or DNS records, sends no alerts, and claims no addresses',
+      )
       .option(...credentialsFlag)
   },
   async run(flags, [source = ''], context) {
@@ -277,7 +286,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
       : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it with skein install or skein start; then skein status shows the nodes that it awaits\nit was restored from ${file}`,
   )
   context.log.warn(
-    'users and certificates that were revoked after this backup have access again: when the node runs, check skein user list and revoke them again. Also repeat any later key rotation',
+    'users and certificates that were revoked after this backup have access again, until a full peer that knows of it rejoins: when the node runs, check skein user list. Also repeat any later key rotation',
   )
 }
 

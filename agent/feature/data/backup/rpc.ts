@@ -4,7 +4,7 @@ import { field } from '../../../framework/request-schema.ts'
 import type { CheckResult } from './scheduled/repository.ts'
 import type { Listing } from './shared/snapshots.ts'
 
-/** Streams a snapshot of the current state. With `plain`, the cluster's keys in it are not encrypted. */
+/** Streams a snapshot of the current state. With `plain`, it is not encrypted. Up to 0.5.0, only its keyring ever was. */
 export const saveSnapshotCall = adminCall('snapshot', { plain: field.optional(field.boolean) })
   .withoutHistory()
   .streamsBytes()

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import type { Revocations } from '../../../../api/auth/revocations.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -13,6 +14,7 @@ import type { ValueOf } from '../../../framework/flags.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
+import type { UserCertificates } from '../../access/users/index.ts'
 import type { backupFlags } from './flags.ts'
 import { checkSnapshotsCall, listSnapshotsCall, pruneSnapshotsCall, scheduleCall, takeSnapshotCall } from './rpc.ts'
 import type { SnapshotFeed } from './scheduled/feed.ts'
@@ -37,6 +39,8 @@ interface Needs {
   attribution: TrafficAttribution
   cluster: OpenCluster
   localApi: LocalApi
+  revocations: Revocations
+  userCertificates: UserCertificates
   log: Logger
 }
 
@@ -58,7 +62,8 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const { destinations: flagged, credentialsFile } = options.snapshots
   const practiceKey = existsSync(directory.practice) ? mesh.links.self : undefined
   const hasMember = (key: string) => membership.member(key) !== undefined
-  const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, hasMember, log })
+  const isSilent = liveKeyring.current.operations.isPractice
+  const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, isSilent, hasMember, log })
   await settings.synced()
   const schedule = () => settings.dataOf(scheduleObject)
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
@@ -79,6 +84,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     clock,
     log,
     nodes: () => [...membership.nodes.map(({ key }) => key), ...membership.awaited.map(({ name }) => name)],
+    revoked: () => revokedAmong(node.userCertificates),
     hasSnapshot: () => snapshots.status()?.newest !== undefined,
     take: async () => (await open()).take({ isAfterChange: true }),
   })
@@ -130,7 +136,11 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     structure.reconciler.wake()
   }
   settings.onAnyChange(changed)
-  const subscriptions = [membership.onChange(changed), liveKeyring.onChange(changed)]
+  const subscriptions = [
+    membership.onChange(changed),
+    liveKeyring.onChange(changed),
+    node.revocations.subscribe(changed),
+  ]
   return {
     gives: { snapshots },
     runnables: [
@@ -149,6 +159,14 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     metrics: () => metricsOf(keeper?.status.snapshots),
     admin: adminHandlers({ client, settings, nodeName, members }, open),
   }
+}
+
+function revokedAmong(users: UserCertificates): string[] {
+  const { revokedUsers, certificates } = users.overview()
+  return [
+    ...revokedUsers.map(({ name, timeMs }) => `${name} ${timeMs}`),
+    ...certificates.flatMap(({ id, state }) => (state === 'revoked' ? id : [])),
+  ]
 }
 
 function adminHandlers(sources: Sources, open: () => Promise<SnapshotScheduler>): AdminHandler[] {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import { anyRole } from '../../../../mesh/link/links.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
@@ -23,6 +24,7 @@ import { daemonFailed, invalidConfiguration } from './speaker/warnings.ts'
 
 interface Needs extends ComponentSources {
   cluster: { levels: LevelGate }
+  liveKeyring: LiveKeyring
   mesh: Mesh
   localApi: LocalApi
   networkAccess: NetworkAccess
@@ -45,6 +47,7 @@ export async function start(node: Needs): Promise<Started> {
   const wake = (): void => reconciler.wake()
   const reconciler = new Reconciler({
     async reconcile() {
+      if (node.liveKeyring.current.operations.isPractice) return
       if (!plan || !(speaker || needsSpeaker(node, plan))) return
       // The objects and their marker may be copies from another cluster, while a downgrade is still possible here.
       if (plan.peers.length > 0 && !node.cluster.levels.has(bgpUse.level))

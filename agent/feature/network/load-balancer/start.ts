@@ -52,6 +52,7 @@ export async function start(node: Needs): Promise<Started> {
     apiEndpoint: node.apiEndpoint,
     ownApiAddresses: node.options.apiAddresses,
     certify: node.certifyApi,
+    isPractice: node.liveKeyring.current.operations.isPractice,
     commonKey: commonKeyOf(clusterKeyPair(node.liveKeyring.current).publicKey.toString('hex')),
     keys: () =>
       trustedKeySets(node.liveKeyring.current).map(({ clusterSeed }) =>

@@ -70,6 +70,8 @@ export async function start(node: Needs): Promise<Started> {
   let publisher: Promise<Publisher> | undefined
   let isStopped = false
   const saw = (...seen: (KubernetesObject | undefined)[]) => {
+    // A practice cluster has the original's key, and would take over its tunnels.
+    if (node.liveKeyring.current.operations.isPractice) return
     if (!isStopped && (options.publishAllowance || seen.some(isOfPublishing))) publisher ??= load()
     void publisher?.then((loaded) => loaded.changed())
   }

@@ -173,7 +173,11 @@ export class CertificateController {
   }
 
   async #order(key: string, wish: DesiredCertificate, issuer: Issuer, current?: Secret): Promise<number> {
-    const { clock } = this.#options
+    const { clock, isPractice } = this.#options
+    if (isPractice) {
+      this.#fail(key, wish, 'a practice cluster orders no certificates')
+      return lookAgainMs
+    }
     const write = async (issued: Issued, dryRun: boolean) => {
       const held = storedCertificateIn(
         await this.#write(wish, issuer.server, { ...issued, issuer: issuer.name }, dryRun),

@@ -11,6 +11,8 @@ export interface CertificateOptions {
   nodeNames(): string[]
   /** The mesh addresses of this node and of the nodes linked to it. */
   linkedAddresses(): string[]
+  /** A practice cluster places no ACME orders, which write DNS records and use up the original's rate limits. */
+  isPractice?: boolean
   clock: Clock
   log: Logger
 }

@@ -45,6 +45,7 @@ export async function start({ liveKeyring, assignment, mesh, localApi, ...node }
     clusterDomain: assignment.clusterDomain,
     nodeNames,
     linkedAddresses,
+    isPractice: liveKeyring.current.operations.isPractice,
     clock: mesh.consensus.clock,
     log,
   }

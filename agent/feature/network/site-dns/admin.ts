@@ -22,7 +22,12 @@ async function entriesOf(client: Client, zone: string): Promise<StoredZone[]> {
 }
 
 /** Asks the sites now. Their state is not stored, so that it causes no writes and no traffic between sites. */
-export async function listZones(zones: StoredZone[], peers: SitePeers, own: () => ZoneReport[]): Promise<ZoneReport[]> {
+export async function listZones(
+  zones: StoredZone[],
+  peers: SitePeers,
+  own: () => ZoneReport[],
+  isPractice = false,
+): Promise<ZoneReport[]> {
   const bySite = peers.bySite()
   const sites = new Set(zones.flatMap(({ site }) => (site === '*' ? [...bySite.keys()] : site)))
   const listings = [...sites].sort().map(async (site) => {
@@ -30,7 +35,8 @@ export async function listZones(zones: StoredZone[], peers: SitePeers, own: () =
       peer.name === peers.nodeName ? own() : peers.reportsOf(peer, true),
     )
     const reports = (await Promise.all(asked)).flat().sort((a, b) => Number(!!a.error) - Number(!!b.error))
-    const error = asked.length > 0 ? silentMessage : noPeerMessage
+    const usualError = asked.length > 0 ? silentMessage : noPeerMessage
+    const error = isPractice ? 'a practice cluster publishes no names' : usualError
     return zonesOfSite(zones, site).map(
       ({ zone, server, state }) =>
         reports.find((one) => one.zone === zone) ?? {

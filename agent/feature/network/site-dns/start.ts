@@ -2,6 +2,7 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
@@ -23,6 +24,7 @@ import { type StoredZone, storedZones } from './stored-zones.ts'
 import { nameWarning, zoneWarning } from './warnings.ts'
 
 interface Needs {
+  liveKeyring: LiveKeyring
   mesh: Mesh
   cluster: { membership: { members: readonly Peer[] } }
   localApi: LocalApi
@@ -41,11 +43,13 @@ export async function start({ mesh, localApi, networkAccess: network, ...node }:
     fieldSelector: `type=${zoneSecrets.type}`,
     log,
   })
+  const { isPractice } = node.liveKeyring.current.operations
   let zones: StoredZone[] = []
   let running: SiteZones | undefined
   const reconciler = new Reconciler({
     async reconcile() {
-      zones = storedZones(stored.list())
+      // Two clusters with one owner ID would delete each other's records.
+      zones = isPractice ? [] : storedZones(stored.list())
       running ??= new SiteZones({ client, mesh, peers, network, log, nodeChanged: wake })
       await running.update(zones)
       if (zones.length > 0) return
@@ -58,7 +62,7 @@ export async function start({ mesh, localApi, networkAccess: network, ...node }:
   const wake = (): void => reconciler.wake()
   stored.addHandler({ added: wake, updated: wake, deleted: wake })
   const reports = () => running?.reports() ?? []
-  const list = async () => listZones(storedZones(stored.list()), peers, reports)
+  const list = async () => listZones(storedZones(stored.list()), peers, reports, isPractice)
   reportsCall.serve(mesh.tunnels, async ({ withNames }) =>
     reports().map((one) => (withNames ? one : { ...one, names: [] })),
   )

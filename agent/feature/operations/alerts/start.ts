@@ -2,11 +2,12 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
-import { handle } from '../../../framework/admin-rpc.ts'
+import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Feature, RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
@@ -42,6 +43,7 @@ interface Needs extends LocalSigns {
   directory: DataDirectory
   assignment: NodeAssignment
   cluster: OpenCluster
+  liveKeyring: LiveKeyring
   mesh: Mesh
   localApi: LocalApi
   log: Logger
@@ -86,7 +88,8 @@ export async function start({
       nodeName,
       peers,
       facts,
-      receivers,
+      // The heartbeats of a practice cluster would hide an outage of the original.
+      receivers: node.liveKeyring.current.operations.isPractice ? () => [] : receivers,
       status,
       published,
       diagnosed: (reports) => diagnosed(reports, nodeName, clusterState()),
@@ -165,6 +168,7 @@ export async function start({
       handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
       handle(testReceiverCall, async ({ name }) => {
         if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
+        if (node.liveKeyring.current.operations.isPractice) throw new AdminRefusal('a practice cluster sends no alerts')
         return (await open()).test(name)
       }),
       handle(listReceiversCall, async () => {

@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, sta
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { systemClock } from '../../../../../mesh/clock/clock.ts'
-import { createKeyring, type Keyring } from '../../../../../mesh/identity/keyring.ts'
+import { createKeyring, type Keyring, nextGeneration } from '../../../../../mesh/identity/keyring.ts'
 import { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import { createRecoveryKey, type RecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
 import { openKeyring } from '../../../../../mesh/identity/test/open-keyring.ts'
@@ -25,6 +25,7 @@ import { clusterFingerprint, takenMsOf } from '../scheduled/name.ts'
 import { takeSnapshot } from '../take.ts'
 import { assignmentOf } from '../test/assignment.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
+import { isEncrypted } from './encryption.ts'
 import { restoreSnapshot, writeSnapshot } from './snapshot.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-snapshot-'))
@@ -67,7 +68,9 @@ test('a cluster comes back from its snapshot alone, on a fresh server, in a new 
   const file = await save(join(root, 'sealed.snapshot'), keyring, false)
   expect(statSync(file).mode & 0o777).toBe(0o600)
   const bytes = readFileSync(file)
-  for (const secret of [keyring.clusterSeed, 'PRIVATE KEY']) expect(bytes.includes(secret)).toBe(false)
+  expect(isEncrypted(bytes)).toBe(true)
+  for (const secret of [keyring.clusterSeed, 'PRIVATE KEY', 'registry/core', 'secret 1'])
+    expect(bytes.includes(secret)).toBe(false)
 
   const directory = join(root, 'restored')
   const restored = await restore(file, directory, recoveryKey.text)
@@ -141,7 +144,9 @@ function lifeIn(directory: string): Map<string, string> {
 }
 
 test('a snapshot that will not do changes nothing, and the answer says why', async () => {
-  const whole = readFileSync(await save(join(root, 'whole.snapshot'), keyring, false))
+  const whole = readFileSync(await save(join(root, 'whole.snapshot'), keyring, true))
+  const file = await save(join(root, 'encrypted.snapshot'), keyring, false)
+  const encrypted = readFileSync(file)
   const changed = Buffer.from(whole)
   changed[Math.floor(whole.length * 0.9)]! ^= 1
   const header = Buffer.from(whole)
@@ -153,6 +158,7 @@ test('a snapshot that will not do changes nothing, and the answer says why', asy
     ['cut at its beginning', whole.subarray(0, 30), 'truncated'],
     ['changed', changed, 'changed or is damaged'],
     ['changed in its header', header, 'changed or is damaged'],
+    ['encrypted and cut', encrypted.subarray(0, -40), 'truncated'],
   ]
   const directory = await oldLife()
   const before = lifeIn(directory)
@@ -164,7 +170,6 @@ test('a snapshot that will not do changes nothing, and the answer says why', asy
       expect.stringContaining(reason),
     ])
   }
-  const file = join(root, 'whole.snapshot')
   expect(await messageOf(restore(file, directory, createRecoveryKey().text))).toContain('belongs to another cluster')
   expect(await messageOf(restore(file, directory))).toContain('--recovery-key-file')
   expect(lifeIn(directory)).toEqual(before)
@@ -214,5 +219,19 @@ test('a snapshot with a backup destination is restored only as a practice or to 
     expect(await messageOf(restoreSnapshot({ ...options, dataDirectory }))).toContain('add --take-over')
     await restoreSnapshot({ ...options, dataDirectory, ...choice })
     expect(existsSync(dataDirectoryAt(dataDirectory).practice)).toBe('isPractice' in choice)
+    const restored = await openKeyring(dataDirectoryAt(dataDirectory).keyring, 'home', 0)
+    // A recovery continues with the next generation.
+    for (const { operations } of [restored, nextGeneration(restored)])
+      expect('isPractice' in operations).toBe('isPractice' in choice)
   }
+})
+
+test('the backup of a practice cluster can become the real cluster', async () => {
+  const practice: Keyring = { ...keyring, operations: { ...keyring.operations, isPractice: true } }
+  const file = await save(join(root, 'practice.snapshot'), practice, false)
+  const dataDirectory = join(root, 'real')
+  const options = { file, dataDirectory, nodeName: 'fresh', recoveryKey: recoveryKey.text, logger: silentLogger }
+  await restoreSnapshot({ ...options, takesOver: true })
+  const { operations } = await openKeyring(dataDirectoryAt(dataDirectory).keyring, 'home', 0)
+  expect(operations).not.toHaveProperty('isPractice')
 })

@@ -6,7 +6,7 @@ import { DirectoryLock } from '../../../../../mesh/hypercore-store/engine/direct
 import { type Keyring, nextGeneration, parseKeyring } from '../../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import { createPrivateDirectory, writePrivateFile } from '../../../../../mesh/identity/private-file.ts'
-import { decryptWith, encryptFor, parseRecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
+import { decryptWith, parseRecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
 import { FormerMembers } from '../../../../../mesh/identity/rejoin/former-member.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { decodeHeader, type ImageHeader } from '../../../../../mesh/store/image/image.ts'
@@ -19,7 +19,6 @@ import type { NodeAssignment } from '../../../../cluster/assignment/node-assignm
 import { writeJoinedDht } from '../../../../cluster/known-peers.ts'
 import { withoutFenceMarks } from '../../../../cluster/recovery/fence-marks.ts'
 import { activateNextState, prepareNextState } from '../../../../cluster/recovery/next-state.ts'
-import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { assertUnlocked, type DataDirectory, dataDirectoryAt } from '../../../../framework/data-directory.ts'
 import { release } from '../../../../framework/release.ts'
 import { backupSecrets, settingsNamespace } from '../../../../framework/settings.ts'
@@ -34,21 +33,21 @@ export interface SnapshotSources {
   mesh?: { meshOptions: { dht?: Dht } }
 }
 
-/** The keyring in a snapshot, as JSON. */
+/** The keyring in a snapshot, as JSON. Up to 0.5.0, `skein backup save` encrypted only the keyring, as `sealed`. */
 type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
 
-/** Streams a snapshot of the current state. With `plain`, the keyring in it is not encrypted. */
-export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGenerator<Uint8Array> {
-  return encodeImage(sections(sources, plain))
+/** Streams an unencrypted snapshot of the current state, with the keyring. */
+export function snapshotImage(sources: SnapshotSources): AsyncGenerator<Uint8Array> {
+  return encodeImage(sections(sources))
 }
 
-async function* sections(sources: SnapshotSources, plain: boolean): AsyncGenerator<Section> {
+/** Streams a snapshot that the recovery key or a node's keyring decrypts. */
+export function encryptedSnapshot(sources: SnapshotSources): AsyncGenerator<Uint8Array> {
+  return encryptSnapshot(snapshotImage(sources), sources.liveKeyring.current)
+}
+
+async function* sections(sources: SnapshotSources): AsyncGenerator<Section> {
   const { store, liveKeyring, assignment, mesh } = sources
-  if (liveKeyring.current.recoveryPublicKey === undefined && !plain) {
-    throw new AdminRefusal(
-      'this cluster was created without a recovery key, so its keys would be unencrypted in the backup: pass --plain to accept that, and keep the file secret',
-    )
-  }
   const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = assignment
   const settings = {
     clusterName,
@@ -64,15 +63,7 @@ async function* sections(sources: SnapshotSources, plain: boolean): AsyncGenerat
     yield section
     if (section.kind !== 'header') continue
     // Read after the state was fixed, so that it has every key that the state uses.
-    const keyring = liveKeyring.current
-    const content: KeyringSection = plain
-      ? { format: 1, plain: keyring }
-      : {
-          format: 1,
-          sealed: Buffer.from(encryptFor(keyring.recoveryPublicKey!, Buffer.from(JSON.stringify(keyring)))).toString(
-            'base64',
-          ),
-        }
+    const content: KeyringSection = { format: 1, plain: liveKeyring.current }
     yield { kind: 'keyring', payload: Buffer.from(JSON.stringify(content)) }
   }
 }
@@ -91,7 +82,7 @@ export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: str
 
 /** Saves the current state in the format of scheduled snapshots, which a cluster without a recovery key can write too. */
 export function saveEncryptedSnapshot(sources: SnapshotSources, file: string): Promise<number> {
-  return writeSnapshot(encryptSnapshot(snapshotImage(sources, true), sources.liveKeyring.current), file)
+  return writeSnapshot(encryptedSnapshot(sources), file)
 }
 
 export interface RestoreOptions {
@@ -139,6 +130,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   const lock = await DirectoryLock.take(dirname(directory.view))
   try {
     const next = { assignment, keyring: nextGeneration(keyring) }
+    next.keyring.operations.isPractice = options.isPractice || undefined
     if (options.isPractice) next.keyring.operations.lineageSeed = undefined
     await prepareNextState(directory, next, async (viewFile) => {
       const former = new FormerMembers()
@@ -184,7 +176,7 @@ async function assertNoNode(directory: DataDirectory): Promise<void> {
 
 /** Parses a recovery key, or a node's keyring for a cluster that was created without a recovery key. */
 export function decryptionKeyOf(key: string | undefined): DecryptionKey {
-  if (key === undefined) throw new Error('scheduled backups are encrypted: give --recovery-key-file FILE')
+  if (key === undefined) throw new Error('backups are encrypted: give --recovery-key-file FILE')
   return key.trim().startsWith('{')
     ? parseKeyring('the file of --recovery-key-file', key.trim())
     : parseRecoveryKey(key)

@@ -14,7 +14,15 @@ export interface Destination {
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>
   /** A missing file is not an error, because several nodes may share a destination. */
   remove(name: string): Promise<void>
+  /** Whether the server itself removes Skein's files. `sample` is the name of a stored backup. Never rejects. */
+  checkExpiry?(sample?: string): Promise<ExpiryCheck>
   close?(): void
+}
+
+export interface ExpiryCheck {
+  /** False if the server did not show its rules. */
+  isKnown: boolean
+  problem?: string
 }
 
 export interface StoredFile {

@@ -3,8 +3,10 @@ import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { type ParsedKey, Server, utils } from 'ssh2'
+import { lifecycleOf, serveLifecycleBucket } from '../test/lifecycle-bucket.ts'
 import { parseCredentials } from './credentials.ts'
 import { bucketAt } from './s3.ts'
+import { harmfulRule } from './s3-lifecycle.ts'
 import { accessOf } from './s3-signature.ts'
 import { sftpAt } from './sftp.ts'
 
@@ -135,3 +137,34 @@ test('SFTP logs in to a server that offers only keyboard-interactive', async () 
     server.close()
   }
 }, 60_000)
+
+const expiry = '<Expiration><Days>30</Days></Expiration>'
+const transition = (to: string) => `<Transition><Days>30</Days><StorageClass>${to}</StorageClass></Transition>`
+
+test.each([
+  [`<Filter></Filter>${expiry}`, 'deletes'],
+  [`<Prefix>sh</Prefix>${expiry}`, 'deletes'],
+  [`<Filter><Prefix>shop/skein-fa01457a-volumes/</Prefix></Filter>${expiry}`, 'deletes'],
+  [`<Filter><ObjectSizeGreaterThan>1000</ObjectSizeGreaterThan></Filter>${expiry}`, 'deletes'],
+  ['<Expiration><Date>2040-01-01T00:00:00Z</Date></Expiration>', 'deletes'],
+  [transition('STANDARD_IA') + transition('DEEP_ARCHIVE'), 'archives'],
+  [transition('GLACIER_IR'), undefined],
+  [`<Filter><Prefix>shop/logs/</Prefix></Filter>${expiry}`, undefined],
+  [`<Filter><And><Prefix>shop/</Prefix><Tag><Key>a</Key><Value>b</Value></Tag></And></Filter>${expiry}`, undefined],
+  ['<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>', undefined],
+  ['<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>', undefined],
+])('the lifecycle rule %s harms backups: %p', (rule, effect) => {
+  const configuration = lifecycleOf(`<Prefix>other/</Prefix>${expiry}`, rule)
+  expect(harmfulRule(configuration, 'shop/skein-')?.match(/"tidy" (\w+)/)?.[1]).toBe(effect)
+  expect(harmfulRule(configuration.replaceAll('Enabled', 'Disabled'), 'shop/skein-')).toBeUndefined()
+})
+
+test('without permission to read the lifecycle rules, a stored file reveals its expiry', async () => {
+  await using server = serveLifecycleBucket(403)
+  const bucket = bucketAt({ kind: 's3', text: '', bucket: 'b', prefix: 'shop/' }, server.credentials)
+  await bucket.write('file', content(10))
+  server.expiration = 'NotImplemented'
+  expect(await bucket.checkExpiry!('file')).toEqual({ isKnown: false })
+  server.expiration = 'expiry-date="Sun, 01 Jan 2040 00:00:00 GMT", rule-id="tidy"'
+  expect((await bucket.checkExpiry!('file')).problem).toContain('"tidy" deletes')
+})

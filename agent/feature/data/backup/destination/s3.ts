@@ -3,6 +3,7 @@ import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
 import type { Destination, StoredFile } from './destination.ts'
 import { elements, type S3Error, send, textOf } from './s3-client.ts'
+import { checkLifecycle } from './s3-lifecycle.ts'
 import { accessOf, type S3Access } from './s3-signature.ts'
 
 /** The smallest part that S3 accepts in a multipart upload. Also the size of each read. */
@@ -40,6 +41,7 @@ export function bucketAt(
         yield body
       }
     },
+    checkExpiry: (sample) => checkLifecycle(access, `${prefix}skein-`, sample && prefix + sample),
     write: (name, chunks) => upload(access, prefix + name, chunks),
     async remove(name) {
       await send(access, { method: 'DELETE', key: prefix + name }).catch(ignoring(404))

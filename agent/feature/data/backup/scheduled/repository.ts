@@ -58,6 +58,8 @@ export class SnapshotRepository {
   readonly #checkedFile: string
   /** The cached state of each destination, by address. */
   readonly #outside = new Map<string, DestinationState>()
+  /** By address: the lifecycle rule that was found at the last upload. */
+  readonly expiring = new Map<string, string>()
   readonly #ownPruner: Pruner
   /** By address. */
   readonly #pruners = new Map<string, Pruner>()
@@ -76,8 +78,8 @@ export class SnapshotRepository {
   setDestinations(destinations: readonly Address[]): boolean {
     const [before, after] = [this.#destinations, destinations].map((list) => list.map(({ text }) => text))
     this.#destinations = destinations
-    for (const text of this.#outside.keys()) if (!after!.includes(text)) this.#outside.delete(text)
-    for (const text of this.#pruners.keys()) if (!after!.includes(text)) this.#pruners.delete(text)
+    for (const byAddress of [this.#outside, this.#pruners, this.expiring])
+      for (const text of byAddress.keys()) if (!after!.includes(text)) byAddress.delete(text)
     return before!.join() !== after!.join()
   }
 
@@ -114,7 +116,7 @@ export class SnapshotRepository {
     while (isUsed(false) || isUsed(true)) await Bun.sleep(200)
     const name = nameOf(mark, clock.nowMs(), isAfterChange)
     if (isExtra) this.#extra = name
-    await this.#add(name, encryptSnapshot(snapshotImage(this.#options, true), keyring))
+    await this.#add(name, encryptSnapshot(snapshotImage(this.#options), keyring))
     return name
   }
 
@@ -167,6 +169,9 @@ export class SnapshotRepository {
       if (hasNewest && (await pruningKeep()) === undefined) continue
       const state = await this.#visit(address, async (destination) => {
         await this.#fill(destination, own, keep, pruner)
+        const expiry = await destination.checkExpiry?.(own[0]?.name)
+        if (expiry?.problem) this.expiring.set(address.text, expiry.problem)
+        else this.expiring.delete(address.text)
         // Pruning goes by the files that the destination lists, not by those that were sent.
         const files = await destination.list()
         for (const name of abandoned(files, this.#marks, this.#options.clock.nowMs())) await destination.remove(name)

@@ -23,6 +23,7 @@ import { restoreSnapshot } from '../archive/snapshot.ts'
 import { type Address, parseAddress } from '../destination/address.ts'
 import { folderAt } from '../destination/folder.ts'
 import { assignmentOf } from '../test/assignment.ts'
+import { expiresAll, serveLifecycleBucket } from '../test/lifecycle-bucket.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
 import { clusterFingerprint, nameOf } from './name.ts'
 import { newestFor } from './newest.ts'
@@ -300,4 +301,18 @@ test('a trial passes over what was changed since, and fails for what differs', a
     'a differs between the backup and the cluster',
   )
   expect(() => stock.read('../store/view/view.sqlite')).toThrow('not the name of a backup')
+}, 120_000)
+
+test('a lifecycle rule that is added later is reported at the next backup, until it is removed', async () => {
+  await using bucket = serveLifecycleBucket(404)
+  const { shared, after, last } = clusterOf(1)
+  shared.push(() => ({ ...parseAddress('s3://backups'), credentials: () => bucket.credentials }))
+  const warningsWith = async (lifecycle: string | number) => {
+    bucket.lifecycle = lifecycle
+    await after(24)
+    return linesOf(last.warnings)
+  }
+  expect(await warningsWith(404)).toEqual([])
+  expect(await warningsWith(expiresAll)).toEqual([expect.stringContaining('rule "tidy" deletes')])
+  expect(await warningsWith(404)).toEqual([])
 }, 120_000)

@@ -30,6 +30,7 @@ import {
 } from './repository.ts'
 import { parseSchedule, type Schedule } from './settings.ts'
 import {
+  backupsExpire,
   snapshotCheckFailed,
   snapshotFailed,
   snapshotFetchFailed,
@@ -325,6 +326,7 @@ export class SnapshotScheduler {
       ...snapshotWarnings(situation, this.#overdueMs(situation)),
       ...[...this.#problems].map(([what, why]) => failures[what](why)),
       ...unreached.map(({ address, problem }) => snapshotUploadFailed(address, problem!)),
+      ...[...this.stock.expiring].map(([address, rule]) => backupsExpire(address, rule)),
     ]
     this.status = { snapshots: statusOf(situation) }
     this.#options.reported?.()

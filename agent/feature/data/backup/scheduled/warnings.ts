@@ -96,3 +96,19 @@ export const snapshotUploadFailed = defineWarning(
     text: `this node's backups cannot be copied to ${address}: ${reason}`,
   }),
 )
+
+export const backupsExpire = defineWarning(
+  {
+    code: 'backups-expire',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    summary: "A bucket's lifecycle rule deletes or archives backups. New volume backups reuse old files.",
+    remedy: 'Remove the rule, or limit it to noncurrent versions. Then run skein backup take.',
+  },
+  (address: string, rule: string) => ({
+    subject: address,
+    text: `the backups in ${address} will become unusable: ${rule}`,
+    remedy: 'remove the rule, or limit it to noncurrent versions; then run skein backup take',
+  }),
+)

@@ -31,6 +31,8 @@ export interface BackupSettingsOptions {
   members(): string[]
   /** This node's key, if it was restored with `--practice`. */
   practiceKey?: string
+  /** The keyring marks a practice cluster. Restores by 0.5.0 and earlier have only `practiceKey`, and silence only backups. */
+  isSilent?: boolean
   hasMember?(key: string): boolean
   log: Logger
 }
@@ -41,6 +43,8 @@ export interface BackupState {
   destinations?: string
   /** `structureOf` the cluster at its newest snapshot. */
   structure?: string
+  /** `revocationsOf` its users at that snapshot. Nodes of 0.5.0 compare `structure` too, so it cannot include them. */
+  revocations?: string
   /** The key of the node that was restored for practice, for the nodes that join it. Another restore ends its membership. */
   practice?: string
 }
@@ -108,8 +112,8 @@ export class BackupSettings {
   }
 
   get isPractice(): boolean {
-    const { practiceKey, hasMember } = this.#options
-    return practiceKey !== undefined || hasMember?.(this.state.practice ?? '') === true
+    const { practiceKey, hasMember, isSilent = false } = this.#options
+    return isSilent || practiceKey !== undefined || hasMember?.(this.state.practice ?? '') === true
   }
 
   get listed(): ClusterDestination[] {
@@ -162,7 +166,7 @@ export class BackupSettings {
     ]
     return [
       ...(invalid.length > 0 ? [backupSettingsInvalid(invalid.slice(0, 5))] : []),
-      ...(this.isPractice ? [practiceCluster()] : []),
+      ...(this.isPractice ? [practiceCluster(this.#options.isSilent === true)] : []),
       ...(former && all.size === 0 && !this.isPractice ? [backupDestinationLost(former.split('\n'))] : []),
     ]
   }

@@ -30,7 +30,7 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
   name: 'add-destination',
   summary: "add an S3 bucket or an SFTP server to the cluster's destinations",
   description:
-    'The credentials are stored in a Secret. Repeat the command to replace them. No node is restarted. For a directory, use skein install --snapshots.',
+    'The credentials are stored in a Secret. Repeat the command to replace them. The first destination also turns volume backups on. No node is restarted. For a directory, use skein install --snapshots.',
   examples: {
     'skein backup add-destination s3://backups/shop --credentials /root/s3': 'Copy all backups to this bucket.',
     'skein backup add-destination sftp://skein@nas/backups --credentials /root/nas --nodes office-1,office-2':
@@ -44,14 +44,18 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
   },
   async run(flags, [address = ''], context) {
     const credentials = await credentialsIn(resolve(flags.credentials))
-    await askNode(flags, addDestinationCall, { address, credentials, nodes: flags.nodes?.split(',') })
+    const added = await askNode(flags, addDestinationCall, { address, credentials, nodes: flags.nodes?.split(',') })
     const { data, isPractice } = await askNode(flags, showSettingsCall)
     if (isPractice) return printResult(context, { address }, `this practice cluster only reads ${address}`)
-    const volumes =
-      data.volumes === undefined
-        ? '; to back up volumes outside protected namespaces too, run skein backup schedule --volumes'
-        : ''
-    return printResult(context, { address }, `backups are copied to ${address} from now on${volumes}`)
+    const lines = [`backups are copied to ${address} from now on`]
+    if (added?.enablesVolumes)
+      lines.push(
+        'volumes are backed up too, which briefly freezes the pods of local-path volumes; skein backup schedule --no-volumes turns that off',
+      )
+    else if (data.volumes === undefined)
+      lines.push('to back up volumes outside protected namespaces too, run skein backup schedule --volumes')
+    if (added?.warning) lines.push(`! ${added.warning}`)
+    return printResult(context, { address, ...added }, lines.join('\n'))
   },
 }
 

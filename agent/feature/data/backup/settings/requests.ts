@@ -5,11 +5,13 @@ import { isReason } from '../../../../../api/object/api-error.ts'
 import { secrets } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { backupSecrets, settingsNamespace as namespace } from '../../../../framework/settings.ts'
-import { locationOf } from '../destination/address.ts'
+import { type Address, locationOf } from '../destination/address.ts'
+import type { ExpiryCheck } from '../destination/destination.ts'
 import { withDestination } from '../destination/open.ts'
+import { snapshotsAmong } from '../scheduled/name.ts'
 import { scheduleByDefault } from '../scheduled/settings.ts'
 import type { BackupSettings } from './cluster-settings.ts'
-import type { addDestinationCall, ShownSettings } from './rpc.ts'
+import type { AddedDestination, addDestinationCall, ShownSettings } from './rpc.ts'
 import {
   backupObject,
   backupSchema,
@@ -18,7 +20,7 @@ import {
   earlierObjects,
   parseDestination,
 } from './schema.ts'
-import { changeConfigMap } from './stored.ts'
+import { changeConfigMap, readConfigMap } from './stored.ts'
 
 export interface Sources {
   client: Client
@@ -53,11 +55,14 @@ export function showSettings({ settings }: Sources): ShownSettings {
   }
 }
 
-/** Adds a destination, or replaces its credentials and nodes. It is tried first, if this node is to use it. */
+/**
+ * Adds a destination, or replaces its credentials and nodes. It is tried first, if this node is to use it.
+ * The cluster's first destination turns volume backups on, unless an administrator has decided about them.
+ */
 export async function addDestination(
   { client, settings, nodeName, members }: Sources,
   { address: given, credentials, nodes }: RequestOf<typeof addDestinationCall>,
-): Promise<void> {
+): Promise<AddedDestination> {
   // Under two names, a destination would get each backup twice, and so keep only half the history.
   const spellings = [...settings.listed.map(({ address }) => address.text), ...settings.all.keys()]
   const where = spellings.find((text) => locationOf(text) === locationOf(given)) ?? given
@@ -78,11 +83,13 @@ export async function addDestination(
     return problem ? refuse(`destinations: ${problem.message}`) : destinations
   }
   edited(settings.dataOf(backupObject)?.destinations)
-  if (destination.nodes?.includes(nodeName) ?? true) {
-    await withDestination({ ...destination.address, credentials: () => values }, undefined, (it) => it.list()).catch(
-      ({ message }: Error) => refuse(`nothing was changed, because ${where} cannot be read: ${message}`),
-    )
-  }
+  const isUsedHere = destination.nodes?.includes(nodeName) ?? true
+  const expiry = isUsedHere ? await tryOut({ ...destination.address, credentials: () => values }) : undefined
+  // New credentials are never refused. Nor is a bucket with backups, which a restore may need.
+  if (expiry?.problem && !spellings.includes(where) && !expiry.hasBackups)
+    refuse(`nothing was changed, because ${expiry.problem}: remove the rule, or limit it to noncurrent versions`)
+  const isFirst = spellings.length === 0 && !settings.isPractice
+  const isUndecided = isFirst && (await readConfigMap(client, earlierObjects.volumes))?.data?.enabled === undefined
   const data = Object.fromEntries(
     Object.entries(credentials).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
   )
@@ -94,10 +101,24 @@ export async function addDestination(
     data,
   }
   await client.resource(secrets, namespace).patch(secret, object, { type: 'apply', force: true, fieldManager: 'skein' })
-  await changeConfigMap(client, backupObject, (stored) => ({
-    ...stored,
-    data: { ...stored.data, destinations: edited(stored.data?.destinations) },
-  }))
+  let enablesVolumes = false
+  await changeConfigMap(client, backupObject, (stored) => {
+    enablesVolumes = isUndecided && stored.data?.volumes === undefined
+    const destinations = edited(stored.data?.destinations)
+    return { ...stored, data: { ...stored.data, destinations, ...(enablesVolumes && { volumes: 'true' }) } }
+  })
+  const isUnchecked = destination.address.kind === 's3' && !expiry?.isKnown
+  return { enablesVolumes, warning: expiry?.problem ?? (isUnchecked ? uncheckedBucket : undefined) }
+}
+
+const uncheckedBucket =
+  "the bucket's lifecycle rules could not be read: make sure that none expires current objects, because new backups reuse old files"
+
+function tryOut(address: Address): Promise<Partial<ExpiryCheck> & { hasBackups: boolean }> {
+  return withDestination(address, undefined, async (destination) => {
+    const [newest] = snapshotsAmong(await destination.list())
+    return { ...(await destination.checkExpiry?.(newest?.name)), hasBackups: newest !== undefined }
+  }).catch(({ message }: Error) => refuse(`nothing was changed, because ${address.text} cannot be read: ${message}`))
 }
 
 /** The backups in the destination stay. */

@@ -9,6 +9,13 @@ export interface ShownSettings {
   isPractice: boolean
 }
 
+/** Releases up to 0.5.0 return nothing. */
+export interface AddedDestination {
+  /** This first destination has turned on the backups of all volumes. */
+  enablesVolumes: boolean
+  warning?: string
+}
+
 /** An address is logged before it is checked, so it may still contain a password or a signed query. */
 const withoutCredentials = (address: string): string => address.replace(/^(\w+:\/\/)?.*@/s, '$1').split('?')[0]!
 
@@ -20,7 +27,7 @@ export const addDestinationCall = adminCall('backup-destination-add', {
   nodes: field.optional(field.array(field.string)),
 })
   .logsAs(({ address, nodes }) => ({ destination: withoutCredentials(address), nodes }))
-  .returns<void>()
+  .returns<AddedDestination | undefined>()
 
 export const removeDestinationCall = adminCall('backup-destination-remove', { address: field.string })
   .logsAs(({ address }) => ({ destination: withoutCredentials(address) }))

@@ -14,6 +14,7 @@ import { linesOf } from '../../../../../test/lab/warning-lines.ts'
 import { collectState } from '../../../../framework/state/declaration.ts'
 import { parseAddress } from '../destination/address.ts'
 import { withDestination } from '../destination/open.ts'
+import { expiresAll, serveLifecycleBucket } from '../test/lifecycle-bucket.ts'
 import { announcedStores, announceStores } from '../volume/store/announcement.ts'
 import { BackupSettings } from './cluster-settings.ts'
 import { destinationGuard } from './guard.ts'
@@ -213,4 +214,37 @@ test('an unknown node of a destination is named, although another node serves it
   await write('skein-backup', { destinations: `${bucket} nodes=s1,gone` })
   await settle()
   expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('the node gone of s3://backups/shop')])
+})
+
+const add = (address: string, credentials: Record<string, string> = s3, nodes = ['s2']) =>
+  addDestination({ client, settings, nodeName: 's1', members: () => members }, { address, credentials, nodes })
+
+test.each([
+  ['a new cluster', async () => {}, 'true'],
+  ['a cluster with a destination', () => write('skein-backup', { destinations: bucket }), undefined],
+  ['a cluster with a directory', () => announceStores(client, 's2', [parseAddress('/usb')]), undefined],
+  ['a cluster that has turned them off', () => storeSettings(client, volumes, {}, { enabled: 'false' }), 'false'],
+  ['a cluster that has done so in Git', () => write('skein-backup', { volumes: 'false' }), 'false'],
+])('volume backups after a destination is added to %s', async (_, prepare, enabled) => {
+  await prepare()
+  await settle()
+  expect((await add('s3://backups/new')).enablesVolumes).toBe(enabled === 'true')
+  await settle()
+  expect<unknown>(settings.dataOf(volumes)?.enabled).toBe(enabled)
+})
+
+test('a bucket that expires objects is refused, unless it is in use or has backups', async () => {
+  await using server = serveLifecycleBucket(expiresAll)
+  const addHere = (address: string) => add(address, server.credentials, ['s1'])
+  expect(await messageOf(addHere('s3://backups'))).toContain('nothing was changed, because the bucket')
+  expect((await client.resource(secrets, 'kube-system').list()).items).toEqual([])
+  server.lifecycle = 403
+  expect((await addHere('s3://backups')).warning).toContain('could not be read')
+  server.lifecycle = 404
+  expect((await addHere('s3://backups')).warning).toBeUndefined()
+  await settle()
+  server.lifecycle = expiresAll
+  expect((await addHere('s3://backups')).warning).toContain('"tidy" deletes')
+  server.files.set('skein-fa01457a-20261227T003934Z.snapshot', new ArrayBuffer(1))
+  expect((await addHere('s3://former')).warning).toContain('"tidy" deletes')
 })

@@ -36,11 +36,12 @@ export const practiceCluster = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
-    summary: 'The cluster was restored with --practice, so it writes no backups to its destinations.',
+    summary:
+      'The cluster was restored with --practice, so it writes no backups to its destinations, and does not act for the original.',
     remedy: 'To make it the real cluster, run skein backup save, and restore that file without --practice.',
   },
-  () => ({
-    text: 'this cluster was restored with --practice, so it writes no backups to its destinations',
+  (isSilent: boolean) => ({
+    text: `this cluster was restored with --practice, so it writes no backups to its destinations${isSilent ? ', sends no alerts, orders no certificates, and publishes no names or addresses' : ''}`,
     remedy: 'to make it the real cluster, run skein backup save, and restore that file without --practice',
   }),
 )

@@ -12,6 +12,8 @@ export const lastBackupAnnotation = 'skein.local/last-backup'
 export const lastBackupIdAnnotation = 'skein.local/last-backup-id'
 export const consistencyAnnotation = 'skein.local/last-backup-consistency'
 export const holderAnnotation = 'skein.local/backup-holder'
+/** The volume was backed up because its namespace was protected. Its backups continue without that protection. */
+export const byDefaultAnnotation = 'skein.local/backup-by-default'
 /** The time of the backup that an automatic restore has used. An administrator removes it. */
 export const restoredAnnotation = 'skein.local/restored-as-of'
 /** The time of an automatic restore that found the previous one still annotated. Both may have used the same backup. */

@@ -14,7 +14,7 @@ import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import type { BackupSettings } from '../settings/cluster-settings.ts'
 import { earlierObjects } from '../settings/schema.ts'
 import { localVolumes } from '../shared/volume.ts'
-import { StructureDebounce, structureOf } from './structure.ts'
+import { revocationsOf, StructureDebounce, structureOf } from './structure.ts'
 
 export interface StructureWatchOptions {
   client: Client
@@ -22,6 +22,8 @@ export interface StructureWatchOptions {
   liveKeyring: LiveKeyring
   /** The keys of all nodes, including edge nodes, and the names of the awaited ones. */
   nodes(): string[]
+  /** The revoked user names and certificates. */
+  revoked(): string[]
   /** This node's place in the order of the members, from 0. */
   rank(): number
   hasSnapshot(): boolean
@@ -66,31 +68,36 @@ export class StructureWatch {
 
   /** Call it before any snapshot is taken, and call the result afterwards. */
   recording(): () => Promise<void> {
-    const { settings, log } = this.#options
-    const structure = this.#structure()
+    const { settings, revoked, log } = this.#options
+    const [structure, revocations] = [this.#structure(), revocationsOf(revoked())]
     return async () => {
-      if (settings.state.structure === structure) return
+      if (this.#recorded === structure + revocations) return
       // The only consequence of a failure is another snapshot.
-      await settings.record({ structure }).catch(({ message }: Error) => {
+      await settings.record({ structure, revocations }).catch(({ message }: Error) => {
         log.info('the snapshot was not recorded', { error: message })
       })
     }
   }
 
   async #reconcile(): Promise<Requeue> {
-    const { settings, clock, rank, take, hasSnapshot } = this.#options
+    const { settings, clock, rank, take, hasSnapshot, revoked } = this.#options
     await Promise.all([this.#volumes.synced(), this.#claims.synced()])
-    const recorded = settings.state.structure
+    const recorded = this.#recorded
     if (settings.dataOf(earlierObjects.schedule)?.every?.trim() === 'never') return undefined
     // A new cluster waits for its first scheduled snapshot.
     if (recorded === undefined && !hasSnapshot()) return undefined
-    const structure = this.#structure()
+    const structure = this.#structure() + revocationsOf(revoked())
     const untilMs = this.#debounce.untilDueMs(structure, recorded, clock.monotonicMs())
     if (untilMs === undefined) return undefined
     if (untilMs + rank() * takeoverMs > 0) return untilMs + rank() * takeoverMs
     await take()
     this.#debounce.taken(structure, clock.monotonicMs())
     return 0
+  }
+
+  get #recorded(): string | undefined {
+    const { structure, revocations = '' } = this.#options.settings.state
+    return structure && structure + revocations
   }
 
   #structure(): string {

@@ -41,7 +41,7 @@ test("endless changes get 20 snapshots, and then one in ten minutes, counting ot
   expect(new Set(gapsMs.slice(-10))).toEqual(new Set([spacingMs]))
 })
 
-test('settings, volumes and nodes are followed by one snapshot each, and other changes by none', async () => {
+test('settings, volumes, nodes and revocations are followed by one snapshot each, and other changes by none', async () => {
   const localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p' })
   const client = localApi.client('system:masters')
   await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
@@ -54,7 +54,7 @@ test('settings, volumes and nodes are followed by one snapshot each, and other c
   })
   await settings.synced()
   const liveKeyring = new LiveKeyring(await createKeyring('test', Date.now()))
-  const cluster = { nowMs: 0, taken: 0, nodes: ['s1'], hasSnapshot: false }
+  const cluster = { nowMs: 0, taken: 0, nodes: ['s1'], revoked: [] as string[], hasSnapshot: false }
   const start = () => {
     const started: StructureWatch = new StructureWatch({
       client,
@@ -64,6 +64,7 @@ test('settings, volumes and nodes are followed by one snapshot each, and other c
       rank: () => 1,
       clock: { monotonicMs: () => cluster.nowMs },
       nodes: () => cluster.nodes,
+      revoked: () => cluster.revoked,
       hasSnapshot: () => cluster.hasSnapshot,
       async take() {
         cluster.taken++
@@ -107,6 +108,11 @@ test('settings, volumes and nodes are followed by one snapshot each, and other c
     await volumes.create(volume('s2'))
   }
   expect(await snapshotsAfter(move)).toBe(1)
+  const { structure } = settings.state
+  expect(await snapshotsAfter(() => cluster.revoked.push('ann'))).toBe(1)
+  // A node of 0.5.0 would take snapshots forever if this digest differed from its own.
+  expect(settings.state.structure).toBe(structure)
+  expect(await snapshotsAfter(() => cluster.revoked.pop())).toBe(1)
   await stop()
   cluster.nodes.pop()
   watch = start()

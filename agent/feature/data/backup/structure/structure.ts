@@ -19,6 +19,12 @@ export function structureOf({ nodes, keyId, settings, volumes }: Structure): str
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
+/** Empty if nobody is revoked. A restore from an earlier snapshot would let these users in again. */
+export function revocationsOf(revoked: readonly string[]): string {
+  if (revoked.length === 0) return ''
+  return createHash('sha256').update(JSON.stringify(revoked.toSorted())).digest('hex').slice(0, 16)
+}
+
 export const quietMs = 15_000
 export const maxDelayMs = 2 * 60_000
 /** After this many snapshots in quick succession, each further one waits for `spacingMs`. */

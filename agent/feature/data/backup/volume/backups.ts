@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { namespaces, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { activeKeyId } from '../../../../../mesh/identity/keys/key-sets.ts'
 import {
+  byDefaultAnnotation,
   consistencyAnnotation,
   holderAnnotation,
   type LocalVolume,
@@ -159,7 +160,7 @@ export class Backups {
 
   /** Records the earliest time of the round, so that each of its destinations has a backup at least that new. */
   async #record(
-    { name, object }: LocalVolume,
+    { name, object, isOnByDefault }: LocalVolume,
     { holder }: Round,
     outcomes: (Outcome & { lineage?: Lineage })[],
   ): Promise<void> {
@@ -175,6 +176,7 @@ export class Backups {
       [lastBackupAnnotation]: backups.map(({ time }) => time).sort()[0],
       [consistencyAnnotation]: worst.consistency,
       [holderAnnotation]: holder,
+      ...(isOnByDefault && { [byDefaultAnnotation]: 'true' }),
     }
     await client
       .resource(persistentvolumes)

@@ -5,7 +5,7 @@ import { namespaces, nodes } from '../../../../../api/schema/generated/resources
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import type { LocalVolume } from '../shared/volume.ts'
+import { byDefaultAnnotation, type LocalVolume } from '../shared/volume.ts'
 import { announcedStores } from './store/announcement.ts'
 
 export interface DefaultSelection {
@@ -13,7 +13,7 @@ export interface DefaultSelection {
   stop(): void
 }
 
-/** The replicated volumes of bound namespaces, while the cluster has a backup destination. */
+/** The replicated volumes of namespaces that are or were bound, while the cluster has a backup destination. */
 export function watchDefaultSelection(
   client: Client,
   clock: Clock,
@@ -35,9 +35,10 @@ export function watchDefaultSelection(
     },
   })
   return {
-    of({ replicated, namespace, createdMs }) {
-      const isOnByDefault =
-        Boolean(replicated && boundSiteOf(bound.get(namespace))) && servers.list().some(hasDestination)
+    of({ replicated, namespace, createdMs, object }) {
+      const wasSelected = object.metadata?.annotations?.[byDefaultAnnotation] === 'true'
+      const isSelected = wasSelected || Boolean(replicated && boundSiteOf(bound.get(namespace)))
+      const isOnByDefault = isSelected && servers.list().some(hasDestination)
       return { isOnByDefault, predatesDestination: isOnByDefault && createdMs < addedMs }
     },
     stop() {

@@ -18,6 +18,8 @@ export interface AnnouncedAddressesOptions extends AnnouncerOptions {
   ownApiAddresses?: readonly ApiAddress[]
   /** Resolves once the API's certificate covers these hosts too. */
   certify?(hosts: string[]): Promise<void>
+  /** A practice cluster announces nothing, because the original may be on the same network. */
+  isPractice?: boolean
 }
 
 /** Watches the cluster's pool and API addresses. The announcer is loaded when there is a first address. */
@@ -76,7 +78,7 @@ export class AnnouncedAddresses {
 
   async #announce(): Promise<void> {
     // The responder would give up the addresses that are missing from an incomplete first order.
-    if (!this.#isSynced) return
+    if (!this.#isSynced || this.#options.isPractice) return
     const { plan, api } = this
     const isNeeded = plan.addresses.length + api.length > 0 || existsSync(this.#options.files.directory)
     if (this.announcer === undefined && !isNeeded) return

@@ -51,7 +51,7 @@ export const state = (): Declaration[] => [
       'The settings of [volume backups](../tasks/backup.md#back-up-volumes). `skein backup schedule` writes this object.',
     keys: {
       enabled:
-        '`true` backs up volumes with each cluster backup. `false` also turns off the warning about volumes without a backup. By default, only the replicated volumes of [protected namespaces](../tasks/protect.md) are backed up.',
+        '`true` backs up volumes with each cluster backup. `false` also turns off the warning about volumes without a backup. The first `skein backup add-destination` sets `true`. Without a value, only the replicated volumes of [protected namespaces](../tasks/protect.md) are backed up.',
       rate: "The limit of each node's uploads in bytes per second, from `20k`, or `none`.",
     },
   }),
