@@ -54,7 +54,8 @@ export class AnnouncedAddresses {
 
   /** Includes this node's own flag even before it is stored in the cluster. */
   get api(): ApiAddress[] {
-    if (!this.#options.apiEndpoint) return []
+    // A practice cluster's kubeconfigs must not lead to the original, which would accept them.
+    if (!this.#options.apiEndpoint || this.#options.isPractice) return []
     return apiAddressesOf({ ...this.#stored?.data, [this.#options.nodeName]: this.#ownText })
   }
 
