@@ -47,17 +47,19 @@ const volumeGroup = 'pv.beta.kubernetes.io/gid'
 const windows = 'Skein nodes run Linux (ignored)'
 
 /** Of claims whose class is one of Skein's own. */
-const ofFolders = (why: string) => (owner: FoundField['owner'], view: ClusterView) => {
-  const { storageClassName } = owner as unknown as PersistentVolumeClaimSpec
-  const storageClass = storageClassName ? view.get(storageclasses, '', storageClassName)?.object : undefined
-  return provisionsFolders(storageClass?.provisioner) ? `${why} (ignored)` : undefined
-}
+const ofFolders =
+  (why: string, outcome = 'ignored') =>
+  (owner: FoundField['owner'], view: ClusterView) => {
+    const { storageClassName } = owner as unknown as PersistentVolumeClaimSpec
+    const storageClass = storageClassName ? view.get(storageclasses, '', storageClassName)?.object : undefined
+    return provisionsFolders(storageClass?.provisioner) ? `${why} (${outcome})` : undefined
+  }
 
-const beginsEmpty = ofFolders('volumes of this class begin empty, without dataSource or dataSourceRef')
+const cannotCopy = ofFolders('this class cannot copy a dataSource or dataSourceRef', 'it provisions no volume')
 
 /** Claims have both when people gave one of them: it is told once, by the name that they know. */
 const ofSource = (owner: FoundField['owner'], view: ClusterView) =>
-  owner.dataSource ? undefined : beginsEmpty(owner, view)
+  owner.dataSource ? undefined : cannotCopy(owner, view)
 
 const ofOwnClass = (why: string) => (owner: FoundField['owner']) =>
   provisionsFolders(owner.provisioner) ? `${why} (ignored)` : undefined
@@ -116,7 +118,7 @@ const ignored: Record<string, Record<string, Instead>> = {
     selector: ofFolders('volumes of this class are provisioned for their PVC, without labels'),
     volumeMode: (owner, view) =>
       owner.volumeMode === 'Block' ? ofFolders('volumes of this class are folders')(owner, view) : undefined,
-    dataSource: beginsEmpty,
+    dataSource: cannotCopy,
     dataSourceRef: ofSource,
     volumeAttributesClassName: ofFolders('volumes of this class have no attributes'),
   },

@@ -12,9 +12,9 @@ import type {
 } from '../schema/generated/types/core-v1.ts'
 
 /**
- * Refuses a local-path PVC whose data source is a copied or mirrored volume, because it would begin empty. The mistake is
+ * Refuses a local-path PVC whose data source is a copied or mirrored volume, because it would stay Pending. The mistake is
  * easy: local-path is the default class, and a converted PVC still shows it. Other sources only get a warning.
- * For the same reason, it refuses a copied or mirrored PVC whose source the API does not store.
+ * It also refuses a copied or mirrored PVC whose source the API does not store, which would begin empty.
  */
 export const localPathSource: AdmissionPlugin = {
   name: 'LocalPathDataSource',

@@ -139,3 +139,46 @@ test('volumes made by hand as if by the node, with policy Delete, take nothing a
   await kubectl('delete', 'pv', ...names.filter((name) => name !== 'linked'))
   for (const name of names) expect(readdirSync(join(people, name))).toEqual(['kept'])
 }, 300_000)
+
+test('a namespace that Flux creates again waits for its data, which one undo returns', async () => {
+  const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' }
+  const { spec } = scriptPod('db', 'echo start >> /data/file; sleep 9999', {
+    mounts: [{ name: 'data', mountPath: '/data' }],
+    terminationGracePeriodSeconds: 0,
+  })
+  const install = () =>
+    create(
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
+      {
+        apiVersion: 'apps/v1',
+        kind: 'StatefulSet',
+        metadata: { name: 'db', namespace: 'shop' },
+        spec: {
+          selector: { matchLabels: labels },
+          template: { metadata: { labels }, spec },
+          volumeClaimTemplates: [claim('data')],
+        },
+      },
+    )
+  const untilFileHas = (text: string) =>
+    until(
+      `the file has ${text}`,
+      async () =>
+        (await kubectl('-n', 'shop', 'exec', 'db-0', '--', 'cat', '/data/file').catch(String)).trim() === text,
+    )
+  await install()
+  await untilFileHas('start')
+  const volume = await kubectl('-n', 'shop', 'get', 'pvc', 'data-db-0', '-o', 'jsonpath={.spec.volumeName}')
+  await kubectl('delete', 'namespace', 'shop', '--timeout=150s')
+  await install()
+  let revision: string | undefined
+  await until('health names the undo', async () => {
+    const { stdout } = await server.skein(['health', '--data-dir', server.dataDirectory])
+    revision = /get the data back with skein undo (\d+)/.exec(stdout)?.[1]
+    return revision !== undefined
+  })
+  // Undo refuses while the former PV is between its PVC and the trash.
+  await until('the former PV is gone', async () => !(await kubectl('get', 'pv', '-o', 'name')).includes(volume))
+  await server.ask('undo', revision!, '--yes')
+  await untilFileHas('start\nstart')
+}, 300_000)

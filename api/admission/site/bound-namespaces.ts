@@ -1,4 +1,12 @@
-import { boundSiteLabel, boundSiteOf, siteLabel, siteOf } from '../../object/site.ts'
+import {
+  bindingLabels,
+  boundSiteLabel,
+  boundSiteOf,
+  declinesProtection,
+  protectLabel,
+  siteLabel,
+  siteOf,
+} from '../../object/site.ts'
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import { namespaces, nodes } from '../../schema/generated/resources.ts'
@@ -12,7 +20,10 @@ export const boundNamespaces: AdmissionPlugin = {
   name: 'BoundNamespaces',
   mutate(request) {
     const { definition, current } = request
-    if (definition.group === '' && definition.resource === 'namespaces') return markBinding(request)
+    if (definition.group === '' && definition.resource === 'namespaces') {
+      keepThroughReplace(request)
+      return markBinding(request)
+    }
     const pod = writtenPod(request)
     const site = pod && siteFor(pod, request)
     if (!pod?.spec || site === undefined) return
@@ -39,6 +50,16 @@ function siteFor(pod: Pod, { namespace, view }: AdmissionRequest): string | unde
   // A mirror pod only shows a static pod, which runs whether or not the API accepts it.
   if (pod.metadata?.annotations?.[mirror] !== undefined) return undefined
   return boundSiteOf(view.get(namespaces, '', namespace)?.object)
+}
+
+/** `kubectl replace` drops both labels without naming either. A request that means to end the protection removes only the site label. */
+function keepThroughReplace({ object, current, context }: AdmissionRequest): void {
+  const site = boundSiteOf(current)
+  if (!object || site === undefined || context.isTrusted || context.isStaged || declinesProtection(object)) return
+  const { labels = {} } = object.metadata
+  if (siteLabel in labels || boundSiteLabel in labels) return
+  object.metadata.labels = { ...labels, ...bindingLabels(site) }
+  context.warn(`the namespace stays protected in site ${site}: to end that, label it ${protectLabel}=false`)
 }
 
 function markBinding({ object, current, context }: AdmissionRequest): void {

@@ -35,6 +35,7 @@ export const history = defineFeature({
       load: () => import('./commands/why.ts'),
     },
   ],
+  warnings: () => [import('./recreated/warnings.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

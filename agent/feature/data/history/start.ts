@@ -1,4 +1,5 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { persistentvolumeclaims } from '../../../../api/schema/generated/resources.ts'
 import type { SiteHints } from '../../../../api/server/request/server-context.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
@@ -9,6 +10,9 @@ import { undeleteWith } from '../volumes/light-index.ts'
 import { historyAdmin, reversalAdmin } from './admin.ts'
 import { serveHistory } from './api/group.ts'
 import type { HistorySources, OwnNode } from './model/query-context.ts'
+import { awaitedUndo } from './model/reconcilers.ts'
+import { recreatedClaimGuard } from './recreated/admission.ts'
+import { claimAwaitsUndo } from './recreated/warnings.ts'
 import { keptHistory } from './retention-status.ts'
 
 interface Needs extends Pick<HistorySources, 'findEvidence'>, Pick<OwnNode, 'siteLogs'> {
@@ -46,9 +50,20 @@ export async function start(node: Needs): Promise<Started> {
     branchView: () => node.siteHints.branchView,
   }
   serveHistory({ ...sources, node: own })
+  registry.admission.add(recreatedClaimGuard(sources))
   const kept = keptHistory(() => store.kept())
   return {
     admin: historyAdmin({ store, decrypt, registry, findEvidence, node: own }),
+    warnings: () =>
+      registry
+        .view()
+        .list(persistentvolumeclaims)
+        .flatMap((claim) => {
+          const revision = awaitedUndo(claim)
+          return revision === undefined
+            ? []
+            : claimAwaitsUndo(claim.metadata.namespace!, claim.metadata.name!, revision)
+        }),
     status: async () => ({ history: await kept() }),
   }
 }

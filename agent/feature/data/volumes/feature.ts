@@ -4,6 +4,7 @@ import { volumeFlags } from './flags.ts'
 /** Lists, undeletes and purges the local-path volumes of all nodes. */
 export const volumes = defineFeature({
   name: 'volumes',
+  admission: () => import('./flux-pruning.ts'),
   load: () => import('./start.ts'),
   edge: {
     note: 'Full peers reach its `local-path` volumes and its trash with `--node`.',

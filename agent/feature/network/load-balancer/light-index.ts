@@ -2,4 +2,9 @@
 
 export * as crdSchema from './controller/crd-schema.ts'
 export { installedMetalLb } from './controller/duty-switch.ts'
-export { bgpAdvertisementsRef, poolNamespaces } from './controller/kinds.ts'
+export {
+  bgpAdvertisementsRef,
+  formerAddressesAnnotation,
+  fromPoolAnnotation,
+  poolNamespaces,
+} from './controller/kinds.ts'

@@ -35,8 +35,12 @@ function secretKeysOf({ namespace, name, type }: DeclaredObject, view: ClusterVi
 function tidyNamespace(stored: ApiObject): ApiObject {
   const { [siteLabel]: _, ...labels } = stored.metadata.labels ?? {}
   const site = boundSiteOf(stored)
+  // Admission adds it to a protected namespace that Flux applies.
+  const { 'kustomize.toolkit.fluxcd.io/prune': prune, ...others } = stored.metadata.annotations ?? {}
+  const isDefault = site && prune === 'disabled' && 'kustomize.toolkit.fluxcd.io/name' in labels
+  const annotations = isDefault ? others : stored.metadata.annotations
   return tidy(namespaces, {
-    metadata: { ...stored.metadata, labels: { ...labels, ...(site && { [siteLabel]: site }) } },
+    metadata: { ...stored.metadata, annotations, labels: { ...labels, ...(site && { [siteLabel]: site }) } },
   })
 }
 

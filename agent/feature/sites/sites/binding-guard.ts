@@ -56,7 +56,7 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
       if (isServed && !hasAllNodes(to, view.list(nodes))) context.warn(addressChange(to))
       return
     }
-    // kubectl replace, or an apply of an older manifest, drops the label without naming it.
+    // An apply of an older manifest drops the label without naming it.
     context.warn(
       `the namespace is no longer protected in site ${from}, so its volumes, StatefulSets and CronJobs now need the cluster's quorum: to protect it again, label it ${siteLabel}=${from}`,
     )

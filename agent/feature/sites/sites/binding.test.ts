@@ -95,7 +95,7 @@ test('a user needs the permission to use the site', async () => {
   await create('site-c')
 }, 30_000)
 
-test('a binding warns that addresses may change, and a replacement without the label warns that it unbinds', async () => {
+test('a binding warns that addresses may change, a replacement keeps it, and removing its label warns', async () => {
   await using lab = await guardedLab()
   const { client, registry } = lab
   await client
@@ -107,7 +107,7 @@ test('a binding warns that addresses may change, and a replacement without the l
     warn: (text: string) => void warnings.push(text),
   }
   const target = { definition: registry.definitionOf(namespaces), namespace: '', name: 'till', context }
-  for (const labels of [bindingLabels('site-c'), {}])
+  for (const labels of [bindingLabels('site-c'), {}, { [boundSiteLabel]: 'site-c' }])
     await updateObject(registry, target, {
       verb: 'update',
       subresource: '',
@@ -115,6 +115,7 @@ test('a binding warns that addresses may change, and a replacement without the l
     })
   expect(warnings).toEqual([
     expect.stringContaining('addresses may change'),
+    expect.stringContaining('stays protected'),
     expect.stringContaining('no longer protected'),
   ])
 }, 30_000)

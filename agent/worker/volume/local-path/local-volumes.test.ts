@@ -65,7 +65,12 @@ afterEach(async () => {
 })
 
 /** Creates a class and a PVC, and returns the name of the future PV. */
-async function request(name: string, nodePath: string, more: Record<string, string> = {}): Promise<string> {
+async function request(
+  name: string,
+  nodePath: string,
+  more: Record<string, string> = {},
+  source = {},
+): Promise<string> {
   await client
     .resource(storageclasses)
     .create({ metadata: { name }, provisioner: rancherProvisioner, parameters: { nodePath, ...more } })
@@ -74,7 +79,9 @@ async function request(name: string, nodePath: string, more: Record<string, stri
     'volume.kubernetes.io/selected-node': 'one',
   }
   const spec = { accessModes: ['ReadWriteOnce'], storageClassName: name, resources: { requests: { storage: '1Gi' } } }
-  const claim = await client.resource(persistentvolumeclaims, 'shop').create({ metadata: { name, annotations }, spec })
+  const claim = await client
+    .resource(persistentvolumeclaims, 'shop')
+    .create({ metadata: { name, annotations }, spec: { ...spec, ...source } })
   return `pvc-${claim.metadata!.uid}`
 }
 
@@ -198,4 +205,11 @@ test('the first use waits for a disk in fstab', () => {
   for (const path of [disk, `${disk}/volumes`])
     expect(() => assertFitForFirstUse(path, fstab)).toThrow(`mount ${disk},`)
   for (const path of [`${disk}2`, '/proc/volumes']) expect(() => assertFitForFirstUse(path, fstab)).not.toThrow()
+})
+
+test('a PVC with a data source gets no empty volume', async () => {
+  await request('restored', disk, {}, { dataSource: { kind: 'PersistentVolumeClaim', name: 'absent' } })
+  await until('the PVC has an event', () => messages.some((text) => text.includes('cannot be filled')))
+  await provisioned()
+  expect(readdirSync(disk).filter((name) => name.startsWith('pvc-'))).toHaveLength(1)
 })

@@ -99,6 +99,13 @@ export class LocalVolumes {
     const object = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim.metadata! }
     const warn = (reason: string, message: string) =>
       events?.record({ object, type: 'Warning', reason, message, component: 'local-path', host })
+    if (claim.spec?.dataSource || claim.spec?.dataSourceRef) {
+      warn(
+        'ProvisioningFailed',
+        'A local-path volume cannot be filled from a data source: create the PVC with the class copied or mirrored, or without the source',
+      )
+      return undefined
+    }
     const { nodePath, pathPattern } = parameters ?? {}
     if (pathPattern)
       warn('ParameterIgnored', "Skein ignores the StorageClass's pathPattern: this PVC gets a new, empty directory")

@@ -4,11 +4,12 @@ import { claims, statefulSets, volumes } from './data/cluster-state.ts'
 import { plannedState } from './data/planned-state.ts'
 import { hasOrdinal, setsOfClaim } from './data/workloads.ts'
 import type { Plan } from './plan/plan.ts'
+import { isWaitingFor, returnVolume } from './reinstallation.ts'
 import { lookInTrash } from './trashed-volumes.ts'
 
 /**
  * A PVC is the same only if its volume is: a StatefulSet replaces a deleted PVC with an empty one of the same name. Tells the
- * user where the data is. Returns whether the PVC was replaced.
+ * user where the data is, or returns it to a PVC that waits for it. Returns whether the PVC was replaced.
  */
 export async function reportReplacedClaim(
   plan: Plan,
@@ -16,6 +17,10 @@ export async function reportReplacedClaim(
   before: ApiObject,
   now: ApiObject,
 ): Promise<boolean> {
+  if (nameOf(key)!.resource === claims && isWaitingFor(before, now)) {
+    await returnVolume(plan, key, before, now)
+    return true
+  }
   const former = before.spec?.volumeName as string | undefined
   const present = now.spec?.volumeName as string | undefined
   if (nameOf(key)!.resource !== claims || !former || former === present) return false

@@ -1,6 +1,8 @@
 import { type ApiObject, valueAt } from '../../../../../api/object/object.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
-import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolume, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { formerAddressesAnnotation, fromPoolAnnotation } from '../../../network/load-balancer/light-index.ts'
+import { awaitsUndoAnnotation } from '../model/reconcilers.ts'
 import { keyOf, living } from '../model/stored-object.ts'
 import { annotation, type Path, without } from './plan/content.ts'
 import type { Plan, Step } from './plan/plan.ts'
@@ -17,6 +19,7 @@ export const bindingAnnotations = [
   'volume.kubernetes.io/selected-node',
   'volume.kubernetes.io/storage-provisioner',
   'volume.beta.kubernetes.io/storage-provisioner',
+  awaitsUndoAnnotation,
 ].map(annotation)
 
 /** A job finds its pods by its uid. */
@@ -99,8 +102,23 @@ export function adaptRecreated(plan: Plan): void {
     if (step.now !== undefined || revival === undefined) continue
     const dropped = revival(plan, step, step.wanted!)
     if (dropped === undefined) plan.steps.delete(step.key)
-    else step.wanted = without(step.wanted!, dropped)
+    else step.wanted = withFormerAddresses(without(step.wanted!, dropped), step.wanted!)
   }
+}
+
+/** The addresses that a Service has from a pool, separated by commas. Empty for any other object. */
+export function poolAddressesOf(object: ApiObject): string {
+  const { metadata, status } = object as unknown as Service
+  if (!metadata?.annotations?.[fromPoolAnnotation]) return ''
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []).join()
+}
+
+/** Asks the pool for the addresses that the Service had before. */
+export function withFormerAddresses(object: ApiObject, before: ApiObject): ApiObject {
+  const addresses = poolAddressesOf(before)
+  if (!addresses) return object
+  const annotations = { ...object.metadata.annotations, [formerAddressesAnnotation]: addresses }
+  return { ...object, metadata: { ...object.metadata, annotations } }
 }
 
 /** Without these fields, a volume binds to any PVC of that name. */
@@ -109,7 +127,7 @@ const claimIdentity: Path[] = [
   ['spec', 'claimRef', 'resourceVersion'],
 ]
 
-function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): Path[] {
+export function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): Path[] {
   const volumeName = claim.spec?.volumeName as string | undefined
   if (!volumeName) return bindingAnnotations
   const trashed = plan.trashed.get(key)

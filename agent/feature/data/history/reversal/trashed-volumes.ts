@@ -12,6 +12,7 @@ import {
   selectedNodeAnnotation,
 } from '../../../../control/object/volume-match.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
+import { isReconciled } from '../model/reconcilers.ts'
 import { keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
 import { claims, statefulSets, volumes } from './data/cluster-state.ts'
@@ -30,6 +31,12 @@ function originOf({ metadata, spec: { claim, origin } }: ReplicatedVolume): Orig
   return { volume: metadata!.name!, owner: claim, claimUid: claim.uid, namespaceUid: origin?.namespaceUid }
 }
 
+/** Whether the PVC's volume may be a local-path folder. */
+export function mayBeFolder({ metadata, spec }: ApiObject): boolean {
+  const provisioner = metadata.annotations?.[provisionerAnnotation] ?? localPathProvisioner
+  return String(spec?.volumeName).startsWith('pvc-') && provisionsFolders(provisioner)
+}
+
 /** Looks for the volume that a PVC of the history had. Undefined if its PV exists, or its data is certainly gone. */
 export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLookup | undefined> {
   const { clusterVolumes } = plan.inquiry
@@ -42,9 +49,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     if (!belongsTo(plan, originOf(replicated), claim)) return { volume, problem: ofAnotherClaim }
     return { volume, location: { node: replicated.status.primary, id: volume, isReplicated: true } }
   }
-  const mayBeLocal =
-    volume.startsWith('pvc-') && provisionsFolders(annotations[provisionerAnnotation] ?? localPathProvisioner)
-  if (!clusterVolumes || !mayBeLocal || living(present)) return undefined
+  if (!clusterVolumes || !mayBeFolder(claim) || living(present)) return undefined
 
   const asked = listings.get(plan) ?? new Map<string, Promise<VolumeListing>>()
   listings.set(plan, asked)
@@ -73,6 +78,9 @@ function belongsTo(plan: Plan, trashed: Origin, { metadata }: ApiObject): boolea
   const isSameClaim = trashed.claimUid === metadata.uid
   // The PVC can then only be created together with its own namespace.
   if (namespace === undefined) return isSameClaim
+  // A namespace that a reconciler has installed again has the same purpose, although its UID differs.
+  const successor = plan.present(keyOf(claims, metadata.namespace!, metadata.name!))
+  if (isSameClaim && (isReconciled(namespace) || isReconciled(successor))) return true
   // A PVC that was restored once already has a new UID, but its volume is still named after the first one.
   const isFirstClaim = trashed.volume === `pvc-${metadata.uid}` && trashed.owner?.name === metadata.name
   return namespace.metadata.uid === trashed.namespaceUid && (isSameClaim || isFirstClaim)

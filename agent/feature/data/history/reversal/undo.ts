@@ -8,6 +8,7 @@ import { maxReadOperations } from '../model/log.ts'
 import { isByController, isHold, isOfStatus, isReversal, type Outline, outlineOf } from '../model/origins.ts'
 import { closedSecret } from '../model/permissions.ts'
 import type { QueryContext } from '../model/query-context.ts'
+import { isReconciled } from '../model/reconcilers.ts'
 import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
 import { isDerived, keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import { operationAt } from '../query/operation.ts'
@@ -19,6 +20,7 @@ import { refusePartOfHelmRun } from './helm.ts'
 import { isSameContent } from './plan/content.ts'
 import { Plan } from './plan/plan.ts'
 import { createDependents } from './recreation.ts'
+import { isSupersededRelease, returnCompanions } from './reinstallation.ts'
 
 /** What a command did to one object, from its first operation on it to its last. */
 interface Change {
@@ -113,6 +115,8 @@ async function takeBack(plan: Plan, { key, before, after, last }: Change): Promi
   else {
     const isSame = isSameContent((before ?? after)!, now, plan.definitionOf(key), [['metadata', 'finalizers']])
     const later = isSame ? undefined : await newestByPerson(plan.inquiry, key, last)
+    // Its reconciler has already created it again, and would overwrite the earlier version.
+    if (later && isReconciled(before) && isReconciled(now)) return
     // An object that an undo recreated differs in the fields that the cluster assigns, such as uids.
     if (later && !(before && isReversal(later))) {
       const what = before ? 'recreated' : 'changed'
@@ -163,9 +167,11 @@ async function createWhatWentWith(plan: Plan, deleted: readonly Change[]): Promi
     const ranges = resource === definitions ? [rangeBelow(keyOf(name, '', ''))] : await rangesOfNamespace(past, name)
     for await (const [key, object] of goneSince(ranges, change.first - 1)) {
       if (object === 'unknown') plan.missUnknown(key)
-      else if (object && !isDerived(nameOf(key)!, object)) plan.create(key, object)
+      else if (object && !isDerived(nameOf(key)!, object) && !isSupersededRelease(plan, object))
+        plan.create(key, object)
     }
     if (resource === definitions) owners.push(change)
+    else await returnCompanions(plan, name, change.first - 1)
   }
   for (const [namespace, [change]] of Map.groupBy(owners, ({ key }) => nameOf(key)!.namespace)) {
     const ranges = namespace === '' ? await rangesOfCluster(past) : await rangesOfNamespace(past, namespace)

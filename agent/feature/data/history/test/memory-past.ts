@@ -22,6 +22,7 @@ export class MemoryPast {
     }
   }
 
+  decryptedBy = () => this
   read = async ({ address }: OperationPosition) => this.operations[address]
   at = async (revision: Revision) => this.operations.find((one) => one.revision === revision)
   first = async (revision: Revision) => this.operations.find((one) => one.revision >= revision)

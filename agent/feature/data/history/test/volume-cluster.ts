@@ -14,7 +14,6 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
-import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
 import { seededRandom } from '../../../../../test/random/random.ts'
 import { SimulatedCluster } from '../../../../control/test/cluster.ts'
 import { VirtualTime } from '../../../../control/test/virtual-time.ts'
@@ -24,6 +23,8 @@ import { trashName } from '../../../../worker/volume/local-path/trash-directory.
 import { type UndeleteRequest, undelete } from '../../../../worker/volume/local-path/undelete.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
 import { Permissions, rootUser } from '../model/permissions.ts'
+import { type HistorySources, queryContextOf } from '../model/query-context.ts'
+import { recreatedClaimGuard } from '../recreated/admission.ts'
 import { reverse } from '../reversal/reversal.ts'
 import type { ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
 import { MemoryPast } from './memory-past.ts'
@@ -51,6 +52,7 @@ export class VolumeCluster {
     private readonly time: VirtualTime,
   ) {
     this.past = new MemoryPast(cluster.store)
+    cluster.api.registry.admission.add(recreatedClaimGuard(this.#sources()))
   }
 
   static async start(seed = 1): Promise<VolumeCluster> {
@@ -99,21 +101,22 @@ export class VolumeCluster {
 
   /** Undoes or restores, and waits for the controllers. Without an authorizer everything is allowed. */
   async reverse(spec: ReversalSpec, authorizer?: Authorizer): Promise<ReversalStatus> {
+    const inquiry = queryContextOf(this.#sources(), new Permissions(rootUser, this.cluster.store, authorizer))
+    const status = await reverse(inquiry, spec, { dryRun: false })
+    await this.settle()
+    return status
+  }
+
+  #sources(): HistorySources {
     const { store, api } = this.cluster
-    const past = this.past as unknown as TransactionHistory
-    const inquiry = {
-      past,
+    return {
       registry: api.registry,
       clusterVolumes: {
         list: async () => this.#listing(),
         undelete: (_: string, request: UndeleteRequest) => this.undelete(request),
       },
-      rights: new Permissions(rootUser, store, authorizer),
-      store: Object.assign(store, { past }) as unknown as ReplicatedStore,
+      store: Object.assign(store, { past: this.past }) as unknown as ReplicatedStore,
     }
-    const status = await reverse(inquiry, spec, { dryRun: false })
-    await this.settle()
-    return status
   }
 
   get trash(): VolumeTrash {

@@ -1,7 +1,8 @@
 import { expect, test } from 'bun:test'
 import type { Service, ServiceSpec } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { PlannedAddress } from '../../../../network/ownership/announcement-plan.ts'
 import { planOf } from './advertisement.ts'
-import { allocate } from './allocation.ts'
+import { allocate, type Grant } from './allocation.ts'
 import type { IPAddressPool, L2Advertisement } from './kinds.ts'
 import { addressesOf, readPools, sizeOf } from './pool.ts'
 
@@ -171,4 +172,29 @@ test.each<[Wanted, RegExp]>([
 ])('a Service with IPv6 pods, %j, gets %p', (wanted, expected) => {
   const [allocation] = run([two, dual], [wanted]).result.values()
   expect('refusal' in allocation! ? allocation.refusal : allocation!.addresses.join()).toMatch(expected)
+})
+
+test('an undo swaps addresses back within a namespace, and takes none from another namespace', () => {
+  const service = (key: string, has: string, former?: string) => {
+    const [namespace, name] = key.split('/')
+    const annotations = former ? { 'skein.local/former-addresses': former } : undefined
+    const object: Service = { metadata: { namespace, name, annotations }, spec: { ports: [{ port: 80 }] } }
+    return { object, planned: { address: has, pool: 'p0', services: [key] } as PlannedAddress }
+  }
+  const addresses = (...all: ReturnType<typeof service>[]) => {
+    const [services, planned] = [all.map((one) => one.object), all.map((one) => one.planned)]
+    const result = allocate({
+      services,
+      planned,
+      pools: poolsOf([other]),
+      reserved: new Map(),
+      namespaceLabels: () => ({}),
+    })
+    return services.flatMap((one) => (result.get(one) as Grant).addresses)
+  }
+  const [x, y] = ['10.0.1.1', '10.0.1.2']
+  expect(addresses(service('shop/a', x, y), service('shop/b', y, x))).toEqual([y, x])
+  // The controller may see one of the two annotations first.
+  expect(addresses(service('shop/a', x), service('shop/b', y, x))).toEqual([y, x])
+  expect(addresses(service('shop/a', x, y), service('web/b', y))).toEqual([x, y])
 })

@@ -10,7 +10,7 @@ import type { PlannedAddress } from '../../../../network/ownership/announcement-
 import { serviceSiteOf } from '../../../../network/ownership/service-site.ts'
 import { askedAddresses, whyNotShared } from './address-requests.ts'
 import { familiesOf, familyMismatch, fitsByDefault, requiresAll } from './families.ts'
-import { annotationOf } from './kinds.ts'
+import { annotationOf, formerAddressesAnnotation } from './kinds.ts'
 import { addressesOf, hasAddress, type Pool, type Range } from './pool.ts'
 
 export interface AllocationInput {
@@ -73,13 +73,22 @@ export function allocate(input: AllocationInput): Map<Service, Allocation> {
   return result
 }
 
+const formerAddressesOf = ({ metadata }: Service): string[] =>
+  metadata?.annotations?.[formerAddressesAnnotation]?.split(',', 2) ?? []
+
 class Ledger {
+  /** The Services that ask for their former addresses, by namespace. */
+  readonly #returning: Map<string, Service[]>
   readonly #input: AllocationInput
   /** By the site of the pool, then by address. */
   readonly #users = new Map<string | undefined, Map<string, Set<Service>>>()
 
   constructor(input: AllocationInput) {
     this.#input = input
+    this.#returning = Map.groupBy(
+      input.services.filter((one) => formerAddressesOf(one).length > 0),
+      namespaceOf,
+    )
   }
 
   /** The Service's claim, or why it can have no address. */
@@ -111,7 +120,10 @@ class Ledger {
     const planned = this.#input.planned.filter(({ services }) => services.includes(key)).map(({ address }) => address)
     const had = [...planned, ...(service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])]
     for (const pool of pools) {
-      const inside = had.filter((address) => this.#isIn(pool, address) && !this.#obstacle(service, pool, address))
+      const candidates = asked.length > 0 ? had : this.#afterUndo(service, pool, had)
+      const inside = candidates.filter(
+        (address) => this.#isIn(pool, address) && !this.#obstacle(service, pool, address),
+      )
       const families = pool.fault ? allFamilies : familiesOf(service, pool)
       const addresses =
         asked.length > 0
@@ -120,6 +132,26 @@ class Ledger {
       if (addresses.length > 0) return this.#take(service, { pool, addresses })
     }
     return undefined
+  }
+
+  /** A former address comes first, and is taken from another Service only within the namespace. */
+  #afterUndo(service: Service, pool: Pool, had: string[]): string[] {
+    const namespace = namespaceOf(service)
+    const returning = this.#returning.get(namespace)
+    if (!returning) return had
+    const isForeign = (address: string): boolean =>
+      this.#input.planned.some(
+        (one) =>
+          one.address === address &&
+          one.pool === pool.name &&
+          one.services.some((key) => !key.startsWith(`${namespace}/`)),
+      )
+    const isWanted = (address: string): boolean =>
+      returning.some(
+        (other) => formerAddressesOf(other).includes(address) && whyNotShared(service, other) !== undefined,
+      )
+    const former = formerAddressesOf(service).filter((address) => !isForeign(address))
+    return [...former, ...had.filter((address) => isForeign(address) || !isWanted(address))]
   }
 
   takeAsked(service: Service, pool: Pool, addresses: string[]): Allocation {

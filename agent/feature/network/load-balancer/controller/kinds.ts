@@ -67,6 +67,8 @@ export const poolNamespaces = ['metallb-system', 'metallb', 'kube-system']
 export const poolClass = 'skein.local/pool'
 
 export const fromPoolAnnotation = 'metallb.io/ip-allocated-from-pool'
+/** Set by an undo: the pool addresses that the Service should get back if it can. Removed after one allocation. */
+export const formerAddressesAnnotation = 'skein.local/former-addresses'
 
 /** Reads an annotation under MetalLB's current or former prefix. */
 export function annotationOf(

@@ -10,7 +10,7 @@ import { addressedCondition, isAddressed } from '../../../../network/ownership/a
 import { waitingReasons } from '../../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../../network/ownership/port-owners.ts'
 import { portsCondition } from './concerned-services.ts'
-import { fromPoolAnnotation } from './kinds.ts'
+import { formerAddressesAnnotation, fromPoolAnnotation } from './kinds.ts'
 
 /** Cloud load balancers use this finalizer for their cleanup. Skein has nothing to clean up, and removes it. */
 const cleanupFinalizer = 'service.kubernetes.io/load-balancer-cleanup'
@@ -69,8 +69,13 @@ async function tellMetadata(given: Service, { pool }: Outcome, writer: Writer): 
   let service = given
   if ((service.spec?.type !== 'LoadBalancer' || isDeleting(service)) && hasFinalizer(service, cleanupFinalizer))
     service = await writer.update(services, withoutFinalizer(service, cleanupFinalizer))
-  const { [fromPoolAnnotation]: poolBefore, ...others } = service.metadata?.annotations ?? {}
-  if (isDeleting(service) || poolBefore === pool || !(pool || isAddressed(service))) return service
+  const {
+    [fromPoolAnnotation]: poolBefore,
+    [formerAddressesAnnotation]: former,
+    ...others
+  } = service.metadata?.annotations ?? {}
+  const isCurrent = poolBefore === pool || !(pool || isAddressed(service))
+  if (isDeleting(service) || (isCurrent && former === undefined)) return service
   const annotations = pool ? { ...others, [fromPoolAnnotation]: pool } : others
   return await writer.update(services, withMetadata(service, { annotations }))
 }

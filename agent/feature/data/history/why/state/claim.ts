@@ -4,6 +4,7 @@ import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
 import { blockedDeletion, type Objects } from '../../../../operations/alerts/index.ts'
 import { enlargement, fullnessOf, type VolumeSummary } from '../../../volumes/index.ts'
+import { awaitedUndo } from '../../model/reconcilers.ts'
 import type { Facts, Finding } from './facts.ts'
 import { ifMissing, lastEvent, missing } from './finding.ts'
 import { isSilent, silentServer } from './server.ts'
@@ -18,6 +19,12 @@ export function explainClaim(facts: Facts, claim: PersistentVolumeClaim, explain
     return {
       text: `PVC ${name} is being deleted${user ? `, and waits until pod ${user.metadata!.name} is gone` : ''}`,
       action: blockedDeletion(facts, 'persistentvolumeclaims', claim)?.remedy,
+    }
+  const revision = awaitedUndo(claim)
+  if (revision !== undefined)
+    return {
+      text: `PVC ${name} was deleted and created again, and waits for its earlier data`,
+      action: `get the data back with skein undo ${revision}, or delete the PVC to start empty`,
     }
   const stored = explainVolume(facts, claim)
   if (stored) return stored

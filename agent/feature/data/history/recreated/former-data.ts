@@ -1,0 +1,99 @@
+/** Finds the data that a new PVC would hide, from the history of its name. */
+
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
+import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
+import type { Revision } from '../../../../../mesh/store/store.ts'
+import type { OperationPosition } from '../../../../../mesh/store/view/rows.ts'
+import {
+  bindCompletedAnnotation,
+  isLocalPath,
+  selectedNodeAnnotation,
+} from '../../../../control/object/volume-match.ts'
+import type { HistorySources } from '../model/query-context.ts'
+import { awaitedUndo, isReconciled } from '../model/reconcilers.ts'
+import { keyOf, living, parsedObject, presentObject, volumeResource } from '../model/stored-object.ts'
+import { mayBeFolder } from '../reversal/trashed-volumes.ts'
+
+/** How many writes to a Terminating object are searched for the one that deleted it. */
+const maxTerminatingWrites = 200
+
+interface Deletion {
+  place: OperationPosition
+  /** Just before its deletion. */
+  object: ApiObject
+}
+
+/** The volume of the deleted PVC of this name, and the revision to undo. Undefined if the new PVC may start empty. */
+export async function findFormerData(
+  sources: HistorySources,
+  request: AdmissionRequest,
+): Promise<{ volume: string; revision: Revision } | undefined> {
+  const { store, registry } = sources
+  const key = keyOf('persistentvolumeclaims', request.namespace, request.object!.metadata.name ?? '')
+  if (presentObject(registry, key)) return undefined
+  const past = store.past.decryptedBy(sources.decrypt)
+  const deletion = await lastDeletion(past, key, store.revision + 1)
+  const volume = deletion?.object.spec?.volumeName as string | undefined
+  if (!deletion || !volume) return undefined
+  // A PVC that was itself still waiting passes on what it waited for.
+  const awaited = awaitedUndo(deletion.object)
+  if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
+  const revision = await indirectDeletion(past, deletion, request)
+  if (revision === undefined || !(await mayStillExist(sources, deletion.object, volume))) return undefined
+  return { volume, revision: awaited ?? revision }
+}
+
+async function objectAt(past: TransactionHistory, key: string, revision: Revision): Promise<ApiObject | undefined> {
+  return parsedObject((await past.valuesAt([key], revision))[0]?.value)
+}
+
+/** For an object that is absent or Terminating just before this revision. */
+async function lastDeletion(past: TransactionHistory, key: string, before: Revision): Promise<Deletion | undefined> {
+  for (const place of await past.before(before, maxTerminatingWrites, [{ from: key, to: key }])) {
+    const object = living(await objectAt(past, key, place.revision - 1))
+    if (object) return { place, object }
+  }
+  return undefined
+}
+
+/** The revision at which the PVC's namespace was deleted, or its reconciler pruned it. Undefined if somebody chose the PVC. */
+async function indirectDeletion(
+  past: TransactionHistory,
+  { place }: Deletion,
+  { namespace, object, context }: AdmissionRequest,
+): Promise<Revision | undefined> {
+  const namespaceKey = keyOf('namespaces', '', namespace)
+  if ((await objectAt(past, namespaceKey, place.revision - 1))?.metadata.deletionTimestamp)
+    return (await lastDeletion(past, namespaceKey, place.revision))?.place.revision
+  const isPruned = isReconciled(object) && (await past.read(place))?.author.user === context.user.name
+  return isPruned ? place.revision : undefined
+}
+
+async function mayStillExist(
+  { registry, clusterVolumes }: HistorySources,
+  claim: ApiObject,
+  name: string,
+): Promise<boolean> {
+  const { namespace, name: claimName, annotations = {} } = claim.metadata
+  const isOwn = (owner?: { namespace?: string; name?: string }): boolean =>
+    owner?.namespace === namespace && owner?.name === claimName
+  const replicated = presentObject(registry, keyOf(volumeResource, '', name)) as ReplicatedVolume | undefined
+  if (replicated) return !replicated.status.purged && isOwn(replicated.spec.claim)
+  const volume = presentObject(registry, keyOf('persistentvolumes', '', name)) as PersistentVolume | undefined
+  if (volume) {
+    const { claimRef, persistentVolumeReclaimPolicy } = volume.spec ?? {}
+    // Without the UID, the PV binds to the new PVC anyway.
+    const isReleased = isOwn(claimRef) && Boolean(claimRef?.uid)
+    return isReleased && (isLocalPath(volume) || persistentVolumeReclaimPolicy === 'Retain')
+  }
+  if (!clusterVolumes || !mayBeFolder(claim)) return false
+  const node = annotations[selectedNodeAnnotation]
+  const first = await clusterVolumes.list(node ? [node] : undefined)
+  const isIn = ({ trash }: typeof first): boolean => trash.some((one) => one.volume === name && isOwn(one.owner))
+  if (isIn(first) || first.unanswered.some(({ reason }) => reason === 'unreachable')) return true
+  // The volume may have moved since it was provisioned.
+  return node !== undefined && isIn(await clusterVolumes.list())
+}

@@ -1,0 +1,146 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import {
+  persistentvolumeclaims as claims,
+  namespaces,
+  secrets,
+  services,
+  statefulsets,
+} from '../../../../../api/schema/generated/resources.ts'
+import { admissionPlugins } from '../../volumes/flux-pruning.ts'
+import { awaitedUndo } from '../model/reconcilers.ts'
+import { claim, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
+
+const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' }
+const name = 'data-db-0'
+let t: VolumeCluster
+beforeEach(async () => {
+  t = await VolumeCluster.start()
+})
+afterEach(() => t.stop())
+
+const flux = (ref: ResourceRef) =>
+  t.cluster.api
+    .client('system:serviceaccount:flux-system:kustomize-controller')
+    .resource(ref as ResourceRef<ApiObject>, ref.namespaced ? namespace : undefined)
+const apply = async (ref: ResourceRef, object: object) => {
+  await flux(ref).create(object as ApiObject)
+  await t.settle()
+}
+const awaited = async (pvc = name) => awaitedUndo(await t.of(claims).get(pvc))
+const phase = async (pvc = name) => (await t.of(claims).get(pvc)).status?.phase
+
+/** Returns the volume and the revision of the namespace's deletion. */
+async function installAndDelete(storageClass?: string): Promise<[string, number]> {
+  await t.patch(namespaces, namespace, { metadata: { labels } })
+  await apply(statefulsets, statefulSet({ replicas: 1 }, storageClass))
+  return [await t.volumeOf(name), await t.delete(namespaces, namespace)]
+}
+
+async function reinstall(storageClass?: string, metadata: object = { labels }): Promise<void> {
+  await apply(namespaces, { metadata: { name: namespace, ...metadata } })
+  await apply(statefulsets, statefulSet({ replicas: 1 }, storageClass))
+}
+
+test.each(['local-path', 'kept'])('a reinstalled namespace waits, and one undo returns its %s volume', async (kind) => {
+  const [volume, revision] = await installAndDelete(kind)
+  await reinstall(kind, { labels: { ...labels, commit: 'later' } })
+  expect([await phase(), await awaited()]).toEqual(['Pending', revision])
+  expect((await t.reverse({ revision })).obstacles).toEqual([])
+  expect([await phase(), await awaited(), t.data()]).toEqual(['Bound', undefined, [volume]])
+})
+
+test('the PVC still waits for the first deletion after a second one, and a restore also returns the data', async () => {
+  const [volume, revision] = await installAndDelete()
+  await reinstall()
+  await t.delete(namespaces, namespace)
+  await reinstall()
+  expect(await awaited()).toBe(revision)
+  await t.reverse({ to: { revision: revision - 1 }, namespace })
+  expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
+})
+
+test('the PVC waits while the node with the trash is off, and the undo can be repeated', async () => {
+  const [volume, revision] = await installAndDelete()
+  await t.stopProvisioner()
+  await reinstall()
+  expect((await t.reverse({ revision })).obstacles[0]?.message).toContain('does not respond')
+  expect(await awaited()).toBe(revision)
+  t.startProvisioner()
+  await t.reverse({ revision })
+  expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
+})
+
+test('deleting a PVC by name starts afresh, whether it waits or is in use', async () => {
+  const volumes = [(await installAndDelete())[0]]
+  await reinstall()
+  await t.delete(claims, name)
+  volumes.push(await t.volumeOf(name))
+  await t.delete(statefulsets, 'db')
+  await t.delete(claims, name)
+  await apply(statefulsets, statefulSet({ replicas: 1 }))
+  volumes.push(await t.volumeOf(name))
+  expect([await phase(), new Set(volumes).size, t.trash.list().length]).toEqual(['Bound', 3, 2])
+})
+
+test.each(['has no reconciler', 'was purged'])('a namespace that %s starts empty', async (why) => {
+  const [volume] = await installAndDelete()
+  if (why === 'was purged') await t.trash.purge(volume)
+  await reinstall(undefined, why === 'was purged' ? { labels } : {})
+  expect(await phase()).toBe('Bound')
+  expect(t.data()).not.toContain(volume)
+})
+
+test('a PVC that Flux pruned waits when Flux creates it again, but not when a person does', async () => {
+  const prune = async () => {
+    await flux(claims).delete('a')
+    await t.settle()
+  }
+  await apply(claims, claim('a', undefined, { labels }))
+  const volume = await t.volumeOf('a')
+  await prune()
+  await apply(claims, claim('a', undefined, { labels }))
+  await t.reverse({ revision: await awaited('a') })
+  expect([await phase('a'), t.data()]).toEqual(['Bound', [volume]])
+  await prune()
+  await t.create(claims, claim('a', undefined, { labels }))
+  expect(await phase('a')).toBe('Bound')
+  expect(t.data()).not.toContain(volume)
+})
+
+test("the data returns with its chart's password and its pool address, but without Helm's old records", async () => {
+  async function install(password: string, ip: string, version: number): Promise<void> {
+    const ofChart = { 'meta.helm.sh/release-name': 'db' }
+    await apply(secrets, { metadata: { name: 'db', annotations: ofChart }, stringData: { password } })
+    await apply(secrets, { metadata: { name: `v${version}`, labels: { name: 'db' } }, type: 'helm.sh/release.v1' })
+    const annotations = { 'metallb.io/ip-allocated-from-pool': 'lan' }
+    const spec = { type: 'LoadBalancer', loadBalancerClass: 'example.com/other', ports: [{ port: 5432 }] }
+    await apply(services, { metadata: { name: 'db', annotations }, spec })
+    await flux(services).patch('db', { status: { loadBalancer: { ingress: [{ ip }] } } }, { type: 'merge' }, 'status')
+  }
+  await install('first', '192.0.2.1', 7)
+  const [, revision] = await installAndDelete()
+  await reinstall()
+  await install('second', '192.0.2.2', 1)
+  await t.reverse({ revision })
+  const { items } = await t.of(secrets).list()
+  expect(items.map(({ metadata }) => metadata.name)).toEqual(['db', 'v1'])
+  expect(items[0]!.data).toEqual({ password: btoa('first') })
+  expect((await t.of(services).get('db')).metadata.annotations?.['skein.local/former-addresses']).toBe('192.0.2.1')
+})
+
+test('Flux is told not to prune a protected namespace and its PVCs, unless they allow it', async () => {
+  const prune = 'kustomize.toolkit.fluxcd.io/prune'
+  for (const plugin of admissionPlugins()) t.cluster.api.registry.admission.add(plugin)
+  const markOf = async (ref: ResourceRef, object: object) =>
+    (await flux(ref).create(object as ApiObject)).metadata.annotations?.[prune]
+  expect(await markOf(claims, claim('unprotected', undefined, { labels }))).toBeUndefined()
+  await t.patch(namespaces, namespace, { metadata: { labels: { ...labels, 'skein.local/site': 'lyon' } } })
+  expect((await t.of(namespaces).get(namespace)).metadata.annotations?.[prune]).toBe('disabled')
+  expect(await markOf(claims, claim('kept', undefined, { labels }))).toBe('disabled')
+  expect(await markOf(claims, claim('manual'))).toBeUndefined()
+  expect(await markOf(claims, claim('cache', undefined, { labels, annotations: { [prune]: 'enabled' } }))).toBe(
+    'enabled',
+  )
+})
