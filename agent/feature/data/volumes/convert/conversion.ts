@@ -15,7 +15,7 @@ import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-orig
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from '../source/fill/fills.ts'
 import { cancelled, checkFit, converted, lastStep } from './decisions.ts'
-import { stopPods } from './pods.ts'
+import { awaitBudgets, stopPods } from './pods.ts'
 import { TreeCopy } from './tree-copy.ts'
 
 /** File timestamps are coarse, and a write may have begun earlier. */
@@ -90,6 +90,8 @@ export class Conversion {
       return copy.run({ signal, settledBeforeMs, progress: (bytes) => progress(step, bytes, totalBytes) })
     }
     for (const step of ['copying', 'copying changes']) {
+      // Waiting before this pass keeps the last pass short.
+      if (step === 'copying changes') await awaitBudgets(this.client, this.held.volume.spec.claim, progress, signal)
       const usedBytes = await diskUsage(folder)
       checkFit(usedBytes, this.held.volume.spec.sizeBytes)
       const settledBeforeMs = Date.now() - settleMs
@@ -98,6 +100,7 @@ export class Conversion {
       // Otherwise the pods would wait for this.
       await flushFilesystem(directory)
     }
+    await awaitBudgets(this.client, this.held.volume.spec.claim, progress, signal)
     progress('stopping the pods')
     await writeFile(fenceOf(this.#folder), '', { flush: true })
     await syncDirectory(dirname(this.#folder))
