@@ -143,3 +143,11 @@ test('during an outage, a private image comes from another site only for its Sec
   for (const image of [app, byDigest])
     expect(await scene.run(hub, image, { secret: '' })).toContain('connection refused')
 }, 300_000)
+
+test('during an outage, a Secret with a renewed password still opens the local image', async () => {
+  const auths = { [registryHost]: { username: 'renewed', password: 'renewed' } }
+  const patch = { stringData: { '.dockerconfigjson': JSON.stringify({ auths }) } }
+  await hub.kubectl(['patch', 'secret', 'login', '-p', JSON.stringify(patch)])
+  expect(await scene.run(hub, app, { policy: 'Always' })).toStartWith('running')
+  expect(await scene.run(hub, app, { policy: 'Always', secret: 'wrong' })).toContain('connection refused')
+}, 300_000)

@@ -3,6 +3,9 @@ import { shortId } from './listing.ts'
 /** A blob had the wrong content, and was discarded. */
 export class DigestMismatchError extends Error {}
 
+/** The registry failed before it named an image, and no node has a copy that was pulled with these credentials. */
+export class RegistryOutageError extends Error {}
+
 /** A pull that no pod is waiting for needs the uplink outside the site's hours for bulk transfers. */
 export class OutsideHoursError extends Error {
   constructor() {

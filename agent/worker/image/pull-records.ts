@@ -9,7 +9,7 @@ import { type Credentials, pullCredentials } from './credentials.ts'
 import type { Images, PullOptions } from './images.ts'
 import type { NodeCredentials } from './node-credentials.ts'
 import { type CredentialHash, mayUseImage, type PullState, repositoryOf, withPulled } from './pull-access.ts'
-import { OutsideHoursError } from './pull-errors.ts'
+import { OutsideHoursError, RegistryOutageError, registryStatus } from './pull-errors.ts'
 import type { PulledImage } from './pull-request.ts'
 
 /** Credentials for pulling an image, and the hash that is recorded if the pull succeeds. */
@@ -81,7 +81,8 @@ export class PullRecords {
 
   /**
    * Tries the pod's credentials and then the node's, one at a time, so that it is known which the registry accepts. An
-   * image that the node's credentials pulled is available to all pods.
+   * image that the node's credentials pulled is available to all pods. During an outage, this node's own copy also serves
+   * a Secret whose password has been renewed since the pull.
    */
   async pullWithAny(
     image: string,
@@ -92,13 +93,22 @@ export class PullRecords {
     const { credentials = [], problems = [], refusal } = (await this.#nodeCredentials?.find(image)) ?? {}
     const all: Partial<PullCandidate>[] = [...offers, ...credentials.map((one) => ({ credentials: one }))]
     const failures = new Set<string>()
+    const outages: Error[] = []
     for (const offer of all.length > 0 ? all : [undefined]) {
       try {
         return await this.pull(image, offer, () => images.pull(image, offer?.credentials, { ...options, refusal }))
       } catch (error) {
         if (error instanceof OutsideHoursError) throw error
         failures.add(runtimeMessage(error))
+        if (error instanceof RegistryOutageError) outages.push(error)
       }
+    }
+    const isOutage = !refusal && outages.length === Math.max(1, all.length)
+    const id = isOutage ? await this.usable(image, offers) : undefined
+    // Without a recorded pull, it is unknown whose image this is.
+    if (id !== undefined && this.#state.images[id]?.[repositoryOf(nameOf(image))] !== undefined) {
+      if (image.includes('@')) return { id }
+      return { id, fallbackReason: outages[0]!.message, isRateLimited: registryStatus(outages[0]!) === 429 }
     }
     throw new Error([...[...failures].slice(0, 3), ...problems].join('; '))
   }

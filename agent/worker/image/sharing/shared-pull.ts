@@ -1,7 +1,13 @@
 import { parseReference } from '../../oci/reference.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import { repositoryOf } from '../pull-access.ts'
-import { DigestMismatchError, isOutage, OutsideHoursError, registryStatus } from '../pull-errors.ts'
+import {
+  DigestMismatchError,
+  isOutage,
+  OutsideHoursError,
+  RegistryOutageError,
+  registryStatus,
+} from '../pull-errors.ts'
 import { sourceLabelOf } from '../pull-progress.ts'
 import type { PulledImage, PullRequest } from '../pull-request.ts'
 import type { ImageSharing } from './image-sharing.ts'
@@ -48,7 +54,8 @@ export class SharedPull {
       const search = { isOutage: isOutage(error as Error), includesOtherSites: false }
       const nearby = search.isOutage && !checksTag && (await this.#fromPeers(search))
       const pulled = nearby || (await this.#fromPeers({ ...search, includesOtherSites: true }))
-      if (!pulled) throw new Error(runtimeMessage(error) + this.#peerProblem)
+      const knowsNoImage = search.isOutage && this.#resolved === undefined && this.#peerProblem === ''
+      if (!pulled) throw new (knowsNoImage ? RegistryOutageError : Error)(runtimeMessage(error) + this.#peerProblem)
       if (!pulled.isImported) this.#sharing.outagePullCount++
       const isExact = this.#resolved !== undefined || name.includes('@')
       // Imported images usually have a name that no registry serves.
