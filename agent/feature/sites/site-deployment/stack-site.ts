@@ -33,10 +33,10 @@ import {
   annotationOf,
   finishedJobsAnnotation,
   knownClaimsAnnotation,
-  restoredAtAnnotation,
+  restoredObjectsAnnotation,
   stoppedAtAnnotation,
 } from './release/marks.ts'
-import { finishedJobs, grownClaims, isLeftOver, knownClaims } from './release/upkeep.ts'
+import { finishedJobs, grownClaims, isLeftOver, knownClaims, restoredObjects } from './release/upkeep.ts'
 import { blocksUpdate, resumed, stopped, workloadKinds } from './release/workloads.ts'
 import { stopProgress } from './rollout.ts'
 import type { SiteProgress } from './shared/kind.ts'
@@ -162,7 +162,7 @@ export class StackSite {
     if (proposal && !isInstalled(proposal)) await this.writer.delete(configmaps, proposal)
     const now = new Date(this.context.clock.nowMs()).toISOString()
     // Pods may have started with the changed configuration, so they must restart when Helm restores it.
-    if (this.drift.hasChangedConfiguration) await this.#annotateNamespace({ [restoredAtAnnotation]: now })
+    await this.#annotateNamespace({ [restoredObjectsAnnotation]: restoredObjects(owner, this.drift, now) })
     const annotations = {
       ...stackChartAnnotations(stack),
       [versionAnnotation]: version.digest,

@@ -33,7 +33,8 @@ export interface Drift {
   missing: { kind: string; name: string }[]
   /** Such as `Deployment till (spec.replicas)`. It never has a value, which may be a secret. */
   changed: string[]
-  hasChangedConfiguration?: boolean
+  /** Such as `configmaps/prices`. */
+  changedConfiguration?: string[]
   /** When to compare again, if the release has kinds whose changes cause no event. */
   expiresMs?: number
 }
@@ -122,7 +123,8 @@ export class DriftCache {
       const path = live && firstDifference(body, live)
       if (!live || isDeleting(live)) drift.missing.push({ kind, name })
       else if (path) drift.changed.push(`${kind} ${name} (${path})`)
-      if (path && (kind === configmaps.kind || kind === secrets.kind)) drift.hasChangedConfiguration = true
+      if (path && (kind === configmaps.kind || kind === secrets.kind))
+        drift.changedConfiguration = [...(drift.changedConfiguration ?? []), `${ref!.resource}/${name}`]
     }
     for (const object of this.#clusterObjects(namespace)) {
       const ref = resourceOf(object, informers.crdOutlines())

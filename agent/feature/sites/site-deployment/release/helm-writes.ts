@@ -21,6 +21,7 @@ import {
   jobStateAnnotation,
   knownClaimsAnnotation,
   restoredAtAnnotation,
+  restoredObjectsAnnotation,
   sizesAnnotation,
 } from './marks.ts'
 import { jobDigest } from './upkeep.ts'
@@ -29,17 +30,20 @@ import { jobDigest } from './upkeep.ts'
 function stampConfiguration({ object, view, namespace }: AdmissionRequest): void {
   const template = (object as Deployment).spec?.template
   if (!template?.spec) return
+  const own = view.get(namespaces, '', namespace)?.object
+  const restored = entriesOf(own, restoredObjectsAnnotation)
   const used = podReferences({ spec: { ...template.spec, imagePullSecrets: undefined } }).flatMap(
     ([resource, name]) => {
       if (resource !== 'configmaps' && resource !== 'secrets') return []
       const source = view.get({ group: '', resource }, namespace, name)?.object
       const isHook = annotationOf(source, 'helm.sh/hook') !== undefined
       if (!source || !(isHook || isOfRelease(source) || stackOf(source))) return []
+      const restorations = restored.filter((entry) => entry.startsWith(`${resource}/${name}=`))
       // The UID salts the digest, which more users can read than a Secret. A hook gets a new UID in each run.
-      return [[isHook || source.metadata.uid, source.data, source.binaryData]]
+      return [[isHook || source.metadata.uid, source.data, source.binaryData, ...restorations]]
     },
   )
-  const restoredAt = annotationOf(view.get(namespaces, '', namespace)?.object, restoredAtAnnotation)
+  const restoredAt = annotationOf(own, restoredAtAnnotation)
   annotate(template, configAnnotation, used.length > 0 ? digestOf([used, restoredAt]) : undefined)
 }
 

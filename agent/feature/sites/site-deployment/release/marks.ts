@@ -11,7 +11,9 @@ export const sizesAnnotation = 'skein.local/volume-sizes'
 export const finishedJobsAnnotation = 'skein.local/finished-jobs'
 /** On a Namespace: the PVCs of its release that have existed, which Helm must not create again. */
 export const knownClaimsAnnotation = 'skein.local/known-pvcs'
-/** On a Namespace: when a rollout last undid a change by hand to a ConfigMap or Secret. */
+/** On a Namespace: `RESOURCE/NAME=TIME` for each ConfigMap or Secret of which a rollout has undone a change by hand. */
+export const restoredObjectsAnnotation = 'skein.local/restored-objects'
+/** Release 0.5.0 wrote one time for the whole namespace. It stays in the digests, because pods would restart without it. */
 export const restoredAtAnnotation = 'skein.local/config-restored'
 /** On a Namespace: when its site was stopped. */
 export const stoppedAtAnnotation = 'skein.local/site-stack-stopped'

@@ -20,6 +20,7 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { resourcesServed } from '../../../../../api/schema/resource.ts'
 import { VirtualTime } from '../../../../control/test/virtual-time.ts'
 import { helmCrds } from '../../../applications/helm/settings.ts'
+import { digestOf } from '../../../applications/manifests/index.ts'
 import { siteStackCrds } from '../settings.ts'
 import { siteStacks } from '../shared/stack.ts'
 import { claim, fates, job, object, settings, workload } from '../test/objects.ts'
@@ -148,6 +149,26 @@ test('pods restart when a rollout undoes a change by hand to their configuration
   await rollOut(objects)
   await rollOut(objects)
   expect(runs).toEqual(['good', 'good'])
+})
+
+test('undoing a change by hand restarts no pod that uses other configuration', async () => {
+  const objects = [settings('1'), object(configmaps, 'prices', { data: { vat: '20' } }), workload(deployments)]
+  await rollOut(objects)
+  await t.of(configmaps, 'shop-a').patch('prices', { data: { vat: '19' } }, merge)
+  await t.until(async () => (await t.status())!.sites[0]!.message?.startsWith('changed in the site'))
+  await rollOut(objects)
+  expect(runs).toEqual(['good'])
+})
+
+test("the time of release 0.5.0 stays in a workload's digest, so that an upgrade restarts nothing", async () => {
+  const restoredAt = '2026-01-01T00:00:00.000Z'
+  const annotations = { 'skein.local/config-restored': restoredAt }
+  await t.of(namespaces).patch('shop-a', { metadata: { annotations } }, merge)
+  await rollOut([settings('1'), workload(deployments)])
+  const { metadata, data } = await t.of(configmaps, 'shop-a').get('settings')
+  const { template } = (await t.of(deployments, 'shop-a').get('till')).spec!
+  const digest = digestOf([[[metadata!.uid, data, undefined]], restoredAt])
+  expect(template.metadata!.annotations!['skein.local/config-digest']).toBe(digest)
 })
 
 test('a revert removes the workload that a failed run of Helm has left', async () => {

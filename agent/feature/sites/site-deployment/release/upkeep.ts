@@ -13,11 +13,14 @@ import {
   finishedJobsAnnotation,
   isOfRelease,
   knownClaimsAnnotation,
+  restoredObjectsAnnotation,
   sizesAnnotation,
 } from './marks.ts'
 
 const maxFinishedJobs = 200
 const maxKnownClaims = 200
+/** Beyond this, the oldest entry is dropped, and the pods that use its object restart once more. */
+const maxRestoredObjects = 200
 
 /** Of its name and the fields that cannot be changed, without what the API generates. */
 export function jobDigest(job: Job): string {
@@ -46,6 +49,18 @@ export function knownClaims(
   const earlier = entriesOf(namespace, knownClaimsAnnotation).filter((name) => !declared || isDeclared(name))
   const present = claims.filter((one) => !isDeleting(one) && (isOfRelease(one) || isDeclared(nameOf(one)))).map(nameOf)
   return [...new Set([...earlier, ...present])].sort().slice(0, maxKnownClaims).join()
+}
+
+/** The namespace's record of restored configuration, after a rollout that begins `now` has undone the changes by hand. */
+export function restoredObjects(
+  namespace: KubernetesObject,
+  { changedConfiguration = [] }: Drift,
+  now: string,
+): string {
+  const earlier = entriesOf(namespace, restoredObjectsAnnotation).filter(
+    (entry) => !changedConfiguration.includes(entry.split('=')[0]!),
+  )
+  return [...earlier, ...changedConfiguration.map((name) => `${name}=${now}`)].slice(-maxRestoredObjects).join()
 }
 
 /** Helm prunes only what a successful revision had, so it never removes a workload that a failed revision has added. */
