@@ -1,5 +1,7 @@
 import { statfs } from 'node:fs/promises'
+import type { Informer } from '../../api/client/informer.ts'
 import { secrets } from '../../api/schema/generated/resources.ts'
+import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
 import { defaultLimits } from './node/flags.ts'
 import { readAll } from './pod/container-starter.ts'
@@ -10,12 +12,14 @@ import type { WorkerOptions } from './worker-options.ts'
 export function neighbourImages(
   parts: WorkerContext,
   { nodeName, dataDirectory, bulk, limits = defaultLimits, isEligibleNode = () => true }: WorkerOptions,
+  ownPods: Informer<Pod>,
   pulled: () => void,
 ): ImagePrefetcher {
   return new ImagePrefetcher({
     ...parts,
     nodeName,
     isEligibleNode,
+    ownPods,
     pulled,
     bulk,
     async secrets(namespace, names) {

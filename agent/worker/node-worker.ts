@@ -81,7 +81,7 @@ export class NodeWorker implements Worker {
     this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options))
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
-    this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
+    this.prefetcher = neighbourImages(parts, options, podInformer, refresh)
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.#repair)
     this.#repair = imageRepair(given, this.#podWorkers, this.#images)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))

@@ -45,6 +45,12 @@ export function lackText(node: KubernetesObject, capability: Capability): string
   return lack && texts[lack]
 }
 
+/** The entry of a full peer that pulls an update's images when a controller waits for them. Release 0.5.0 does not. */
+export const updatePullsEntry = 'update-pulls=ok'
+
+export const pullsBeforeUpdates = (node: KubernetesObject): boolean =>
+  publishedText(node).split(',').includes(updatePullsEntry)
+
 /** The reason of the Ready condition, which is False, while a node runs with `--disable-worker`. */
 export const workerDisabledReason = 'WorkerDisabled'
 

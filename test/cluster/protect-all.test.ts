@@ -1,5 +1,12 @@
 import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { readImageArchive } from '../../agent/worker/oci/archive.ts'
+import { writeImageArchive } from '../fixtures/images/archive.ts'
+import { makeImages } from '../fixtures/images/make.ts'
+import { output } from '../lab/command.ts'
 import { claim, claimed, manifest } from '../lab/script-pod.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { tellingService } from '../lab/telling-pods.ts'
@@ -32,6 +39,40 @@ const application = manifest(
   },
 )
 
+/** The new image is in no registry, and arrives later by an import. */
+async function updatesOnlyWithImage(responds: () => Promise<boolean>): Promise<void> {
+  const image = '127.0.0.1:1/db:2'
+  const kubectl = (line: string) => shop.office.kubectl(line.split(' '))
+  const pod = () => kubectl('get pod db-0 -o jsonpath={.metadata.uid},{.metadata.deletionTimestamp}')
+  const before = await pod()
+  await kubectl(`set image statefulset/db main=${image}`)
+  await shop.until('the update says why it waits', async () =>
+    (await kubectl('get statefulset db -o jsonpath={.status.conditions}')).includes(`cannot pull ${image}`),
+  )
+  expect(await pod()).toBe(before)
+  await shop.until('the old version responds', responds)
+  const scratch = mkdtempSync(join(tmpdir(), 'skein-update-'))
+  try {
+    const [archive, root] = [join(scratch, 'db.tar'), join(scratch, 'root')]
+    const [busybox] = await readImageArchive(makeImages(['busybox'])[0]!)
+    mkdirSync(root)
+    for (const blob of busybox!.blobs.values()) {
+      if (!blob.mediaType.includes('layer') || 'bytes' in blob) continue
+      const layer = Bun.file(blob.file).slice(blob.offset, blob.offset + blob.sizeBytes)
+      await Bun.write(archive, await layer.bytes())
+      await output(['tar', '-xf', archive, '-C', root])
+    }
+    writeImageArchive(archive, { name: image, layers: [root], config: { Env: ['PATH=/bin'] } }, join(scratch, 'layout'))
+    await shop.office.ask('images', 'add', archive)
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
+  }
+  await shop.until('the new version runs', async () =>
+    (await kubectl('get pods -o jsonpath={..containers[0].image},{..phase}')).includes(`${image},Running`),
+  )
+  await shop.until('the new version responds', responds)
+}
+
 test('protect --all replicates an application at the addresses that it had, and covers a new namespace', async () => {
   shop = await Shop.open('protect-all', { nodes: 3, perSite: 3, siteNames: [] })
   const { cluster, office: first } = shop
@@ -60,6 +101,8 @@ test('protect --all replicates an application at the addresses that it had, and 
       await shop.until(`${host} responds`, async () => (await get(host)) === data)
     expect(await addresses()).toEqual(before)
     expect(await health()).not.toContain('statefulset default/db stops')
+
+    await updatesOnlyWithImage(async () => (await get(atNode)) === data)
 
     await kubectl('create namespace later')
     await kubectl('-n later create --validate=false -f -', manifest(claim('data', small)))

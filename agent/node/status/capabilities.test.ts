@@ -28,7 +28,7 @@ const textOf = (role: Role, inactive: InactiveFeature[] = []) =>
   capabilitiesText({ role, features, running: { inactive, onChange: () => () => {} } })
 
 test.each<Role>(['peer', 'edge'])('the role %s has what the manifests say, whatever a node claims', (role) => {
-  expect(textOf(role)).toBe(stored[role])
+  expect(textOf(role)).toBe(stored[role] + (role === 'peer' ? ',update-pulls=ok' : ''))
   expect(
     ableOf(nodeOf(role, stored.peer))
       .map((name) => `${name}=ok`)

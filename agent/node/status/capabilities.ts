@@ -1,6 +1,6 @@
 import { createInformer } from '../../../api/client/reflector.ts'
 import type { ClientFactory } from '../../../api/client/site-switch.ts'
-import { capabilities, capabilitiesAnnotation } from '../../../api/object/capabilities.ts'
+import { capabilities, capabilitiesAnnotation, updatePullsEntry } from '../../../api/object/capabilities.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import type { Role } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -31,7 +31,8 @@ export function capabilitiesText({ role, options, features, running }: Sources):
   for (const { name, use } of features) if (use && network && !states.has(name)) states.set(name, network)
   const own = capabilities.filter((name) => features.some((one) => one.name === name && loaderOf(one, role)))
   if (own.some((name) => states.get(name) === 'starting')) return undefined
-  return own.map((name) => `${name}=${states.has(name) ? 'failed' : 'ok'}`).join()
+  const entries = own.map((name) => `${name}=${states.has(name) ? 'failed' : 'ok'}`)
+  return [...entries, ...(role === 'edge' ? [] : [updatePullsEntry])].join()
 }
 
 /** Publishes this node's capabilities. It must be listed after their features, because `inactive` omits later ones. */

@@ -3,10 +3,12 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { deployments, namespaces, pods as podsRef, replicasets } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment, ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { type NextImagesCondition, nextImagesOf } from '../../../../api/schema/next-images.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
 import { AwayPods } from '../../controller-runtime/away-pods.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, type Watch, watch } from '../../controller-runtime/controller.ts'
+import { imageWait, imageWaitRecheckMs, withImageWait } from '../../controller-runtime/image-wait.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
 import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { claimObjects } from '../../object/controller-ref.ts'
@@ -15,7 +17,7 @@ import { isFailedOver } from '../../object/failed-over.ts'
 import { controllerOf, isControlledBy, keyFor, keyOf, nameOf, namespaceOf, withMetadata } from '../../object/meta.ts'
 import { isActive } from '../../object/pod.ts'
 import { labelPredicate, selectsEverything } from '../../object/selector.ts'
-import { findNewReplicaSet } from './replica-sets.ts'
+import { findNewReplicaSet, isRolling, isScaledUp } from './replica-sets.ts'
 import type { DeploymentPlan } from './rollout.ts'
 import { planShare } from './share.ts'
 import { withFailure } from './status.ts'
@@ -51,15 +53,16 @@ export function deploymentController(context: ControlContext): ControllerDefinit
   }
 }
 
-/** A Recreate waits for the end of pods, and the number of away pods determines this side's share. */
+/** A Recreate waits for its nodes' images and for the end of pods, and the number of away pods determines this side's share. */
 function podWatch(scope: Scope): Watch {
   const isAway = (pod: Pod) => scope.away.has(pod) && isActive(pod)
   const recreates = (key: string) => scope.deployments.get(key)?.spec?.strategy?.type === 'Recreate'
+  const essenceOf = (pod: Pod) => [isAway(pod), isFailedOver(pod), nextImagesOf(pod)]
   return {
     ref: podsRef,
     added: (pod: Pod) => (isAway(pod) ? keysOfPod(scope, pod) : []),
     updated: (previous: Pod, pod: Pod) =>
-      isAway(previous) === isAway(pod) && isFailedOver(previous) === isFailedOver(pod) ? [] : keysOfPod(scope, pod),
+      Bun.deepEquals(essenceOf(previous), essenceOf(pod)) ? [] : keysOfPod(scope, pod),
     deleted: (pod: Pod) => keysOfPod(scope, pod).filter((key) => isAway(pod) || recreates(key)),
   }
 }
@@ -96,11 +99,12 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const found = claimObjects(deployment, labelPredicate(deployment.spec?.selector), scope.sets.list(namespace))
   const podsOf = (rs: ReplicaSet) => scope.pods.of(rs)
   const unbound = branch ? unboundReplicasOf(deployment, informers.of(namespaces).get(namespace), branch.site) : 0
+  const wait = waitOf(scope, deployment, found.owned)
   // Planned before the first await, so that the ReplicaSets and their pods are of one revision.
   const plan = planShare(
     deployment,
     found.owned,
-    { podsOf, isAway: away.has, unbound, isOnMain: !branch },
+    { podsOf, isAway: away.has, unbound, isOnMain: !branch, isWaiting: wait !== undefined },
     context.clock.nowMs(),
   )
   if (await adoptAndRelease(context, writer, deployments, deployment, replicasets, found)) return 1
@@ -108,11 +112,19 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   for (const rs of plan.update) await writer.update(replicasets, rs)
   for (const rs of plan.remove) await writer.delete(replicasets, rs)
   for (const message of plan.events) writer.event(deployment, 'Normal', 'ScalingReplicaSet', message)
-  const { annotations, status } = plan
+  const { annotations } = plan
+  const status = withImageWait(deployment, plan.status, wait, writer)
   // Annotations may be written with the status of a Deployment: one write for both.
   if (annotations) await writer.updateStatus(deployments, { ...withMetadata(deployment, { annotations }), status })
   else await writeStatus(writer, deployment, status)
-  return plan.checkAfterMs
+  return wait ? Math.min(plan.checkAfterMs ?? imageWaitRecheckMs, imageWaitRecheckMs) : plan.checkAfterMs
+}
+
+function waitOf(scope: Scope, deployment: Deployment, sets: readonly ReplicaSet[]): NextImagesCondition | undefined {
+  if (isRolling(deployment) || deployment.spec?.paused) return undefined
+  const [running, ...others] = sets.filter(isScaledUp)
+  if (!running || others.length > 0 || running === findNewReplicaSet(deployment, sets)) return undefined
+  return imageWait(scope.context, deployment, running.spec!.template!.spec!, scope.pods.of(running))
 }
 
 async function writeStatus(writer: Writer, deployment: Deployment, status: Deployment['status']): Promise<void> {

@@ -59,14 +59,16 @@ export interface DeploymentPlan {
  *
  * @param sets ReplicaSets that belong to the Deployment
  * @param podsOf pods of one of them; asked for only with strategy Recreate
+ * @param isWaiting a Recreate keeps its old pods, because the new images are not there yet
  */
 export function planDeployment(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
   podsOf: (rs: ReplicaSet) => readonly Pod[],
   nowMs: number,
+  isWaiting = false,
 ): DeploymentPlan {
-  return new Sync(deployment, sets, podsOf, nowMs).plan()
+  return new Sync(deployment, sets, podsOf, nowMs).plan(isWaiting)
 }
 
 class Sync {
@@ -89,13 +91,14 @@ class Sync {
     this.#nowMs = nowMs
   }
 
-  plan(): DeploymentPlan {
+  plan(isWaiting: boolean): DeploymentPlan {
     const deployment = this.#deployment
     const existing = findNewReplicaSet(deployment, this.#sets)
     const oldSets = this.#sets.filter((rs) => rs !== existing)
     if (isDeleting(deployment)) this.#plan.status = countedStatus(deployment, existing, this.#sets, this.#nowMs)
     else if (deployment.spec?.paused || isScalingEvent(deployment, this.#sets)) this.#scale(existing, oldSets)
     else if (isRolling(deployment)) this.#roll(existing, oldSets)
+    else if (isWaiting) this.#wait(existing, oldSets)
     else this.#recreate(existing, oldSets)
     return this.#plan
   }
@@ -123,6 +126,16 @@ class Sync {
       isScaled = this.#resize(oldReplicaSetSizes(deployment, newRs, oldSets), undefined, oldSets)
     }
     this.#conclude(existing, oldSets)
+  }
+
+  /** The empty new set is the revision that `kubectl rollout undo` takes back, and it starts the progress deadline. */
+  #wait(existing: ReplicaSet | undefined, oldSets: ReplicaSet[]): void {
+    if (!existing) {
+      this.#begin(oldSets, 0)
+      return
+    }
+    this.#annotated(existing, oldSets)
+    this.#conclude(existing, [])
   }
 
   /** Source: recreate.go, rolloutRecreate: nothing new before all old pods are gone. */

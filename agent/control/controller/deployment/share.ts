@@ -26,20 +26,22 @@ export interface Division {
   /** Replicas that belong to the other side although they have no away pod. */
   unbound: number
   isOnMain: boolean
+  /** See `planDeployment`. */
+  isWaiting?: boolean
 }
 
 /** Plans as `planDeployment` does, for the replicas that are not across a cut. A ReplicaSet's `replicas` includes its away pods. */
 export function planShare(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
-  { podsOf, isAway, unbound, isOnMain }: Division,
+  { podsOf, isAway, unbound, isOnMain, isWaiting }: Division,
   nowMs: number,
 ): DeploymentPlan {
   const away = new Map(sets.map((rs) => [nameOf(rs), podsOf(rs).filter((pod) => isAway(pod) && isActive(pod)).length]))
   const awayOf = (rs: ReplicaSet) => away.get(nameOf(rs)) ?? 0
   const awayCount = sets.reduce((sum, rs) => sum + awayOf(rs), 0)
   if ((awayCount === 0 && unbound <= 0) || isDeleting(deployment)) {
-    return planDeployment(withoutWaiting(deployment, nowMs), sets, podsOf, nowMs)
+    return planDeployment(withoutWaiting(deployment, nowMs), sets, podsOf, nowMs, isWaiting)
   }
   const localSets = sets.map((rs) => {
     const pods = podsOf(rs).filter((pod) => !isAway(pod))
@@ -56,7 +58,7 @@ export function planShare(
     : 0
   const share = shareOf(deployment, localSets, awayCount + unbound - undelivered)
   const annotated = localSets.map((rs) => sizedFor(share, rs))
-  const plan = planDeployment(share, annotated, podsOf, nowMs)
+  const plan = planDeployment(share, annotated, podsOf, nowMs, isWaiting)
   const held = heldSizes(deployment, share, sets, localSets, awayOf)
   const create = plan.create && sizedFor(deployment, plan.create)
   const update: ReplicaSet[] = []

@@ -3,16 +3,20 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import {
   controllerrevisions,
+  namespaces,
+  nodes,
   persistentvolumeclaims,
   pods as podsRef,
   statefulsets,
 } from '../../../../api/schema/generated/resources.ts'
 import type { ControllerRevision, StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { type NextImagesCondition, nextImagesOf } from '../../../../api/schema/next-images.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
 import { BoundWorkloads } from '../../controller-runtime/bound-workloads.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { imageWait, imageWaitRecheckMs, withImageWait } from '../../controller-runtime/image-wait.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
 import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { claimObjects } from '../../object/controller-ref.ts'
@@ -20,7 +24,7 @@ import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { revisionFor, surplusRevisions } from '../../object/revision.ts'
 import { labelPredicate } from '../../object/selector.ts'
-import { ordinalOf, revisionNameOf } from './identity.ts'
+import { firstOrdinal, ordinalOf, replicasOf, revisionNameOf } from './identity.ts'
 import { isSameButForRestart } from './restart.ts'
 import { planStatefulSet, type Step } from './statefulset.ts'
 
@@ -68,6 +72,8 @@ export function statefulSetController(context: ControlContext, podOnMain?: PodOn
       watch(podsRef, keysOfPod),
       { ...watch(persistentvolumeclaims, keysOfClaim), added: () => [] },
       reads(controllerrevisions),
+      reads(namespaces),
+      reads(nodes),
     ],
     reconcile: (key, writer) => reconcile(scope, key, writer),
   }
@@ -99,7 +105,10 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
     const revision = pod && revisionOf(pod)
     return isRestart && isUpToDate(revision) ? undefined : revision
   }
+  // A branch never changes the images of a StatefulSet, so it keeps main's decision.
+  const wait = branch ? nextImagesOf(set) : waitOf(context, set, found.owned, revisions)
   const plan = planStatefulSet({
+    isWaiting: wait !== undefined,
     revisionOnMain: branch && revisionOnMain,
     isRestart,
     set,
@@ -112,7 +121,8 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   try {
     for (const step of plan.steps) await take(set, step, writer)
   } finally {
-    if (!isEquivalent(plan.status, set.status)) await writer.updateStatus(statefulsets, { ...set, status: plan.status })
+    const status = withImageWait(set, plan.status, wait, writer)
+    if (!isEquivalent(status, set.status)) await writer.updateStatus(statefulsets, { ...set, status })
   }
   if (branch) return plan.checkAfterMs
   const inUse = new Set([nameOf(currentRevision), nameOf(updateRevision), ...found.owned.map(revisionNameOf)])
@@ -120,7 +130,29 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   for (const old of surplusRevisions(history, (revision) => inUse.has(nameOf(revision)), limit)) {
     await writer.delete(controllerrevisions, old)
   }
-  return plan.checkAfterMs
+  return plan.checkAfterMs ?? (wait && imageWaitRecheckMs)
+}
+
+interface Revisions {
+  currentRevision: ControllerRevision
+  updateRevision: ControllerRevision
+}
+
+/** Only an update that has replaced no pod waits. Otherwise a replaced pod could return to an older version than its data has. */
+function waitOf(
+  context: ControlContext,
+  set: StatefulSet,
+  pods: readonly Pod[],
+  { currentRevision, updateRevision }: Revisions,
+): NextImagesCondition | undefined {
+  const { type = 'RollingUpdate', rollingUpdate } = set.spec?.updateStrategy ?? {}
+  const partition = rollingUpdate?.partition ?? 0
+  const isUpdating = type === 'RollingUpdate' && partition < replicasOf(set)
+  const before = (currentRevision.data as StatefulSet | undefined)?.spec?.template?.spec
+  if (!isUpdating || !before || nameOf(currentRevision) === nameOf(updateRevision)) return undefined
+  if (pods.some((pod) => revisionNameOf(pod) !== nameOf(currentRevision))) return undefined
+  const replaced = pods.filter((pod) => ordinalOf(set, pod) >= firstOrdinal(set) + partition)
+  return imageWait(context, set, before, replaced)
 }
 
 /** undefined: a name was taken, and the set is looked at again with another collision count. */
@@ -129,7 +161,7 @@ async function syncRevisions(
   set: StatefulSet,
   history: ControllerRevision[],
   writer: Writer,
-): Promise<{ currentRevision: ControllerRevision; updateRevision: ControllerRevision } | undefined> {
+): Promise<Revisions | undefined> {
   const made = revisionFor(statefulsets, set, set.spec!.template, history, set.status?.collisionCount)
   let updateRevision = made.revision
   if (!isDeleting(set)) {

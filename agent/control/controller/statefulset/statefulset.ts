@@ -41,6 +41,8 @@ export interface StatefulSetInput {
   revisionOnMain?(podName: string): ControllerRevision | undefined
   /** On a branch: the update only restarts the pods, so it need not wait for main. */
   isRestart?: boolean
+  /** The update waits for its images, so a missing pod is replaced at the current revision. */
+  isWaiting?: boolean
   nowMs: number
 }
 
@@ -86,7 +88,7 @@ class Sync {
     const { set, pods, nowMs } = this.#in
     if (!isDeleting(set)) {
       const isDone = this.#fill() && (this.#in.revisionOnMain ? this.#in.isRestart : this.#shrink())
-      if (isDone) this.#update()
+      if (isDone && !this.#in.isWaiting) this.#update()
     }
     const checkAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds ?? 0, nowMs)
     return { steps: this.#steps, status: statefulSetStatus(this.#in), checkAfterMs }
@@ -167,6 +169,7 @@ class Sync {
     const { set } = this.#in
     const { type = 'RollingUpdate', rollingUpdate } = set.spec?.updateStrategy ?? {}
     if (type !== 'RollingUpdate') return false
+    if (this.#in.isWaiting) return true
     const kept = rollingUpdate ? (rollingUpdate.partition ?? 0) : (set.status?.currentReplicas ?? 0)
     return ordinal < firstOrdinal(set) + kept
   }

@@ -6,6 +6,7 @@ import { namespaces, nodes, pods } from '../../../../api/schema/generated/resour
 import type { Namespace, Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { PodTemplates } from './pod-templates.ts'
+import type { WaitingUpdate } from './update-puller.ts'
 import { couldFailOver } from './wanted-images.ts'
 
 export interface NeighbourPodsOptions {
@@ -37,8 +38,7 @@ export class NeighbourPods {
 
   /** Also starts and stops the watches that the result depends on. */
   list(): Pod[] {
-    if (this.#namespaces.list().some(isAutonomous)) this.#watch()
-    else this.#unwatch()
+    this.#adjustWatches()
     const running = [...this.#pods.values()]
       .flatMap((informer) => informer.list())
       .filter((pod) => couldFailOver(pod, this.#namespaces.get(pod.metadata!.namespace!)))
@@ -47,9 +47,19 @@ export class NeighbourPods {
     return [...running, ...future].filter((pod) => self && this.#options.isEligibleNode(pod, self))
   }
 
+  waitingUpdates(ownPods: readonly Pod[]): WaitingUpdate[] {
+    this.#adjustWatches()
+    return [...this.#templates.values()].flatMap((templates) => templates.waitingUpdates(ownPods))
+  }
+
   stop(): void {
     this.#namespaces.stop()
     this.#unwatch()
+  }
+
+  #adjustWatches(): void {
+    if (this.#namespaces.list().some(isAutonomous)) this.#watch()
+    else this.#unwatch()
   }
 
   #watch(): void {

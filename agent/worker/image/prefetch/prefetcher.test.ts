@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
+import { createInformer } from '../../../../api/client/reflector.ts'
 import { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import { closeMemoryApi, openMemoryApi } from '../../../../api/local/test/memory-api.ts'
 import { autonomyLabel, bindingLabels, siteLabel } from '../../../../api/object/site.ts'
@@ -39,10 +40,12 @@ async function openShop() {
   const attempts: string[] = []
   const state = { nowMs: 0, fullDiskChecks: 0, present: '', password: 'old' }
   const branch = new SiteSwitch(() => client)
+  const ownPods = createInformer(client, pods, { log: silentLogger, fieldSelector: 'spec.nodeName=self' })
   const prefetcher = new ImagePrefetcher({
     client,
     nodeName: 'self',
     isEligibleNode,
+    ownPods,
     log: silentLogger,
     clock: { monotonicMs: () => state.nowMs },
     branch,
@@ -71,6 +74,7 @@ async function openShop() {
   }
   close = async () => {
     await prefetcher.stop()
+    ownPods.stop()
     await closeMemoryApi(api)
   }
   return { client, run, state, branch, prefetcher, attempted }

@@ -1,28 +1,22 @@
-import type { BranchState } from '../../../../api/client/site-switch.ts'
-import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Informer } from '../../../../api/client/informer.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { backoffMs } from '../../../../mesh/clock/backoff.ts'
-import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { BulkTransfers } from '../../../framework/bulk/bulk-transfers.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Images } from '../images.ts'
 import { OutsideHoursError } from '../pull-errors.ts'
-import type { PullRecords } from '../pull-records.ts'
 import { NeighbourPods, type NeighbourPodsOptions } from './neighbour-pods.ts'
+import { UpdatePuller, type UpdatePullerOptions } from './update-puller.ts'
 import { type WantedImage, wantedImages } from './wanted-images.ts'
 import { prefetchFailing } from './warnings.ts'
 
-export interface PrefetcherOptions extends NeighbourPodsOptions {
+export interface PrefetcherOptions extends NeighbourPodsOptions, UpdatePullerOptions {
   images: Pick<Images, 'pull' | 'find'>
-  pullRecords: Pick<PullRecords, 'offers' | 'usable' | 'pullWithAny'>
-  secrets(namespace: string, names: string[]): Promise<Secret[]>
+  ownPods: Informer<Pod>
   hasDiskSpace(): Promise<boolean>
-  /** Called after each pull, so that the Node's status lists the image. */
-  pulled(): void
   bulk?: BulkTransfers
-  branch?: BranchState
-  clock: Pick<Clock, 'monotonicMs'>
 }
 
 interface Progress {
@@ -53,17 +47,20 @@ export class ImagePrefetcher {
     failed: ({ message }) => this.#options.log.debug('images were not prefetched', { error: message }),
     retry: 60_000,
   })
+  /** It shares the watches, but does not wait for a prefetch. */
+  readonly #updates: UpdatePuller
   #subscriptions: ((() => void) | undefined)[] = []
   #pods: NeighbourPods | undefined
   #wanted = new Map<string, WantedImage>()
 
   constructor(options: PrefetcherOptions) {
     this.#options = options
+    this.#updates = new UpdatePuller(options, () => this.#pods!.waitingUpdates(options.ownPods.list()))
   }
 
   /** The images that garbage collection should keep. */
   get wanted(): WantedImage[] {
-    return [...this.#wanted.values()]
+    return [...this.#wanted.values(), ...this.#updates.wanted]
   }
 
   get missingCount(): number {
@@ -71,19 +68,24 @@ export class ImagePrefetcher {
       .size
   }
 
-  /** At most one for each namespace. */
+  /** At most one about prefetching for each namespace. */
   get warnings(): Warning[] {
     const nowMs = this.#options.clock.monotonicMs()
     const all = [...this.#wanted].flatMap(([key, { namespace, image }]) => {
       const failure = this.#progress.get(key)?.failure
       return failure && nowMs - failure.sinceMs >= warnAfterMs ? prefetchFailing(namespace, image, failure.reason) : []
     })
-    return [...new Map(all.map((warning) => [warning.subject, warning])).values()]
+    return [...new Map(all.map((warning) => [warning.subject, warning])).values(), ...this.#updates.warnings]
   }
 
   start(): void {
-    this.#pods = new NeighbourPods(this.#options, () => this.#reconciler.wake())
-    const { bulk, branch } = this.#options
+    this.#pods = new NeighbourPods(this.#options, () => {
+      this.#reconciler.wake()
+      this.#updates.wake()
+    })
+    const { bulk, branch, ownPods } = this.#options
+    const wakeUpdates = (): void => this.#updates.wake()
+    ownPods.addHandler({ added: wakeUpdates, updated: wakeUpdates, deleted: wakeUpdates })
     const retryIf = (canPull: boolean): void => {
       if (!canPull) return
       for (const progress of this.#progress.values()) progress.dueMs = progress.nextPullMs = 0
@@ -96,6 +98,7 @@ export class ImagePrefetcher {
   }
 
   async stop(): Promise<void> {
+    this.#updates.stop()
     this.#pods?.stop()
     for (const unsubscribe of this.#subscriptions) unsubscribe?.()
     // Not awaited: a pull may take an hour, and ends with the connection to the runtime.

@@ -14,3 +14,18 @@ export const prefetchFailing = defineWarning(
     text: `the image ${image}, which namespace ${namespace} needs for a failover, cannot be fetched: ${reason}`,
   }),
 )
+
+export const updateWaiting = defineWarning(
+  {
+    code: 'update-image-failing',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: ['disk-full', 'disk-failed', 'offline', 'runtime'],
+    summary: 'For a minute, the node has failed to pull an image of an update. The old version stays.',
+    remedy: 'Correct the image or the stated cause, run skein images add, or undo the update.',
+  },
+  (namespace: string, pod: string, reason: string) => ({
+    object: `${namespace}/${pod}`,
+    text: `pod ${namespace}/${pod} keeps its old version, because its node ${reason}`,
+  }),
+)

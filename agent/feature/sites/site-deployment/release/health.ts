@@ -4,6 +4,7 @@ import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { jobs, pods } from '../../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nextImagesOf } from '../../../../../api/schema/next-images.ts'
 import { controllerOf, nameOf } from '../../../../control/object/meta.ts'
 import { isActive, isReady, podCondition } from '../../../../control/object/pod.ts'
 import type { SiteProgress } from '../shared/kind.ts'
@@ -73,6 +74,8 @@ export function releaseHealth(facts: SiteFacts): Health {
   if (missing.length > 0) return { phase, message: `missing: ${someOf(missing)}; ${restoreAdvice}` }
   for (const { ref, isReady } of workloadKinds) {
     const unready = list(ref).find((one) => !isReady(one))
+    const wait = list(ref).find(nextImagesOf)
+    if (wait) return { phase: 'Updating', message: `${ref.kind} ${nameOf(wait)}: ${nextImagesOf(wait)!.message}` }
     if (unready) return { phase: 'Updating', message: `${ref.kind} ${nameOf(unready)} is not ready` }
     const waiting = isProven ? undefined : list(ref).find(awaitsPodDeletion)
     const advice = 'has the strategy OnDelete, and waits for you to delete its pods'

@@ -5,6 +5,7 @@ import { cronjobs, daemonsets, deployments, jobs, statefulsets } from '../../../
 import type { DaemonSet, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { nextImagesOf } from '../../../../../api/schema/next-images.ts'
 import { isComplete } from '../../../../control/controller/deployment/status.ts'
 import { type ApiObject, isControlledBy, isDeleting } from '../../../../control/object/meta.ts'
 import { isReady } from '../../../../control/object/pod.ts'
@@ -109,6 +110,8 @@ export function resumed(kind: WorkloadKind, workload: KubernetesObject): Kuberne
 /** A StatefulSet waits for a pod of a bad version forever, even after its template has been corrected. */
 export function blocksUpdate(set: StatefulSet, pod: Pod): boolean {
   if (!isControlledBy(pod, set) || !isObserved(set) || isReady(pod) || isDeleting(pod)) return false
+  // The pod would return with its old version.
+  if (nextImagesOf(set)) return false
   const isOutdated = pod.metadata?.labels?.['controller-revision-hash'] !== set.status?.updateRevision
   return isOutdated && rollingReplicas(set) === replicated.scaleOf(set)
 }
