@@ -1,5 +1,8 @@
+import { join } from 'node:path'
 import type { Informer } from '../../api/client/informer.ts'
 import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
+import { EarlyPurges } from './disk-space/early-purges.ts'
+import { DiskSpaceOwner, type SpaceHolder } from './disk-space/owner.ts'
 import { EvictionManager } from './eviction/eviction-manager.ts'
 import { StorageLimits } from './eviction/storage-limits.ts'
 import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
@@ -104,21 +107,52 @@ export function imageRepair(
   return repair
 }
 
+function unusedImages(images: ImageGarbageCollector, { dataDirectory, limits }: WorkerOptions): SpaceHolder {
+  const isCollected = limits?.highPercent !== 100
+  const remove = async ({ bytes }: { bytes: number }) => ({
+    bytes: await images.collect({ neededBytes: bytes }),
+    inodes: 0,
+  })
+  return {
+    directory: dataDirectory,
+    removable: () =>
+      isCollected && images.spareBytes > 0
+        ? [{ kind: 'unused-images', sizeBytes: () => images.spareBytes, remove }]
+        : [],
+  }
+}
+
+export function diskSpaceOwner(
+  { options, parts }: NodeWorkerDependencies,
+  images: () => ImageGarbageCollector,
+  trashes: () => SpaceHolder[],
+): DiskSpaceOwner {
+  const { dataDirectory, log } = options
+  return new DiskSpaceOwner({
+    dataDirectory,
+    log,
+    thresholds: thresholdsOf(options),
+    earlyPurges: new EarlyPurges(join(dataDirectory, 'early-purges.json'), parts.clock),
+    holders: () => [
+      parts.logs.kept,
+      unusedImages(images(), options),
+      ...trashes(),
+      parts.volumes.drivers.replicated.provider?.trash,
+    ],
+  })
+}
+
 export function evictionManager(
   { options, parts }: NodeWorkerDependencies,
   podWorkers: PodWorkers,
   images: ImageGarbageCollector,
   localPath: LocalVolumes,
+  diskSpace: DiskSpaceOwner,
 ): EvictionManager {
   const thresholds = thresholdsOf(options)
-  // Old logs give way first: the trash holds users' data.
-  const maintain = async () =>
-    (await parts.logs.kept?.maintain()) ||
-    (await localPath.trash.maintain(thresholds)) ||
-    (await parts.volumes.drivers.replicated.provider?.maintain(thresholds)) === true
   const { dataDirectory } = options
   const volumes = () => localPath.claimedFolders()
-  return new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, volumes, trash: { maintain } })
+  return new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, volumes, diskSpace })
 }
 
 export function companions(

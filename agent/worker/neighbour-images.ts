@@ -1,7 +1,7 @@
-import { statfs } from 'node:fs/promises'
 import type { Informer } from '../../api/client/informer.ts'
 import { secrets } from '../../api/schema/generated/resources.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
+import type { DiskSpaceOwner } from './disk-space/owner.ts'
 import { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
 import { defaultLimits } from './node/flags.ts'
 import { readAll } from './pod/container-starter.ts'
@@ -13,6 +13,7 @@ export function neighbourImages(
   parts: WorkerContext,
   { nodeName, dataDirectory, bulk, limits = defaultLimits, isEligibleNode = () => true }: WorkerOptions,
   ownPods: Informer<Pod>,
+  diskSpace: DiskSpaceOwner,
   pulled: () => void,
 ): ImagePrefetcher {
   return new ImagePrefetcher({
@@ -27,8 +28,8 @@ export function neighbourImages(
       return [...found.values()].filter((secret) => secret !== undefined)
     },
     async hasDiskSpace() {
-      const { blocks, bavail } = await statfs(dataDirectory)
-      return !parts.pressure.conditions.includes('DiskPressure') && 100 * (1 - bavail / blocks) < limits.lowPercent
+      if (parts.pressure.conditions.includes('DiskPressure')) return false
+      return !(await diskSpace.makeRoom(dataDirectory, { kind: 'prefetch', maxUsedPercent: limits.lowPercent }))
     },
   })
 }

@@ -4,6 +4,7 @@ import type { Warning } from '../framework/warning.ts'
 import {
   type Companion,
   companions,
+  diskSpaceOwner,
   evictionManager,
   imageCollector,
   imageRepair,
@@ -11,6 +12,7 @@ import {
   type NodeWorkerDependencies,
   thresholdsOf,
 } from './companions.ts'
+import type { EarlyPurges } from './disk-space/early-purges.ts'
 import type { EvictionManager } from './eviction/eviction-manager.ts'
 import { nodePressure } from './eviction/warnings.ts'
 import type { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
@@ -62,6 +64,7 @@ export class NodeWorker implements Worker {
   /** Absent with an external runtime. */
   readonly #repair: ImageRepair | undefined
   readonly #eviction: EvictionManager
+  readonly #earlyPurges: EarlyPurges
   readonly #logRotation: LogRotation
   readonly #localPath: LocalVolumes
   readonly #companions: Companion[]
@@ -78,16 +81,23 @@ export class NodeWorker implements Worker {
     this.volumeUsers = volumeUsers(parts, () => this.pods)
     const refresh = (): void => given.registration.refresh()
     this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, refresh, options.departure)
-    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options))
+    const diskSpace = diskSpaceOwner(
+      given,
+      () => this.#images,
+      () => this.trash.all,
+    )
+    const { earlyPurges } = diskSpace
+    this.#earlyPurges = earlyPurges
+    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options), diskSpace)
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
-    this.prefetcher = neighbourImages(parts, options, podInformer, refresh)
+    this.prefetcher = neighbourImages(parts, options, podInformer, diskSpace, refresh)
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.#repair)
     this.#repair = imageRepair(given, this.#podWorkers, this.#images)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
-    this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), parts)
+    this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), { ...parts, earlyPurges })
     this.trash = this.#localPath.trash
-    this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath)
+    this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath, diskSpace)
     this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, parts.logs, options.log, options.limits)
     const execs = new ExecRecords(runtime.connection, stateDirectory, options.log)
     this.#companions = [
@@ -203,6 +213,7 @@ export class NodeWorker implements Worker {
       this.#images.integrity,
       this.#repair,
       this.#eviction,
+      this.#earlyPurges,
       this.#logRotation,
       this.prefetcher,
       this.#localPath,

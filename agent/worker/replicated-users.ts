@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import type { DiskSpaceOwner } from './disk-space/owner.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
@@ -9,6 +10,7 @@ import { retryMounts, userOf, type VolumeUser } from './volume-users.ts'
 /** The pods of this node that use `copied` or `mirrored` volumes, by the volume's name. */
 export interface ReplicatedUsers {
   readonly evictionThresholds: readonly Threshold[]
+  readonly diskSpace?: DiskSpaceOwner
   readonly shutdown: PodSuspension
   provide(provider: VolumeProvider): void
   /** Also counts pods that have no processes yet. */
@@ -24,12 +26,14 @@ export function replicatedUsers(
   parts: WorkerContext,
   all: () => PodWorker[],
   evictionThresholds: readonly Threshold[],
+  diskSpace: DiskSpaceOwner,
 ): ReplicatedUsers {
   const { volumes, clock } = parts
   const mounts = volumes.drivers.replicated
   const workersOf = (uids: string[]) => all().filter(({ uid }) => uids.includes(uid))
   return {
     evictionThresholds,
+    diskSpace,
     shutdown: new PodSuspension(parts, all),
     provide(provider) {
       mounts.provider = provider

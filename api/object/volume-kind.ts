@@ -191,7 +191,7 @@ export const volumeSupportAnnotation = 'skein.local/volume-support'
 
 export interface VolumeSupport {
   modes: VolumeMode[]
-  /** Room for further images. Rounded down coarsely, so that an idle node does not rewrite it. */
+  /** Room for further images, including what would give way to them. Rounded down coarsely, so that an idle node does not rewrite it. */
   freeBytes: number
   /** The node's `--storage-network`. */
   storageNetwork?: string
@@ -206,6 +206,10 @@ export function modeOf({ spec, status }: { spec: Pick<VolumeSpec, 'mode'>; statu
 export function wantedCopies({ spec, status }: Pick<ReplicatedVolume, 'spec' | 'status'>): number {
   return spec.mode === 'copied' && status.mirror ? Math.max(0, spec.policy.copies - 1) : spec.policy.copies
 }
+
+/** An age from an earlier deletion does not count. */
+export const trashAgeSeconds = ({ trashedAt, trashAge }: VolumeState): number =>
+  trashAge && trashAge.trashedAt === trashedAt ? trashAge.seconds : 0
 
 export function holdersOf({ primary, mirror, copies }: VolumeState): string[] {
   return [primary, ...(mirror ? [mirror.peer] : []), ...copies]

@@ -55,6 +55,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/bind-mount', 'PersistentVolume', "Marks the record of a Compose project's [bind mount](backups.md#bind-mounts-of-compose-projects): `project`, `outside` or `other`."],
     ['skein.local/compose-image-id', 'Pod', 'The ID of the image that was built or imported for a Compose service with the key `build`.'],
     ['skein.local/compose-volume', 'PersistentVolumeClaim', 'The name by which other Compose projects [share the volume](compose.md#share-a-volume-between-projects).'],
+    ['skein.local/scratch-claim', 'PersistentVolume', 'The UID of the generic ephemeral PVC for which the volume was created. The volume skips the [trash](volumes.md#trash).'],
     ['skein.local/shared-volume', 'PersistentVolume', "On the record of a Compose project that mounts another project's volume: the name of that volume's PV."],
     ['skein.local/compose-health-disabled', 'Deployment, Job', 'The health check of this Compose service has been disabled, so enabling it recreates the service.'],
     ['skein.local/compose-order', 'Deployment, Job', 'The position of a Compose service in the start order. `skein down` reverses it.'],

@@ -179,6 +179,7 @@ export const runtime = defineFeature({
   neededFor: 'pods',
   readiness: 'runtime',
   warnings: () => [
+    import('../../worker/disk-space/warnings.ts'),
     import('../../worker/eviction/warnings.ts'),
     import('../../worker/image/integrity/warnings.ts'),
     import('../../worker/image/prefetch/warnings.ts'),

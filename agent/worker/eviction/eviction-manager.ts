@@ -3,6 +3,7 @@ import { within } from '../../../mesh/clock/deadline.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { Warning } from '../../framework/warning.ts'
+import type { DiskSpaceOwner } from '../disk-space/owner.ts'
 import type { ImageGarbageCollector } from '../image/gc/garbage-collector.ts'
 import { countEviction } from '../metrics/kubelet-metrics.ts'
 import { isCritical } from '../model/critical-pod.ts'
@@ -12,7 +13,6 @@ import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import type { ClaimedFolder } from '../volume/local-path/folder-report.ts'
-import type { VolumeTrash } from '../volume/local-path/trash.ts'
 import { type NodeObservations, observe } from './observe.ts'
 import { OversizedVolumes } from './oversized-volumes.ts'
 import { measurePods } from './pod-usage.ts'
@@ -43,9 +43,9 @@ export interface EvictionManagerOptions {
   podWorkers: PodWorkers
   dataDirectory: string
   thresholds: readonly Threshold[]
-  images: Pick<ImageGarbageCollector, 'collect'>
+  images: { collect(...options: Parameters<ImageGarbageCollector['collect']>): Promise<unknown> }
   volumes?: () => ClaimedFolder[]
-  trash?: Pick<VolumeTrash, 'maintain'>
+  diskSpace?: Pick<DiskSpaceOwner, 'maintain'>
   /** Replaces the observation of the real machine. */
   look?: () => Promise<NodeObservations>
 }
@@ -108,16 +108,16 @@ export class EvictionManager {
     return { ...seen, ...judged }
   }
 
-  /** Whether the trash has just freed disk space, or is still doing so. */
-  async #maintainTrash(): Promise<boolean> {
-    const { trash, thresholds } = this.#options
-    if (!trash) return false
-    return within(trashPatienceMs, trash.maintain(thresholds), () => new Error('still purging')).catch(() => true)
+  /** Whether disk space has just been freed, or is still being freed. */
+  async #freeDiskSpace(): Promise<boolean> {
+    const { diskSpace } = this.#options
+    if (!diskSpace) return false
+    return within(trashPatienceMs, diskSpace.maintain(), () => new Error('still purging')).catch(() => true)
   }
 
   async #check(): Promise<void> {
     const { parts, podWorkers, images } = this.#options
-    const isFreeingSpace = await this.#maintainTrash()
+    const isFreeingSpace = await this.#freeDiskSpace()
     const { starved, observations } = await this.#look()
     this.#pace(observations)
     this.#stopOversized()
@@ -142,13 +142,15 @@ export class EvictionManager {
         Promise.all(podWorkers.all().map((podWorker) => podWorker.reclaim())),
         Bun.sleep(endedPatienceMs),
       ])
+      // The images that a failover needs go only after the trash.
+      if (isFreeingSpace) return
       // On a full disk the runtime may fail even to remove an image.
       await images.collect({ isShort: true }).catch((error: unknown) => {
         parts.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
       })
       // The runtime deletes the files of an evicted pod's containers in the background: the next check sees what that freed.
       if (holders.some(({ memory }) => memory.isReclaimed)) return
-      if (isFreeingSpace || (await this.#maintainTrash())) return
+      if (await this.#freeDiskSpace()) return
     }
     await this.#evict()
   }

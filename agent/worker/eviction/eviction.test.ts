@@ -109,7 +109,7 @@ test('no other pod is ended while the files of an evicted one or of the trash ar
     dataDirectory: '/none',
     thresholds: hard,
     images: { async collect() {} },
-    trash: { maintain: async () => isPurging },
+    diskSpace: { maintain: async () => isPurging },
     look: async () => ({ observations: seen('nodefs.available', 0, 100), hasImageFs: false }),
   })
   await pressure.check()

@@ -6,8 +6,9 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import type { Removable, SpaceHolder } from '../disk-space/owner.ts'
+import { type Amount, type DiskSpace, shortage } from '../disk-space/policy.ts'
 import type { Threshold } from '../model/eviction-thresholds.ts'
-import { type DiskSpace, shortage } from '../volume/local-path/trash-policy.ts'
 import { writeBlocks } from './blocks.ts'
 import { diskBytesOf, type KeptFile, keptName, partialSuffix, readPodFolder, recordName } from './kept-directory.ts'
 import { describeLogFile, openLogFile } from './log-file.ts'
@@ -30,7 +31,7 @@ export interface KeptLogsOptions {
 }
 
 /** Keeps compressed copies of the log files that the worker deletes. A failure never holds up a pod: it is only logged. */
-export class KeptLogs {
+export class KeptLogs implements SpaceHolder {
   readonly #options: KeptLogsOptions
   readonly #directory: OwnDirectory
   /** By UID: the pods on this node, and the former pods that have files. */
@@ -140,18 +141,25 @@ export class KeptLogs {
     return await this.#delete(filesToFree(await this.list(), bytes))
   }
 
-  /** Deletes what has expired, and what the disk has no room for. Resolves to whether it made room. Never rejects. */
-  maintain(): Promise<boolean> {
-    return this.#maintain().catch(this.#failed).then(Boolean)
+  /** Deletes what has expired. Never rejects. */
+  async maintain(): Promise<void> {
+    const oldestMs = Date.now() - retentionMs
+    await this.#delete([...this.#files.values().filter(({ keptMs }) => keptMs < oldestMs)]).catch(this.#failed)
   }
 
-  async #maintain(): Promise<boolean> {
-    if (this.#files.size === 0) return false
-    const oldestMs = Date.now() - retentionMs
-    await this.#delete([...this.#files.values().filter(({ keptMs }) => keptMs < oldestMs)])
-    const { bytes, inodes } = shortage(await this.#diskSpace(), this.#options.thresholds)
-    if (bytes <= 0 && inodes <= 0) return false
-    return (await this.free(bytes)) + (await this.#delete(filesToFree(await this.list(), inodes, () => 1))) > 0
+  get directory(): string {
+    return this.#directory.path
+  }
+
+  removable(): Removable[] {
+    const sizeBytes = (): number => this.#files.values().reduce((sum, { diskBytes }) => sum + diskBytes, 0)
+    const remove = async (missing: Amount): Promise<Amount> => {
+      const count = this.#files.size
+      let bytes = await this.free(missing.bytes)
+      bytes += await this.#delete(filesToFree(await this.list(), missing.inodes, () => 1))
+      return { bytes, inodes: Math.max(0, count - this.#files.size) }
+    }
+    return this.#files.size > 0 ? [{ kind: 'logs', sizeBytes, remove }] : []
   }
 
   async #delete(files: readonly KeptFile[]): Promise<number> {

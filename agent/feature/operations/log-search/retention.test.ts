@@ -35,7 +35,7 @@ test('logs are private, survive a restart, and expire after seven days', async (
   await node.kept.maintain()
   expect(keptPods(node)).toEqual(['uid-a'])
   setSystemTime(Date.now() + 1_200_000)
-  expect(await node.kept.maintain()).toBe(false)
+  await node.kept.maintain()
   expect(keptPods(node)).toEqual([])
 })
 
@@ -68,16 +68,14 @@ test('many small files displace only their own namespace', () => {
   expect(excessFiles([{ namespace: 'b', diskBytes: 1e6, keptMs: 0 }, ...small], 1e9)).toEqual([small[0]!])
 })
 
-test('logs give way before the eviction threshold is reached, and none are kept then', async () => {
+test('logs give way, and none are kept close to the eviction threshold', async () => {
   const node = new LogNode(newDirectory())
   await runPod(node, 'a')
-  node.disk.bavail = node.disk.blocks * 0.11
-  expect(await node.kept.maintain()).toBe(false)
   node.disk.bavail = node.disk.blocks * 0.09
-  expect(await node.kept.maintain()).toBe(true)
+  expect(await node.kept.removable()[0]!.remove({ bytes: 1, inodes: 0 })).toMatchObject({ inodes: 1 })
   await runPod(node, 'b')
   expect(keptPods(node)).toEqual([])
-  expect(await node.kept.maintain()).toBe(false)
+  expect(node.kept.removable()).toEqual([])
 })
 
 test("a pod is recorded with its CronJob, and never for a later namespace's users", () => {

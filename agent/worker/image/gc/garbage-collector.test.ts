@@ -64,7 +64,11 @@ testOnNode('images on a disk that fills or fails', import.meta.path, { images: [
       await first.collect()
     }
     const next = open()
-    for (const isShort of [false, true]) await next.collect({ isShort })
+    await next.collect()
+    const { spareBytes } = next
+    expect(spareBytes).toBeGreaterThan(0)
+    expect([await next.collect({ neededBytes: spareBytes }), next.spareBytes]).toEqual([spareBytes, 0])
+    await next.collect({ isShort: true })
     const names = (await connection.images.listImages({})).images.flatMap(({ repoTags }) => repoTags)
     expect(names.filter((name) => name.includes('till')).sort()).toEqual([nameOf(1), nameOf(3)])
   })

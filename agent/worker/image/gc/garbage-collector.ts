@@ -16,7 +16,7 @@ import type { IntegrityOptions } from '../integrity/image-integrity.ts'
 import { ImageIntegrity } from '../integrity/image-integrity.ts'
 import { fullName, type ListedImage, selectImages } from '../listing.ts'
 import { repositoryOf } from '../pull-access.ts'
-import { imagesToRemove, type KnownImage, rollbackImages } from './policy.ts'
+import { imagesToFree, imagesToRemove, type KnownImage, rollbackImages } from './policy.ts'
 
 const call = { timeoutMs: 60_000 }
 
@@ -46,6 +46,8 @@ export class ImageGarbageCollector {
   readonly integrity: ImageIntegrity | undefined
   /** Images removed since the agent started, automatically or by command. */
   removedCount = 0
+  /** The size of the unused images that the last collection has left. */
+  spareBytes = 0
   readonly #options: ImageGcOptions
   readonly #stopping = new AbortController()
   #known = new Map<string, KnownImage>()
@@ -78,8 +80,8 @@ export class ImageGarbageCollector {
     await Promise.all(this.#reconcilers.map((reconciler) => reconciler.stop()))
   }
 
-  /** Runs one collection. With `isShort` (disk pressure), removes every removable image. */
-  async collect({ isShort = false } = {}): Promise<void> {
+  /** Runs one collection. With `isShort` (disk pressure), removes every removable image. Returns the removed bytes. */
+  async collect({ isShort = false, neededBytes = 0 } = {}): Promise<number> {
     const { dataDirectory, clock, pods, isKept } = this.#options
     const { images, inUse } = await this.#list()
     await this.#note(images, inUse)
@@ -92,16 +94,22 @@ export class ImageGarbageCollector {
     const { blocks, bavail, bsize } = await statfs(dataDirectory)
     const disk = { capacityBytes: blocks * bsize, availableBytes: bavail * bsize }
     if (isShort || disk.availableBytes < disk.capacityBytes / 20) await this.#options.discardPartialPulls?.()
-    const superseded = new Set(known.filter(({ isSuperseded }) => isSuperseded).map(({ id }) => id))
-    for (const id of imagesToRemove(known, staying, disk, clock.nowMs(), isShort, this.#options.limits)) {
+    const excess = imagesToRemove(known, staying, disk, clock.nowMs(), isShort, this.#options.limits)
+    let [removedBytes, spareBytes] = [0, 0]
+    for (const { id, sizeBytes, isSuperseded } of imagesToFree(known, staying, clock.nowMs(), Infinity)) {
       // It may have been imported again meanwhile.
-      if (superseded.has(id) && (await this.#hasTag(id))) continue
-      await this.#remove(id, 'the disk is nearly full')
+      if (isSuperseded && (await this.#hasTag(id))) continue
+      if (excess.includes(id) || removedBytes < neededBytes) {
+        await this.#remove(id, 'the disk is nearly full')
+        removedBytes += sizeBytes
+      } else spareBytes += sizeBytes
     }
+    this.spareBytes = spareBytes
     await this.#removeDamaged(
       images.map(({ id }) => id).filter((id) => !isKept(id)),
       inUse,
     )
+    return removedBytes
   }
 
   /** See ImageIntegrity. */

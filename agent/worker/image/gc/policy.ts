@@ -36,9 +36,19 @@ export function imagesToRemove(
 ): string[] {
   const usedPercent = 100 - (100 * disk.availableBytes) / disk.capacityBytes
   if (usedPercent < highPercent && !isShort) return []
-  let excessBytes = isShort
+  const excessBytes = isShort
     ? Number.POSITIVE_INFINITY
     : disk.capacityBytes * (1 - lowPercent / 100) - disk.availableBytes
+  return imagesToFree(images, inUse, nowMs, excessBytes).map(({ id }) => id)
+}
+
+/** The removable images that add up to this size, in removal order. */
+export function imagesToFree(
+  images: readonly KnownImage[],
+  inUse: ReadonlySet<string>,
+  nowMs: number,
+  bytes: number,
+): KnownImage[] {
   const removable = images
     .filter(({ id, pinned }) => !pinned && !inUse.has(id))
     .filter(({ isSuperseded, firstSeenMs }) => isSuperseded || nowMs - firstSeenMs >= minAgeMs)
@@ -48,11 +58,12 @@ export function imagesToRemove(
         a.lastUsedMs - b.lastUsedMs ||
         a.firstSeenMs - b.firstSeenMs,
     )
-  const removed: string[] = []
-  for (const { id, sizeBytes } of removable) {
+  const removed: KnownImage[] = []
+  let excessBytes = bytes
+  for (const image of removable) {
     if (excessBytes <= 0) break
-    removed.push(id)
-    excessBytes -= sizeBytes
+    removed.push(image)
+    excessBytes -= image.sizeBytes
   }
   return removed
 }

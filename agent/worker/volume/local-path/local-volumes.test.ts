@@ -175,7 +175,7 @@ test('a deletion and the trash wait for a disk that was unmounted while the node
   await until('it is trashed', async () => volumes.trash.list().length === 1)
   const { trash, id } = volumes.trash.locate(volumes.trash.list()[0]!.id)
   mount = unmount()
-  await trash.maintain([])
+  await trash.maintain()
   await expect(trash.purge(id)).rejects.toThrow('is not mounted')
   expect(volumes.trash.list()).toEqual([])
   mount()

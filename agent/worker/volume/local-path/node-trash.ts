@@ -1,4 +1,3 @@
-import type { Threshold } from '../../model/eviction-thresholds.ts'
 import type { VolumeTrash } from './trash.ts'
 import type { PurgeReason, TrashedVolume } from './trash-policy.ts'
 
@@ -22,11 +21,6 @@ export class NodeTrash {
     for (const { purgedCounts } of this.all.slice(1))
       for (const reason of Object.keys(sums) as PurgeReason[]) sums[reason] += purgedCounts[reason]
     return sums
-  }
-
-  /** Resolves to whether it made room on the data disk. Evictions do not wait for the other disks. */
-  maintain(thresholds: readonly Threshold[]): Promise<boolean> {
-    return this.all.map((trash) => trash.maintain(thresholds))[0]!
   }
 
   /** A volume that was restored to another directory can be in two trashes. */

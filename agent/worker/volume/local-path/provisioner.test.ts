@@ -11,6 +11,7 @@ import {
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeStatus } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { ObjectMeta } from '../../../../api/schema/generated/types/meta-v1.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
@@ -19,6 +20,7 @@ import { until } from '../../../../test/lab/until.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { folderWarnings } from './folder-report.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './provisioner.ts'
+import { isScratch } from './scratch.ts'
 
 let directory: string
 let api: LocalApi
@@ -49,10 +51,11 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-const createClaim = (name: string, node: string) =>
+const createClaim = (name: string, node: string, ownerReferences?: ObjectMeta['ownerReferences']) =>
   client.resource(persistentvolumeclaims, 'default').create({
     metadata: {
       name,
+      ownerReferences,
       annotations: {
         'volume.kubernetes.io/storage-provisioner': localPathProvisioner,
         'volume.kubernetes.io/selected-node': node,
@@ -88,6 +91,22 @@ test('a claim for this node gets a folder and a volume, which go when it is rele
   expect((await client.resource(persistentvolumes).list()).items.length).toBe(1)
   await setStatus(name, { phase: 'Released' })
   await until('its folder is gone', () => !existsSync(join(directory, name)))
+})
+
+test('a scratch volume skips the trash, unless its PVC was detached from the pod', async () => {
+  const owners = [{ apiVersion: 'v1', kind: 'Pod', name: 'job', uid: '1', controller: true }]
+  const claims = [await createClaim('job-scratch', 'one', owners), await createClaim('job-kept', 'one', owners)]
+  const [scratch = '', kept = ''] = claims.map(({ metadata }) => `pvc-${metadata!.uid}`)
+  for (const name of [scratch, kept]) {
+    await volumeWhen(name, (exists) => exists)
+    writeFileSync(join(directory, name, 'file'), 'x')
+  }
+  const detached = { metadata: { ownerReferences: null }, spec: { volumeName: kept } }
+  await client.resource(persistentvolumeclaims, 'default').patch('job-kept', detached, { type: 'merge' })
+  await until('its mark is gone', async () => !isScratch(await volumes().get(kept)))
+  for (const name of [scratch, kept]) await setStatus(name, { phase: 'Released' })
+  await until('both PVs are gone', async () => (await volumes().list()).items.length === 0)
+  expect([existsSync(join(directory, scratch)), provisioner.trash.list().map(({ id }) => id)]).toEqual([false, [kept]])
 })
 
 /** What is decided while the node is off; the provisioner then starts as after a reboot. */

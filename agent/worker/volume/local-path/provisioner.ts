@@ -19,6 +19,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { readOwner, writeOwner } from './folder-owner.ts'
 import type { VolumeFolder } from './folder-report.ts'
+import { isScratch, withoutStaleMark, withScratchMark } from './scratch.ts'
 import { VolumeTrash } from './trash.ts'
 import { isProvisionedElsewhere, isProvisionedOn, originOf, ownerOf, returnToVolume } from './volume-origin.ts'
 
@@ -205,6 +206,7 @@ export class LocalPathProvisioner {
 
   async #provision(key: string): Promise<void> {
     const claim = this.#claims.get(key)
+    if (claim?.spec?.volumeName) await this.#unmarkKept(claim)
     if (!claim || !isForNode(claim, this.#nodeName)) return
     const name = claim.spec?.storageClassName
     const storageClass = name ? await this.#client.resource(storageclasses).get(name) : localPathClass
@@ -216,11 +218,18 @@ export class LocalPathProvisioner {
     try {
       const volume = volumeFor(claim, this.#nodeName, path, storageClass.reclaimPolicy ?? 'Delete')
       this.#label(volume)
-      await this.#client.resource(persistentvolumes).create(volume)
+      await this.#client.resource(persistentvolumes).create(withScratchMark(volume, claim))
       this.#log.info('local volume created', { claim: key, volume: volume.metadata!.name })
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
     }
+  }
+
+  async #unmarkKept(claim: PersistentVolumeClaim): Promise<void> {
+    await this.#volumes.synced()
+    const volume = this.#volumes.get(claim.spec!.volumeName!)
+    const kept = volume && this.#isOurs(volume) && withoutStaleMark(volume, claim)
+    if (kept) await this.#client.resource(persistentvolumes).update(kept)
   }
 
   /** Applies the reclaim policy to a released volume. */
@@ -301,8 +310,12 @@ export class LocalPathProvisioner {
   async #remove(volume: PersistentVolume): Promise<void> {
     const { name, uid, resourceVersion } = volume.metadata!
     const other = await this.#otherIn(name!)
-    if (other === undefined) await this.trash.add(await originOf(this.#client, volume))
-    else this.#log.warn('the data of a local volume is kept, because another volume shares it', { volume: name, other })
+    if (other !== undefined)
+      this.#log.warn('the data of a local volume is kept, because another volume shares it', { volume: name, other })
+    else if (isScratch(volume)) {
+      this.trash.assertMounted()
+      await this.#own.remove(join(this.#own.path, name!))
+    } else await this.trash.add(await originOf(this.#client, volume))
     try {
       await this.#client.resource(persistentvolumes).delete(name!, { preconditions: { uid, resourceVersion } })
       await this.#hold(await this.#client.resource(persistentvolumes).get(name!), false)

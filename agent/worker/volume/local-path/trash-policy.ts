@@ -1,6 +1,5 @@
 /** What the trash records about a deleted volume, and when it gives the volume up. Pure. */
 
-import { type Threshold, thresholdQuantity } from '../../model/eviction-thresholds.ts'
 import type { FolderOwner } from './folder-owner.ts'
 
 export const retentionMs = 7 * 24 * 3_600_000
@@ -27,32 +26,12 @@ export interface TrashedVolume extends VolumeOrigin {
 
 export const purgeReasons = {
   expired: 'it was kept for 7 days',
-  'disk-pressure': 'the disk is nearly full',
+  'disk-pressure': 'its disk space is needed',
   limit: `the trash holds at most ${maxTrashedVolumes} volumes`,
   command: 'an administrator purged it',
 }
 
 export type PurgeReason = keyof typeof purgeReasons
-
-export type DiskSpace = Record<'bavail' | 'blocks' | 'bsize' | 'ffree' | 'files', number>
-
-/** How much the trash has to free. It stays ahead of the eviction thresholds, so that it does not cause an eviction. */
-export function shortage(disk: DiskSpace, thresholds: readonly Threshold[]): { bytes: number; inodes: number } {
-  const missing = (suffix: string, available: number, capacity: number) => {
-    // A file system that allocates inodes on demand reports none.
-    if (capacity <= 0) return 0
-    const margin = capacity * 0.05
-    const limits = thresholds
-      .filter(({ signal }) => signal.endsWith(suffix))
-      .map((one) => thresholdQuantity(one, capacity))
-    const limit = Math.max(0, ...limits)
-    return Math.max(0, limit + Math.min(limit || margin, margin) - available)
-  }
-  return {
-    bytes: missing('fs.available', disk.bavail * disk.bsize, disk.blocks * disk.bsize),
-    inodes: missing('fs.inodesFree', disk.ffree, disk.files),
-  }
-}
 
 /** Over the limit, the oldest volume of the namespace that has the most, so that one tenant does not displace the others. */
 export function excessVolume(oldestFirst: readonly TrashedVolume[]): TrashedVolume | undefined {

@@ -5,14 +5,18 @@ import { join } from 'node:path'
 import type { EventInput } from '../../../../api/client/event/event-sink.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
+import { EarlyPurges } from '../../disk-space/early-purges.ts'
+import { DiskSpaceOwner } from '../../disk-space/owner.ts'
+import type { DiskSpace } from '../../disk-space/policy.ts'
 import { defaultHardThresholds, parseThreshold } from '../../model/eviction-thresholds.ts'
 import { VolumeTrash } from './trash.ts'
-import { type DiskSpace, excessVolume, maxTrashedVolumes } from './trash-policy.ts'
+import { excessVolume, maxTrashedVolumes } from './trash-policy.ts'
 
 const dayMs = 86_400_000
 const thresholds = defaultHardThresholds.map((text) => parseThreshold(text))
 let directory: string
 let trash: VolumeTrash
+let owner: DiskSpaceOwner
 let dateMs: number
 let runningMs: number
 let disk: DiskSpace
@@ -20,12 +24,15 @@ let events: EventInput[]
 
 function restart(): void {
   runningMs = 0
+  const earlyPurges = new EarlyPurges(join(directory, 'purges.json'), { nowMs: () => dateMs })
+  const disks = { dataDirectory: directory, thresholds, holders: () => [trash], diskSpace: async () => disk }
+  owner = new DiskSpaceOwner({ ...disks, earlyPurges, log: silentLogger })
   trash = new VolumeTrash(directory, {
     nodeName: 'one',
     log: silentLogger,
     clock: { nowMs: () => dateMs, monotonicMs: () => runningMs },
     events: { record: (event) => events.push(event) },
-    diskSpace: async () => disk,
+    earlyPurges,
   })
 }
 
@@ -47,7 +54,8 @@ async function add(volume: string, text = 'orders'): Promise<void> {
 
 async function keptAfter(days: number): Promise<string[]> {
   runningMs += days * dayMs
-  await trash.maintain(thresholds)
+  await trash.maintain()
+  await owner.maintain()
   return trash.list().map(({ id }) => id)
 }
 
@@ -64,12 +72,14 @@ test('a volume expires after 7 days of running, across restarts and whatever the
 test('a shortage of space or inodes purges the oldest volumes, and no more than needed', async () => {
   for (const name of ['c', 'b', 'a']) await add(name)
   restart()
-  expect(await trash.maintain(thresholds)).toBe(false)
+  expect(await owner.maintain()).toBe(false)
   disk.bavail = 99
   expect(await keptAfter(0)).toEqual(['b', 'a'])
   expect(events).toMatchObject([{ type: 'Warning', reason: 'VolumePurged' }])
   disk = { ...disk, bavail: 500, files: 1000, ffree: 99 }
-  expect(await keptAfter(0)).toEqual(['a'])
+  expect(await keptAfter(1)).toEqual(['a'])
+  await trash.purge('a')
+  expect(owner.earlyPurges.warnings.map(({ subject }) => subject)).toEqual(['c'])
 })
 
 test('interrupted changes are cleaned up, and a damaged record loses no data', async () => {

@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, mkdirSync } from 'node:fs'
-import { rmdir, statfs } from 'node:fs/promises'
+import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EventSink } from '../../../../api/client/event/event-sink.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
@@ -7,16 +7,16 @@ import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { Threshold } from '../../model/eviction-thresholds.ts'
+import type { EarlyPurges } from '../../disk-space/early-purges.ts'
+import type { Removable, SpaceHolder } from '../../disk-space/owner.ts'
+import type { Amount } from '../../disk-space/policy.ts'
 import { diskUsage, inodesOf } from '../filesystem/disk-usage.ts'
 import { TrashDirectory, type TrashRecord } from './trash-directory.ts'
 import {
-  type DiskSpace,
   excessVolume,
   type PurgeReason,
   purgeReasons,
   retentionMs,
-  shortage,
   type TrashedVolume,
   type VolumeOrigin,
 } from './trash-policy.ts'
@@ -30,12 +30,11 @@ export interface TrashContext {
   events?: EventSink
   /** Absent for the default directory, which is always there. */
   isMounted?(): boolean
-  /** Replaces the measurement of the real disk. */
-  diskSpace?(): Promise<DiskSpace>
+  earlyPurges?: Pick<EarlyPurges, 'during'>
 }
 
 /** This node's deleted volumes. Their age is the time for which the node has run since, so a wrong date expires nothing. */
-export class VolumeTrash {
+export class VolumeTrash implements SpaceHolder {
   /** Since the start. */
   readonly purgedCounts: Record<PurgeReason, number> = { expired: 0, 'disk-pressure': 0, limit: 0, command: 0 }
   readonly #storage: OwnDirectory
@@ -46,7 +45,7 @@ export class VolumeTrash {
   /** The uptime counter minus the monotonic clock. It is kept when the records are read again. */
   #offsetMs: number | undefined
   #nextExpiryMs = Number.NEGATIVE_INFINITY
-  #maintenance: Promise<boolean> | undefined
+  readonly #sizes = new WeakMap<TrashRecord, Promise<number | undefined>>()
 
   /** @param directory contains the volumes' folders */
   constructor(
@@ -106,8 +105,9 @@ export class VolumeTrash {
       while (!(await this.#addIfRoom(origin))) {
         const [oldest] = this.list()
         if (!oldest) {
-          this.#report(origin, 'disk-pressure')
-          return this.#storage.remove(folder)
+          return this.#remove({ ...origin, id: origin.volume, ageMs: 0 }, 'disk-pressure', () =>
+            this.#storage.remove(folder),
+          )
         }
         await this.#purge(oldest.id, 'disk-pressure')
       }
@@ -134,19 +134,24 @@ export class VolumeTrash {
     return this.#change(() => this.#purge(id, 'command'))
   }
 
-  /** Purges what the disk has no room for, and what has expired. Resolves to whether it made room. Never rejects. */
-  maintain(thresholds: readonly Threshold[]): Promise<boolean> {
-    this.#maintenance ??= this.#change(async () => {
-      if (this.#isAbsent) return false
-      const madeRoom = await this.#makeRoom(thresholds)
-      await this.#expire().catch(this.#failed)
-      return madeRoom
-    })
-      .catch(this.#failed)
-      .finally(() => {
-        this.#maintenance = undefined
-      })
-    return this.#maintenance
+  /** Purges what has expired. Never rejects. */
+  async maintain(): Promise<void> {
+    const nowMs = this.context.clock.monotonicMs()
+    if (nowMs < this.#nextExpiryMs || this.#isAbsent) return
+    this.#nextExpiryMs = nowMs + expiryIntervalMs
+    await this.#change(() => this.#expire()).catch(this.#failed)
+  }
+
+  removable(): Removable[] {
+    if (this.#isAbsent) return []
+    return [...this.#state.records].map(([id, record]) => ({
+      kind: 'trash',
+      id,
+      claim: record.owner,
+      ageMs: this.#uptimeMs - record.uptimeMs,
+      sizeBytes: async () => (await this.#bytesOf(id, record)) ?? 0,
+      remove: (missing) => this.#change(() => this.#giveWay(id, record, missing)),
+    }))
   }
 
   readonly #failed = (error: unknown): false => {
@@ -193,25 +198,28 @@ export class VolumeTrash {
     }
   }
 
-  async #makeRoom(thresholds: readonly Threshold[]): Promise<boolean> {
-    if (this.#state.records.size === 0) return false
-    let { bytes, inodes } = shortage(await (this.context.diskSpace?.() ?? statfs(this.directory)), thresholds)
-    if (bytes <= 0 && inodes <= 0) return false
-    for (const { id } of this.list()) {
-      // Counted here, because btrfs, XFS and ZFS report freed space late. An unreadable volume counts as enough.
-      const data = this.#disk.dataOf(id)
-      bytes -= await diskUsage(data, (sum) => sum >= bytes).catch(() => bytes)
-      inodes -= await diskUsage(data, (sum) => sum >= inodes, inodesOf).catch(() => inodes)
-      await this.#purge(id, 'disk-pressure')
-      if (bytes <= 0 && inodes <= 0) break
-    }
-    return true
+  /** Measured once, because nothing writes to the trash. */
+  #bytesOf(id: string, record: TrashRecord): Promise<number | undefined> {
+    if (!this.#sizes.has(record))
+      this.#sizes.set(
+        record,
+        diskUsage(this.#disk.dataOf(id)).catch(() => undefined),
+      )
+    return this.#sizes.get(record)!
+  }
+
+  async #giveWay(id: string, record: TrashRecord, missing: Amount): Promise<Amount> {
+    // It may have been restored meanwhile, and even deleted again.
+    if (this.#state.records.get(id)?.uptimeMs !== record.uptimeMs) return { bytes: 0, inodes: 0 }
+    const data = this.#disk.dataOf(id)
+    // An unreadable volume counts as enough.
+    const bytes = await diskUsage(data, (sum) => sum >= missing.bytes).catch(() => missing.bytes)
+    const inodes = await diskUsage(data, (sum) => sum >= missing.inodes, inodesOf).catch(() => missing.inodes)
+    await this.#purge(id, 'disk-pressure')
+    return { bytes, inodes }
   }
 
   async #expire(): Promise<void> {
-    const nowMs = this.context.clock.monotonicMs()
-    if (nowMs < this.#nextExpiryMs) return
-    this.#nextExpiryMs = nowMs + expiryIntervalMs
     for (const id of this.#disk.incomplete()) await this.#disk.remove(id).catch(this.#failed)
     for (const { id, remainingMs } of this.list()) if (remainingMs === 0) await this.#purge(id, 'expired')
     if (this.#state.records.size > 0) await this.#disk.saveUptime(this.#uptimeMs)
@@ -220,12 +228,16 @@ export class VolumeTrash {
   async #purge(id: string, reason: PurgeReason): Promise<void> {
     const record = this.get(id)
     this.#state.records.delete(id)
-    await this.#disk.remove(id)
-    this.#report(record, reason)
+    await this.#remove({ ...record, id, ageMs: this.#uptimeMs - record.uptimeMs }, reason, () => this.#disk.remove(id))
   }
 
-  #report({ volume, owner }: VolumeOrigin, reason: PurgeReason): void {
-    const { nodeName, log, events } = this.context
+  async #remove(
+    { volume, owner, id, ageMs }: VolumeOrigin & { id: string; ageMs: number },
+    reason: PurgeReason,
+    remove: () => Promise<void>,
+  ): Promise<void> {
+    const { nodeName, log, events, earlyPurges } = this.context
+    await (earlyPurges && reason !== 'command' ? earlyPurges.during({ id, claim: owner, ageMs }, remove) : remove())
     this.purgedCounts[reason]++
     log.info('deleted volume purged', { volume, reason })
     const claim = owner ? ` of PVC ${owner.namespace}/${owner.name}` : ''

@@ -26,7 +26,6 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
   mounts.provider = {
     pathOf: () => data,
     usageOf: async () => undefined,
-    maintain: async () => false,
     usersChanged() {},
     async linger() {},
     async shutDown() {},

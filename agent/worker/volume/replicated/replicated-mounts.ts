@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { SpaceHolder } from '../../disk-space/owner.ts'
 import { mount, mountFlags, mountsBelow, mountTableVersion, unmount } from '../../host/mount.ts'
-import type { Threshold } from '../../model/eviction-thresholds.ts'
 import { SetupError } from '../driver/setup-error.ts'
 import type { VolumePath, VolumeUsage } from '../driver/volume-path.ts'
 import { isMounted, removeMountPoint, requireResponsive } from '../filesystem/mount-point.ts'
@@ -13,8 +13,8 @@ export interface VolumeProvider {
   pathOf(volume: string): string
   usageOf(volume: string): Promise<VolumeUsage | undefined>
   usersChanged(volume: string): void
-  /** Called before each check for disk pressure. Resolves to whether it has freed space. */
-  maintain(thresholds: readonly Threshold[]): Promise<boolean>
+  /** The images of deleted volumes. */
+  trash?: SpaceHolder
   /** Takes no more volumes over. Resolves when the site's other servers are stopping too, or after this time. Pods keep running. */
   linger(limitMs: number): Promise<void>
   /**

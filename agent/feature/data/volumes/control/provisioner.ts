@@ -30,6 +30,7 @@ import {
   selectedNodeAnnotation,
   waitsForConsumer,
 } from '../../../../control/object/volume-match.ts'
+import { withScratchMark } from '../../../../worker/volume/local-path/scratch.ts'
 import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
@@ -180,7 +181,8 @@ async function finish(request: Request, volume: ReplicatedVolume): Promise<numbe
   const { status } = volume
   if (!status.provisioning || status.trashedAt || view.persistentVolumeOf(volume)) return undefined
   if (status.populated) {
-    await writer.create(persistentvolumes, persistentVolumeFor(claim, volume, storageClass.reclaimPolicy))
+    const persistent = persistentVolumeFor(claim, volume, storageClass.reclaimPolicy)
+    await writer.create(persistentvolumes, withScratchMark(persistent, claim))
     writer.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${nameOf(volume)}`)
     return undefined
   }

@@ -1,7 +1,7 @@
 /** Follows a Volume's PersistentVolume: to another PVC, into the trash, and out of it. */
 
 import { timestamp } from '../../../../../api/object/time.ts'
-import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, trashAgeSeconds } from '../../../../../api/object/volume-kind.ts'
 import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../../../mesh/clock/backoff.ts'
@@ -10,9 +10,10 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
 import { hasFinalizer, isDeleting, keyFor, nameOf, withoutFinalizer } from '../../../../control/object/meta.ts'
 import { classOf, isBoundTo } from '../../../../control/object/volume-match.ts'
+import { isScratch, withoutStaleMark } from '../../../../worker/volume/local-path/scratch.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { reclaimFinalizer, referenceTo } from './objects.ts'
-import { purgeObstacle, trashAgeSeconds, trashLeftMs } from './trash.ts'
+import { purgeObstacle, trashLeftMs } from './trash.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
 const hourMs = 3_600_000
@@ -72,6 +73,8 @@ async function followClaim(
   const { claimRef: { namespace = '', name = '' } = {}, accessModes, mountOptions } = persistent.spec ?? {}
   const claim = informers.of(persistentvolumeclaims).get(keyFor(namespace, name))
   if (!claim || !isBoundTo(persistent, claim) || persistent.status?.phase !== 'Bound') return
+  const kept = withoutStaleMark(persistent, claim)
+  if (kept) await writer.update(persistentvolumes, kept)
   const { trashedAt: _trashedAt, provisioning: _provisioning, ...status } = volume.status
   const namespaceUid = informers.of(namespaces).get(namespace)?.metadata?.uid
   const origin = { namespaceUid, storageClassName: classOf(persistent), accessModes, mountOptions }
@@ -90,13 +93,11 @@ async function release(
   const isStale = persistent.status?.reason === neverBound && !status.provisioning
   const deletes = persistent.spec?.persistentVolumeReclaimPolicy === 'Delete' && !isStale
   if (deletes && !status.trashedAt) {
-    await writeState(writer, volume, { ...status, trashedAt: timestamp(view.context.clock.nowMs()) })
-    writer.event(
-      volume,
-      'Normal',
-      'Trashed',
-      'The data stays in the trash for up to 7 days: see skein volumes undelete',
-    )
+    const trashed = { ...status, trashedAt: timestamp(view.context.clock.nowMs()) }
+    const skipsTrash = isScratch(persistent) && !purgeObstacle(volume, view.volumes.list())
+    await writeState(writer, volume, skipsTrash ? { ...trashed, purged: true } : trashed)
+    const message = 'The data stays in the trash for up to 7 days: see skein volumes undelete'
+    if (!skipsTrash) writer.event(volume, 'Normal', 'Trashed', message)
   }
   if (isDeleting(persistent)) {
     if (hasFinalizer(persistent, reclaimFinalizer))

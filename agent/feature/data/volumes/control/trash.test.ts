@@ -1,6 +1,11 @@
 import { afterEach, expect, test } from 'bun:test'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
-import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import {
+  namespaces,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
 import type { ReplicatedStore } from '../../../../../mesh/store/replicated/replicated.ts'
 import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
@@ -109,4 +114,24 @@ test('undo brings back the data of a PVC and of a namespace, and never writes an
   await scene.pass(20)
   await scene.of(namespaces).create({ metadata: { name: 'shop' } })
   expect(String(await failureOf(undeleteVolume(client, name)))).toContain('may belong to someone else')
+})
+
+test('a scratch volume skips the trash, unless its PVC was detached from the pod', async () => {
+  scene = await VolumeScene.start()
+  await scene.addClass('now', {}, { volumeBindingMode: 'Immediate' })
+  const pod = await scene
+    .of(pods)
+    .create({ metadata: { name: 'job' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'job', uid: pod.metadata!.uid!, controller: true }]
+  const spec = { storageClassName: 'now', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }
+  const names = ['job-scratch', 'job-kept', 'data-job']
+  for (const name of names) await scene.of(persistentvolumeclaims).create({ metadata: { name, ownerReferences }, spec })
+  await scene.pass(10)
+  await scene.patch(persistentvolumeclaims, 'job-kept', { metadata: { ownerReferences: null } })
+  await scene.pass(3)
+  for (const name of names) await deleteClaim(name)
+  const kept = (await scene.of(replicatedVolumes).list()).items.filter(
+    ({ status }) => status.trashedAt && !status.purged,
+  )
+  expect(kept.map(({ spec }) => spec.claim.name).sort()).toEqual(['data-job', 'job-kept'])
 })

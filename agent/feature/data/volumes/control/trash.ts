@@ -2,7 +2,12 @@
 
 import type { Client } from '../../../../../api/client/client.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
-import { type ReplicatedVolume, replicatedVolumes, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  trashAgeSeconds,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
@@ -10,10 +15,6 @@ import { claimNamed } from '../../../../worker/volume/local-path/folder-manifest
 import { retentionMs } from '../../../../worker/volume/local-path/trash-policy.ts'
 import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { persistentVolumeFor, referenceTo, sizeText } from './objects.ts'
-
-/** An age from an earlier deletion does not count. */
-export const trashAgeSeconds = ({ trashedAt, trashAge }: VolumeState): number =>
-  trashAge && trashAge.trashedAt === trashedAt ? trashAge.seconds : 0
 
 /** How much longer the cluster has to run before the volume is purged. */
 export const trashLeftMs = (state: VolumeState): number => Math.max(0, retentionMs - trashAgeSeconds(state) * 1000)

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
-import { shortage } from '../../../../worker/volume/local-path/trash-policy.ts'
+import { shortage } from '../../../../worker/disk-space/policy.ts'
 import type { Image } from '../image/image.ts'
 import { succeeds } from '../image/program.ts'
 import { BtrfsError, receiveStream, runBtrfs } from './btrfs-stream.ts'

@@ -1,34 +1,105 @@
-import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+/** The images of volumes in the trash: when they are shelved, and how they give way. worker/disk-space decides the latter. */
+import { type ReplicatedVolume, trashAgeSeconds } from '../../../../../api/object/volume-kind.ts'
+import { within } from '../../../../../mesh/clock/deadline.ts'
+import type { EarlyPurges } from '../../../../worker/disk-space/early-purges.ts'
+import type { Removable } from '../../../../worker/disk-space/owner.ts'
+import type { Amount, DeletedVolume } from '../../../../worker/disk-space/policy.ts'
+import { succeeds } from '../image/program.ts'
 import type { HeldState } from './held-state.ts'
-import { isWronglyTrashed } from './restored-cluster.ts'
+import { isWronglyTrashed, timelineNote } from './restored-cluster.ts'
 
-/**
- * Deletes one image of a volume in the trash: copies before primaries, and the oldest first. Returns whether there was one.
- * Volumes that a VolumeSnapshot or an unfinished clone needs are kept.
- */
-export async function dropTrashedImage(
-  all: readonly HeldState[],
-  volumes: readonly ReplicatedVolume[],
+/** A frozen mirror can block its holder for ever, and a holder may itself be waiting for room. */
+const patienceMs = 20_000
+
+/** Volumes that a VolumeSnapshot or an unfinished clone needs are not spare. */
+function isSpare(held: HeldState, { status }: ReplicatedVolume = held.volume): boolean {
+  const { record, parts, name } = held
+  if (!record || status.trashedAt === undefined || status.snapshots?.length || parts.users.isUsed(name)) return false
+  const isFilledFromIt = ({ spec: { source }, status }: ReplicatedVolume): boolean =>
+    source !== undefined && 'volume' in source && source.volume === name && !status.populated
+  return !isWronglyTrashed(held, status) && !parts.volumes?.().some(isFilledFromIt)
+}
+
+/** An image below DRBD stays as it is, because its blocks must remain the same as its peer's. */
+export function belongsOnShelf(held: HeldState): boolean {
+  const { record, role, volume, stored } = held
+  const isPlain = !record?.isLayered && !volume.status.mirror
+  return isPlain && role !== 'orphan' && volume === stored && isSpare(held)
+}
+
+/** Stops all work on the image, and gives up its mount and its unused space. */
+export async function shelve(held: HeldState): Promise<void> {
+  held.servedEpoch = held.appliedBytes = undefined
+  await held.stopHooks()
+  await held.image.note(timelineNote(held))
+  await held.image.shelve()
+}
+
+/** Frees disk space for this volume's image, or throws why that is not possible. */
+export async function makeRoom(held: HeldState, bytes: number, isReturning = false): Promise<void> {
+  const { spec, status } = held.volume
+  if (bytes <= 0 || status.trashedAt || !held.parts.makeRoom) return
+  const room = held.parts.makeRoom({ kind: 'volume', bytes, namespace: spec.claim.namespace, isReturning })
+  const remedy = await within(patienceMs, room, () => new Error('disk space is still being freed'))
+  if (remedy) throw new Error(`the volume needs ${Math.ceil(bytes / 2 ** 20)} MiB of disk space: ${remedy}`)
+}
+
+/** The holders that did not respond to a purge. They are not asked again until they have. */
+const blocked = new WeakSet<HeldState>()
+
+export function trashedImages(all: Iterable<HeldState>, earlyPurges: Pick<EarlyPurges, 'during'>): Removable[] {
+  const spare = [...all].filter((held) => !blocked.has(held) && isSpare(held))
+  return spare.map((held) => {
+    const { name: id, role, volume, image } = held
+    const ageMs = trashAgeSeconds(volume.status) * 1000
+    const deleted: DeletedVolume = { id, claim: volume.spec.claim, ageMs, isReplica: role !== 'primary' }
+    const sizeBytes = (): Promise<number> =>
+      image.diskUsage().then(
+        ({ allocatedBytes }) => allocatedBytes,
+        () => 0,
+      )
+    async function remove(missing: Amount): Promise<Amount> {
+      let isLate = false
+      // An image takes only a few inodes.
+      if (missing.bytes <= 0) return { bytes: 0, inodes: 0 }
+      const bytes = await sizeBytes()
+      blocked.add(held)
+      const purging = held
+        .exclusively(async () => {
+          // The unused space of a volume that has just been deleted may be enough.
+          if (belongsOnShelf(held)) await succeeds(shelve(held))
+          const trimmedBytes = bytes - (await sizeBytes())
+          const isEnough = trimmedBytes >= missing.bytes
+          return !isEnough && !isLate && (await purge(held, deleted, earlyPurges)) ? bytes : trimmedBytes
+        })
+        .finally(() => blocked.delete(held))
+      const late = (): Error => {
+        isLate = true
+        return new Error(`the deleted volume ${id} does not respond`)
+      }
+      return { bytes: await within(patienceMs, purging, late), inodes: 0 }
+    }
+    return { kind: 'trash', ...deleted, sizeBytes, remove }
+  })
+}
+
+async function purge(
+  held: HeldState,
+  deleted: DeletedVolume,
+  earlyPurges: Pick<EarlyPurges, 'during'>,
 ): Promise<boolean> {
-  const sources = volumes.flatMap(({ spec: { source }, status }) =>
-    source && 'volume' in source && !status.populated ? source.volume : [],
-  )
-  const isSpare = ({ metadata, status }: ReplicatedVolume) =>
-    status.trashedAt !== undefined && !status.snapshots?.length && !sources.includes(metadata!.name!)
-  const rankOf = ({ role, volume }: HeldState) => `${Number(role === 'primary')}${volume.status.trashedAt}`
-  const [held] = all
-    .filter(({ record, volume, parts, name }) => record && isSpare(volume) && !parts.users.isUsed(name))
-    .filter((held) => !isWronglyTrashed(held, held.volume.status))
-    .sort((one, other) => rankOf(one).localeCompare(rankOf(other)))
-  if (!held) return false
-  return held.exclusively(async () => {
+  // Without quorum, this rejects before the purge is announced.
+  if (held.role === 'primary') await held.update(() => undefined)
+  if (!isSpare(held)) return false
+  const remove = async (): Promise<void> => {
     // Through the cluster, so that either this or a concurrent undelete fails.
     if (held.role === 'primary')
-      await held.update((state, volume) => (isSpare(volume) ? { ...state, purged: true } : undefined))
-    if (!isSpare(held.volume)) return false
-    await held.giveUp('remove')
-    const message = `The deleted volume ${held.name} was purged from node ${held.parts.nodeName}, because the disk is nearly full.`
-    held.event('Warning', 'VolumePurged', message)
-    return true
-  })
+      await held.update((state, volume) => (isSpare(held, volume) ? { ...state, purged: true } : undefined))
+    if (isSpare(held)) await held.giveUp('remove')
+  }
+  await (held.volume.status.purged ? remove() : earlyPurges.during(deleted, remove))
+  if (held.record) return false
+  const message = `The deleted volume ${held.name} was purged from node ${held.parts.nodeName}, because its disk space is needed.`
+  held.event('Warning', 'VolumePurged', message)
+  return true
 }

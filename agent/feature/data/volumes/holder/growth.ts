@@ -1,4 +1,6 @@
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { growsFirst } from './decisions.ts'
+import { makeRoom } from './disk-pressure.ts'
 import type { HeldState } from './held-state.ts'
 
 /** Allocates room for the Volume's size. The primary goes last, so that its data always fits the copies. False while it waits. */
@@ -10,10 +12,19 @@ export async function allocate(held: HeldState): Promise<boolean> {
     held.event('Normal', 'Resizing', `Waiting for the copy on node ${first} to grow first.`)
     return false
   }
+  await makeRoom(held, imageBytesFor(spec.sizeBytes) - (await held.image.diskUsage()).allocatedBytes)
   await held.image.allocate(spec.sizeBytes)
   // The next run passes the new size to the mirror and the filesystem.
   held.wake()
   return true
+}
+
+/** Gives an image that has left the trash its reservation back. The volume is not mounted without it. */
+export async function reserve(held: HeldState): Promise<void> {
+  if (!held.image.record.isShelved || held.role === 'orphan') return
+  const { fileBytes, allocatedBytes } = await held.image.diskUsage()
+  await makeRoom(held, fileBytes - allocatedBytes, true)
+  await held.image.reserve()
 }
 
 /** Gives the filesystem and its size limit what is allocated. False while a mirror keeps its old size, because its peer is away. */

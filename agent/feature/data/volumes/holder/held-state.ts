@@ -5,6 +5,7 @@ import { holdersOf, type ReplicatedVolume, volumeDriver } from '../../../../../a
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { Need } from '../../../../worker/disk-space/policy.ts'
 import type { ReplicatedUsers } from '../../../../worker/replicated-users.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import { namedNodes } from '../decision/inventory.ts'
@@ -29,6 +30,10 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   suspension?: Pick<ReplicatedUsers['shutdown'], 'suspend' | 'resume'>
   /** As this node has published it. */
   freeBytes?(): number
+  /** All Volumes of the cluster. */
+  volumes?(): ReplicatedVolume[]
+  /** See `DiskSpaceOwner.makeRoom`. */
+  makeRoom?(need: Need): Promise<string | undefined>
 }
 
 const maxConflicts = 8

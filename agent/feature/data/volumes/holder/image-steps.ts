@@ -1,10 +1,11 @@
 /** The steps that give a node the right kind of image for its role, and take it away. */
 
-import { modeOf } from '../../../../../api/object/volume-kind.ts'
+import { imageBytesFor, modeOf } from '../../../../../api/object/volume-kind.ts'
 import { withRetiring } from '../decision/primary-change.ts'
 import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
 import { hasSuccessor, isFullyHeld } from './decisions.ts'
+import { makeRoom } from './disk-pressure.ts'
 import type { HeldState } from './held-state.ts'
 
 const mountAttempts = 3
@@ -73,6 +74,7 @@ export async function provideImage(held: HeldState): Promise<void> {
   if (role === 'primary' && status.populated) throw missingData(held)
   const { mode, claim, sizeBytes } = spec
   const isNewMirror = (mode === 'copied' && role === 'mirror') || undefined
+  await makeRoom(held, imageBytesFor(sizeBytes))
   await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered, isNewMirror })
   held.startHooks()
 }

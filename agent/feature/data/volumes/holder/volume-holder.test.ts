@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { randomBytes } from 'node:crypto'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
+import { loopsBelow } from '../image/loop.ts'
 import { publishedFreeBytes } from './decisions.ts'
-import { dropTrashedImage } from './disk-pressure.ts'
 import type { BlockLayer } from './plugin.ts'
 import { HolderScene } from './test/holder-scene.ts'
 
@@ -110,7 +113,7 @@ test('copies grow first, and the image outlives its Volume until it is purged', 
 })
 
 test('disk pressure purges only a volume that the cluster still has in the trash', async () => {
-  const drop = () => dropTrashedImage([...scene.node.holders.values()], [])
+  const drop = () => scene.giveWay()
   await runWith({ populated: false })
   expect(await drop()).toBe(false)
   await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
@@ -118,6 +121,49 @@ test('disk pressure purges only a volume that the cluster still has in the trash
   expect(String(await failureOf(drop()))).toContain('no quorum')
   scene.hasQuorum = true
   expect([await drop(), scene.state.purged, scene.images.list()]).toEqual([true, true, []])
+  expect(scene.earlyPurges).toEqual(['v'])
+})
+
+test('a volume in the trash keeps only its data, and returns whole once it has its reservation', async () => {
+  const [trashedAt, orders] = ['2030-01-01T00:00:00Z', randomBytes(2 ** 18)]
+  await runWith({ populated: false })
+  writeFileSync(`${mountPath()}/orders`, orders)
+  writeFileSync(`${mountPath()}/deleted`, orders, { flush: true })
+  rmSync(`${mountPath()}/deleted`)
+  const { fileBytes } = await image().diskUsage()
+  await runWith({ ...scene.state, trashedAt })
+  await scene.restart()
+  await scene.run()
+  expect([image().isMounted, loopsBelow(image().directory)]).toEqual([false, []])
+  expect((await image().diskUsage()).allocatedBytes).toBeLessThan(fileBytes / 8)
+
+  scene.diskRemedy = 'free some'
+  await runWith({})
+  expect(mountPath).toThrow('MiB of disk space: free some')
+  expect(image().isMounted).toBe(false)
+  scene.diskRemedy = undefined
+  await scene.run()
+  expect(readFileSync(`${mountPath()}/orders`).equals(orders)).toBe(true)
+  expect((await image().diskUsage()).allocatedBytes).toBeGreaterThanOrEqual(fileBytes)
+})
+
+test('a volume in the trash stays mounted, and does not give way, while a pod, a snapshot or a clone needs it', async () => {
+  const trashedAt = '2030-01-01T00:00:00Z'
+  const isKept = async (state: object = {}) => {
+    await runWith({ trashedAt, capacityBytes: 2 ** 20, ...state })
+    return image().isMounted && !(await scene.giveWay())
+  }
+  await runWith({ populated: false })
+  scene.hasPod = true
+  expect(await isKept()).toBe(true)
+  scene.hasPod = false
+  expect(await isKept({ snapshots: [{ name: 'user-1' }] })).toBe(true)
+  expect(await isKept()).toBe(false)
+  scene.otherVolumes = [{ spec: { source: { kind: 'clone', volume: 'v' } }, status: {} } as ReplicatedVolume]
+  expect(await isKept()).toBe(true)
+  // The holder has not noticed yet that the clone has gone. Its unused space is enough.
+  scene.otherVolumes = []
+  expect([await scene.giveWay(2 ** 20), image().isMounted]).toEqual([false, false])
 })
 
 test('the published room ignores small changes, and never exceeds the real room', () => {

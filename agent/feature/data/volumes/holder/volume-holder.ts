@@ -4,7 +4,8 @@ import { newestOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import { mountRefusal, withDiskEpoch } from './decisions.ts'
-import { allocate, applySize } from './growth.ts'
+import { belongsOnShelf, shelve } from './disk-pressure.ts'
+import { allocate, applySize, reserve } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
 import { PrimaryMode } from './primary-mode.ts'
@@ -91,6 +92,7 @@ export class VolumeHolder extends HeldState {
   }
 
   async #run(): Promise<Requeue> {
+    const { stored } = this
     const errors: unknown[] = []
     const delays: number[] = []
     /** A failed step does not hold up the others: a volume that cannot grow is still mounted and copied. */
@@ -105,8 +107,12 @@ export class VolumeHolder extends HeldState {
         return false
       }
     }
-    if (!this.stored.status.purged) await this.#steps(attempt)
-    else if (this.record || this.parts.images.unreadable.has(this.name))
+    if (!this.stored.status.purged) {
+      const staysShelved = this.record?.isShelved && belongsOnShelf(this)
+      if (!staysShelved) await this.#steps(attempt)
+      // Only after a run in which the steps have seen this state, and have succeeded.
+      if (errors.length === 0 && this.stored === stored && belongsOnShelf(this)) await attempt(() => shelve(this))
+    } else if (this.record || this.parts.images.unreadable.has(this.name))
       await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
     this.reports.expire()
     if (errors.length > 0) {
@@ -163,6 +169,7 @@ export class VolumeHolder extends HeldState {
       ...logNote(this),
       ...(populated && { term: { epoch, primary } }),
     })
+    await reserve(this)
     // The change has asked for another run.
     if (role !== this.role) return undefined
     if (role === 'primary') return this.#asPrimary.lead()

@@ -9,6 +9,7 @@ import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
 import { isMemoryCard } from './memory-card.ts'
 import { writeRecord } from './record.ts'
+import { trimImage } from './trim.ts'
 
 /** Every fsync writes several tree nodes, so they are small and stored once. Redundancy comes from the volume's copies. */
 const mkfsOptions = ['--quiet', '--force', '--nodiscard', '--metadata', 'single', '--nodesize', '4096']
@@ -75,7 +76,8 @@ export class ImageFile {
     })
   }
 
-  attach(): Promise<string> {
+  async attach(): Promise<string> {
+    await this.reserve()
     return this.#mutex.run('loop', async () => {
       this.#loop ??= await attachLoop(imageFileIn(this.directory))
       return this.#loop
@@ -91,6 +93,31 @@ export class ImageFile {
       await allocateFile(imageFileIn(this.directory), imageBytesFor(sizeBytes))
       this.#loop = await attachLoop(imageFileIn(this.directory))
       await this.note({ sizeBytes })
+    })
+  }
+
+  async diskUsage(): Promise<{ fileBytes: number; allocatedBytes: number }> {
+    const { size, blocks } = await stat(imageFileIn(this.directory))
+    return { fileBytes: size, allocatedBytes: blocks * 512 }
+  }
+
+  async shelve(): Promise<void> {
+    if (this.record.isLayered) throw new Error('an image below a mirror cannot be shelved')
+    // An earlier release may have mounted it again.
+    if (this.record.isTrimmed && !this.isMounted) return
+    // First, so that no crash leaves a file with holes that counts as reserved.
+    await this.note({ isShelved: true })
+    await this.close()
+    if (this.record.isFormatted)
+      await this.#mutex.run('loop', () => trimImage(this.directory, imageFileIn(this.directory), this.top))
+    await this.note({ isTrimmed: true })
+  }
+
+  async reserve(): Promise<void> {
+    if (!this.record.isShelved) return
+    await this.#mutex.run('loop', async () => {
+      await allocateFile(imageFileIn(this.directory), (await this.diskUsage()).fileBytes)
+      await this.note({ isShelved: undefined, isTrimmed: undefined })
     })
   }
 

@@ -30,6 +30,10 @@ export interface ImageRecord {
   trashedAt?: string
   /** The Volume's list of snapshots may be older than the image, so no snapshot may be deleted yet. */
   hasUncheckedSnapshots?: boolean
+  /** The file may lack its reservation, because the volume is or was in the trash. */
+  isShelved?: boolean
+  /** `shelve` has finished. */
+  isTrimmed?: boolean
   /** Whether the file has a filesystem. */
   isFormatted?: boolean
   /** The file is below a mirror, and must not be mounted directly. */
@@ -85,6 +89,12 @@ export interface Image {
   unmount(): Promise<void>
   /** Unmounts, and detaches the loop devices of all files in `directory`. */
   close(): Promise<void>
+  /** Returns the filesystem's unused space to the host, and closes the image. Not for an image below a mirror. */
+  shelve(): Promise<void>
+  /** Allocates the whole file of a shelved image again, or rejects. `attach` does this too. */
+  reserve(): Promise<void>
+  /** The file's length, and the space that it takes on the host. */
+  diskUsage(): Promise<{ fileBytes: number; allocatedBytes: number }>
   /** Grows the file and the loop device for a claim of this size. Never shrinks. */
   allocate(sizeBytes: number): Promise<void>
   /** Grows the filesystem to its device, and limits `data` to this size. Does nothing and returns false if the device is too small. */

@@ -1,6 +1,5 @@
 /** Connects the holders to the node. Loaded once the cluster has the Volume CRD, or this node an image. */
 
-import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EventRecorder } from '../../../../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../../../../api/client/reflector.ts'
@@ -14,10 +13,9 @@ import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { type BtrfsPrograms, unpackBtrfs } from '../../../../payload/btrfs-programs.ts'
-import { shortage } from '../../../../worker/volume/local-path/trash-policy.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
-import { dropTrashedImage } from '../holder/disk-pressure.ts'
+import { trashedImages } from '../holder/disk-pressure.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
@@ -75,6 +73,9 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       timeline,
       logId,
       isKnown,
+      volumes,
+      makeRoom: async (need) =>
+        images.isAvailable ? users.diskSpace?.makeRoom(node.directory.volumeImages, need) : undefined,
       suspension: users.shutdown,
       freeBytes: () => volumeSupportOf((nodeOf(nodeName) ?? {}) as Node).freeBytes,
       isShuttingDown: (): boolean => shutdown.isShuttingDown,
@@ -105,8 +106,11 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       for (const held of own.holders.values()) held.wake()
     },
   )
-  const changed = ({ metadata }: ReplicatedVolume) => {
+  const changed = ({ metadata, spec: { source } }: ReplicatedVolume) => {
     own.changed(metadata!.name!)
+    // A volume in the trash is mounted only while another volume is filled from it.
+    const origin = source && 'volume' in source ? own.holders.get(source.volume) : undefined
+    if (origin?.volume.status.trashedAt) origin.wake()
     support.wake()
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
@@ -141,13 +145,8 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   return engine
 }
 
-function providerOf(
-  { own, volumes, context }: Engine,
-  shutdown: VolumeShutdown,
-  checkRoom: () => void,
-): VolumeProvider {
-  const { node, log, images } = context
-  let isDropping = false
+function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoom: () => void): VolumeProvider {
+  const { directory, replicatedUsers } = context.node
   return {
     pathOf: (name) => own.mountPath(name),
     usersChanged: (name) => own.holders.get(name)?.wake(),
@@ -155,19 +154,10 @@ function providerOf(
       const [{ capacityBytes = 0, usedBytes = undefined } = {}] = await own.reports(name)
       return usedBytes === undefined ? undefined : { capacityBytes, usedBytes }
     },
-    async maintain(thresholds) {
-      checkRoom()
-      if (isDropping || !images.isAvailable) return false
-      isDropping = true
-      try {
-        const { bytes } = shortage(await statfs(node.directory.volumeImages), thresholds)
-        return bytes > 0 && (await dropTrashedImage([...own.holders.values()], volumes()))
-      } catch (error) {
-        log.warn('a deleted volume was not purged to free disk space', { error: String(error) })
-        return false
-      } finally {
-        isDropping = false
-      }
+    trash: replicatedUsers.diskSpace && {
+      directory: directory.volumeImages,
+      removable: () => trashedImages(own.holders.values(), replicatedUsers.diskSpace!.earlyPurges),
+      maintain: checkRoom,
     },
     linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),

@@ -3,7 +3,6 @@ import { rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
-import { dropTrashedImage } from '../holder/disk-pressure.ts'
 import { HolderScene } from '../holder/test/holder-scene.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import { divergedVersions } from '../mirror/diverged.ts'
@@ -41,7 +40,7 @@ test('a restored cluster does not purge a volume that was undeleted later', asyn
   const trashedAt = '2020-01-01T00:00:00Z'
   scene.hasQuorum = false
   await scene.restore({ trashedAt })
-  expect(await dropTrashedImage([...scene.node.holders.values()], [])).toBe(false)
+  expect(await scene.giveWay()).toBe(false)
   scene.hasQuorum = true
   await scene.run()
   expect(Object.keys(scene.state)).not.toContain('trashedAt')

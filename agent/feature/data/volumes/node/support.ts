@@ -13,7 +13,10 @@ import { isDrbdUsable } from '../mirror/host.ts'
 
 const noDisk = { bavail: 0, blocks: 0, bsize: 0 }
 
-/** Keeps this node's support annotation current when woken. Images are not offered the room whose use would evict pods. */
+/**
+ * Keeps this node's support annotation current when woken. Images are offered the room of what would give way to them, but not
+ * the room whose use would evict pods.
+ */
 export function supportPublisher(
   node: HolderNeeds,
   images: Pick<ImageStore, 'isAvailable'>,
@@ -28,11 +31,14 @@ export function supportPublisher(
       holdsImages ??= node.payload !== undefined && !(await imageObstacle())
       const modes: VolumeMode[] = holdsImages ? ['copied'] : []
       if (holdsImages && (await isDrbdUsable())) modes.push('mirrored')
-      const { bavail, blocks, bsize } = images.isAvailable ? await statfs(node.directory.volumeImages) : noDisk
+      const { volumeImages } = node.directory
+      const { diskSpace } = node.replicatedUsers
+      const removableBytes = images.isAvailable && diskSpace ? await diskSpace.removableBytes(volumeImages) : 0
+      const { bavail, blocks, bsize } = images.isAvailable ? await statfs(volumeImages) : noDisk
       const reserves = node.replicatedUsers.evictionThresholds
         .filter(({ signal }) => signal.endsWith('fs.available'))
         .map((threshold) => thresholdQuantity(threshold, blocks * bsize))
-      freeBytes = publishedFreeBytes(Math.max(0, bavail * bsize - Math.max(0, ...reserves)), freeBytes)
+      freeBytes = publishedFreeBytes(Math.max(0, bavail * bsize + removableBytes - Math.max(0, ...reserves)), freeBytes)
       const { storageNetwork } = node.options
       const text = JSON.stringify({ modes, freeBytes, storageNetwork } satisfies VolumeSupport)
       if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return

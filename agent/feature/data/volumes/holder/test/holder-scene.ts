@@ -2,6 +2,7 @@ import type { ReplicatedVolume, VolumeSpec, VolumeState } from '../../../../../.
 import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
 import type { ImageStore } from '../../image/image.ts'
 import { type RealImages, realImages } from '../../image/test/real-images.ts'
+import { trashedImages } from '../disk-pressure.ts'
 import type { HolderParts } from '../held-state.ts'
 import { NodeHolders } from '../node-holders.ts'
 import type { VolumeHooks } from '../plugin.ts'
@@ -15,6 +16,11 @@ export class HolderScene {
   hooks: VolumeHooks = {}
   /** The answers of other nodes. The rest are unreachable. */
   others: Record<string, Partial<HolderReport>> = {}
+  /** All Volumes of the cluster but `v`. */
+  otherVolumes: ReplicatedVolume[] = []
+  /** Why the disk has no room. */
+  diskRemedy: string | undefined
+  earlyPurges: string[] = []
   givenUp: string[] = []
   formerMembers: string[] = []
   images!: ImageStore
@@ -51,6 +57,18 @@ export class HolderScene {
   async run(): Promise<HolderReport | undefined> {
     await this.node.holders.get('v')?.runNow()
     return (await this.node.reports('v'))[0]
+  }
+
+  /** Purges the image as a full disk would. Returns whether it gave way. */
+  async giveWay(bytes = Infinity): Promise<boolean> {
+    const [image] = trashedImages(this.node.holders.values(), {
+      during: ({ id }, purge) => {
+        this.earlyPurges.push(id)
+        return purge()
+      },
+    })
+    await image?.remove({ bytes, inodes: 0 })
+    return !this.images.get('v')
   }
 
   async restart(): Promise<void> {
@@ -98,6 +116,8 @@ export class HolderScene {
       logId: String(this.#restores),
       isKnown: (node) => !this.givenUp.includes(node),
       possibleHolders: () => this.formerMembers,
+      volumes: () => this.otherVolumes,
+      makeRoom: async () => this.diskRemedy,
       images: this.images,
       log: silentLogger,
       reports: { ask },
