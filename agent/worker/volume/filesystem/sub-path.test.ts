@@ -87,6 +87,13 @@ describe('a subPath', () => {
     expect(failure).toContain('subPath "new" cannot be created or opened: EROFS')
   })
 
+  testAsRoot('that is missing in a full volume says that the volume is full', async () => {
+    await Bun.$`mount -t tmpfs -o nr_inodes=1 none ${volume}`
+    const failure = await bindSubPath(volume, 'new', target).catch(String)
+    await Bun.$`umount ${volume}`
+    expect(failure).toContain('subPath "new" cannot be created or opened: the volume is full (ENOSPC)')
+  })
+
   test.each(['../outside', '/etc', 'out/new', 'out', 'nowhere/new'])('%s never leads out', async (subPath) => {
     symlinkSync(outside, join(volume, 'out'))
     symlinkSync(join(directory, 'nowhere'), join(volume, 'nowhere'))

@@ -96,8 +96,10 @@ async function openSubPath(root: string, subPath: string): Promise<FileHandle> {
     )
   } catch (error) {
     if (error instanceof LinkError) throw leadsOut(subPath)
+    const { code, message } = error as NodeJS.ErrnoException
+    const isFull = code === 'EDQUOT' || code === 'ENOSPC'
     // The system's message has only a path below /proc/self/fd.
-    const reason = (error as Error).message.split(',')[0]
+    const reason = isFull ? `the volume is full (${code}): enlarge it, or delete files` : message.split(',')[0]
     throw new Error(`subPath ${JSON.stringify(subPath)} cannot be created or opened: ${reason}`, { cause: error })
   }
 }

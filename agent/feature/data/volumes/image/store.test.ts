@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
+import { bindSubPath } from '../../../../worker/volume/filesystem/sub-path.ts'
 import type { Image } from './image.ts'
 import { loopsBelow } from './loop.ts'
 import { succeeds } from './program.ts'
@@ -34,6 +35,19 @@ test('a full volume can be snapshotted, emptied and grown, and stays allocated',
   await fill()
   await succeeds(runDiskProgram(['fstrim', image.dataPath]))
   expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(imageBytesFor(64 * mib))
+}, 60_000)
+
+test('a new subPath in a volume that is over its limit says that the volume is full', async () => {
+  const image = await images.mounted('a')
+  await image.createData()
+  await image.resize(32 * mib)
+  await runDiskProgram(['btrfs', 'quota', 'rescan', '-w', image.dataPath])
+  write(image, Buffer.alloc(12 * mib))
+  await image.snapshot('committed')
+  // A write that fails at the limit can leave enough room for a directory.
+  await image.resize(mib)
+  const bound = bindSubPath(image.dataPath, 'new', join(images.directory, 'target'))
+  expect(await messageOf(bound)).toContain('the volume is full (EDQUOT)')
 }, 60_000)
 
 test.each([false, true])(
