@@ -69,6 +69,7 @@ const withInput = [
   /^skein (backup (add-destination|save)|bandwidth set|dns add|images add|install|lock (add|enable)|node set|notify add)\b/,
   /^skein (node remove|volumes forget|witness set|recover|site home)$/,
   /^skein (keys rotate --recovery-key-file FILE|site rename \S+ NEW|volumes restore --lost --node NODE)$/,
+  /^(skein monitoring --server URL .*|kubectl label node \S+ --overwrite skein.local\/site=SITE)$/,
   /^(skein volumes manifest --node x FOLDER|kubectl annotate pv NAME .*)$/,
 ]
 

@@ -1,11 +1,10 @@
 /** In a bound namespace, an update that stops a pod before it starts the successor first waits for the successor's images. */
 import { pullsBeforeUpdates } from '../../../api/object/capabilities.ts'
-import type { KubernetesObject } from '../../../api/object/object.ts'
 import { boundSiteOf, siteOf } from '../../../api/object/site.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import { namespaces, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Deployment, StatefulSet } from '../../../api/schema/generated/types/apps-v1.ts'
-import type { Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Node, Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import {
   answerReason,
   type NextImagesCondition,
@@ -65,7 +64,7 @@ export function imageWait(
   const site = boundSiteOf(informers.of(namespaces).get(namespaceOf(workload)))
   if (site === undefined || workload.spec?.replicas === 0 || isDeleting(workload)) return undefined
   if (!mayNeedPull(before, workload.spec!.template.spec!)) return undefined
-  const nodeOf = (pod: Pod): KubernetesObject | undefined => informers.of(nodes).get(pod.spec?.nodeName ?? '')
+  const nodeOf = (pod: Pod): Node | undefined => informers.of(nodes).get(pod.spec?.nodeName ?? '')
   const canAnswer = (pod: Pod) =>
     siteOf(nodeOf(pod)) === site && pullsBeforeUpdates(nodeOf(pod)!) && hasImagesOf(before, pod)
   const known = nextImagesOf(workload)

@@ -54,6 +54,7 @@ async function shutDownInTurn(till: ProtectedTill, { primary, standby }: Roles, 
 }
 
 const needsOwnCluster = 'A site yields only once in ten minutes, so the long test broken-server plays it, with a copy.'
+const playedByDrill = 'This test cannot stop its witness. The simulator and the drill do that.'
 
 /** A text instead of a scene says why the lab does not play that situation. */
 export const scenes: Record<keyof typeof situations, RealScene | string> = {
@@ -132,6 +133,8 @@ export const scenes: Record<keyof typeof situations, RealScene | string> = {
   },
   'only-voter-dies': { act: dieDuringLongCut },
   'death-during-cut': { arbiter: 'witness', act: dieDuringLongCut },
+  'dead-witness': playedByDrill,
+  'witness-returns': playedByDrill,
   'outdated-mirror': {
     async act(till, { primary, standby }) {
       const plugIn = await pullCables(till.portOf(standby))

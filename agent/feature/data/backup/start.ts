@@ -14,7 +14,6 @@ import type { ValueOf } from '../../../framework/flags.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
-import type { UserCertificates } from '../../access/users/index.ts'
 import type { backupFlags } from './flags.ts'
 import { checkSnapshotsCall, listSnapshotsCall, pruneSnapshotsCall, scheduleCall, takeSnapshotCall } from './rpc.ts'
 import type { SnapshotFeed } from './scheduled/feed.ts'
@@ -29,6 +28,11 @@ import { addDestinationCall, removeDestinationCall, showSettingsCall } from './s
 import { earlierObjects } from './settings/schema.ts'
 import { confirmedSchedule, storeSettings } from './settings/stored.ts'
 import { StructureWatch } from './structure/structure-watch.ts'
+
+/** What backups need of the feature `users`, whose folder imports this one indirectly. */
+interface UserCertificates {
+  overview(): { revokedUsers: { name: string; timeMs: number }[]; certificates: { id: string; state: string }[] }
+}
 
 interface Needs {
   options: ValueOf<typeof backupFlags>

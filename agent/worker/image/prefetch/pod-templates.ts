@@ -83,5 +83,5 @@ export class PodTemplates {
   }
 }
 
-const isOwnedBy = (object: KubernetesObject, owner: KubernetesObject): boolean =>
+const isOwnedBy = (object: Pod | ReplicaSet, owner: KubernetesObject): boolean =>
   object.metadata?.ownerReferences?.some(({ uid, controller }) => controller && uid === owner.metadata?.uid) === true
