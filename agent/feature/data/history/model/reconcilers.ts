@@ -1,4 +1,5 @@
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import { keyOf } from './stored-object.ts'
 
 /** On a PVC that waits for the data of its deleted predecessor: the revision of that deletion. */
 export const awaitsUndoAnnotation = 'skein.local/awaits-undo'
@@ -14,6 +15,21 @@ const reconcilerLabels = [
 export function isReconciled(object: KubernetesObject | undefined): boolean {
   const { labels = {}, annotations = {} } = object?.metadata ?? {}
   return reconcilerLabels.some((name) => name in labels) || 'argocd.argoproj.io/tracking-id' in annotations
+}
+
+/** The key of the SiteStack, HelmRelease or Kustomization that declares the object. Argo CD's marks do not say where their Application is. */
+export function declarationOf({ metadata }: KubernetesObject): string | undefined {
+  const labels = metadata?.labels ?? {}
+  const stack = labels['skein.local/site-stack']
+  if (stack) return keyOf('sitestacks.skein.local', '', stack)
+  for (const [resource, group] of [
+    ['helmreleases', 'helm.toolkit.fluxcd.io'],
+    ['kustomizations', 'kustomize.toolkit.fluxcd.io'],
+  ]) {
+    const [namespace, name] = [labels[`${group}/namespace`], labels[`${group}/name`]]
+    if (namespace && name) return keyOf(`${resource}.${group}`, namespace, name)
+  }
+  return undefined
 }
 
 /** The revision whose undo gives this PVC its data. Undefined unless the PVC is waiting for that. */

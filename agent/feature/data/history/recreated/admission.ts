@@ -1,6 +1,7 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces, statefulsets } from '../../../../../api/schema/generated/resources.ts'
+import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitsUndoAnnotation, isReconciled } from '../model/reconcilers.ts'
 
@@ -13,15 +14,23 @@ function hasOwnPlan({ metadata, spec = {} }: ApiObject): boolean {
   return Boolean(hasSource) || isHook || isEphemeral || 'velero.io/restore-name' in labels
 }
 
-function isCreatedByReconciler({ object, context, view, namespace }: AdmissionRequest): boolean {
-  if (context.isStaged || !context.user.name.startsWith('system:serviceaccount:')) return false
-  return isReconciled(object) || isReconciled(view.get(namespaces, '', namespace)?.object)
+function isTemplateOf({ metadata, spec }: StatefulSet, claim: string): boolean {
+  const stem = claim.replace(/-\d+$/, '')
+  return spec?.volumeClaimTemplates?.some((one) => stem === `${one.metadata?.name}-${metadata?.name}`) ?? false
+}
+
+/** A PVC from a template has no reconciler's label, and neither has a namespace that Argo CD or a HelmRelease creates itself. */
+function reconciledObjects({ object, context, view, namespace }: AdmissionRequest): ApiObject[] {
+  if (context.isStaged || !context.user.name.startsWith('system:serviceaccount:')) return []
+  const name = object!.metadata.name ?? ''
+  const sets = view.list(statefulsets, namespace).filter((set) => isTemplateOf(set as unknown as StatefulSet, name))
+  return [object, ...sets, view.get(namespaces, '', namespace)?.object].filter(isReconciled) as ApiObject[]
 }
 
 /** Makes a re-created PVC wait for its former volume instead of getting an empty one. See DESIGN.md. */
 export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
-  async function hold(request: AdmissionRequest, claim: ApiObject): Promise<void> {
-    const former = await (await import('./former-data.ts')).findFormerData(sources, request)
+  async function hold(request: AdmissionRequest, claim: ApiObject, reconciled: ApiObject[]): Promise<void> {
+    const former = await (await import('./former-data.ts')).findFormerData(sources, request, reconciled)
     if (!former) return
     const { volume, revision } = former
     claim.spec = { ...claim.spec, volumeName: volume }
@@ -33,7 +42,9 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
     mutate(request) {
       const { operation, definition, object } = request
       if (operation !== 'CREATE' || definition.resource !== 'persistentvolumeclaims' || definition.group !== '') return
-      if (object && !hasOwnPlan(object) && isCreatedByReconciler(request)) return hold(request, object)
+      if (!object || hasOwnPlan(object)) return
+      const reconciled = reconciledObjects(request)
+      if (reconciled.length > 0) return hold(request, object, reconciled)
     },
   }
 }

@@ -12,8 +12,9 @@ import {
   isLocalPath,
   selectedNodeAnnotation,
 } from '../../../../control/object/volume-match.ts'
+import { isReversal } from '../model/origins.ts'
 import type { HistorySources } from '../model/query-context.ts'
-import { awaitedUndo, isReconciled } from '../model/reconcilers.ts'
+import { awaitedUndo, declarationOf, isReconciled } from '../model/reconcilers.ts'
 import { keyOf, living, parsedObject, presentObject, volumeResource } from '../model/stored-object.ts'
 import { mayBeFolder } from '../reversal/trashed-volumes.ts'
 
@@ -26,10 +27,15 @@ interface Deletion {
   object: ApiObject
 }
 
-/** The volume of the deleted PVC of this name, and the revision to undo. Undefined if the new PVC may start empty. */
+/**
+ * The volume of the deleted PVC of this name, and the revision to undo. Undefined if the new PVC may start empty.
+ *
+ * @param reconciled those of the PVC, its StatefulSet and its namespace that have a reconciler's mark
+ */
 export async function findFormerData(
   sources: HistorySources,
   request: AdmissionRequest,
+  reconciled: readonly ApiObject[],
 ): Promise<{ volume: string; revision: Revision } | undefined> {
   const { store, registry } = sources
   const key = keyOf('persistentvolumeclaims', request.namespace, request.object!.metadata.name ?? '')
@@ -42,7 +48,10 @@ export async function findFormerData(
   const awaited = awaitedUndo(deletion.object)
   if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
   const revision = await indirectDeletion(past, deletion, request)
-  if (revision === undefined || !(await mayStillExist(sources, deletion.object, volume))) return undefined
+  if (revision === undefined) return undefined
+  const declarations = reconciled.map(declarationOf)
+  const areNew = await Promise.all(declarations.map((one) => one && isAppliedAgain(sources, past, one, revision)))
+  if (areNew.every(Boolean) || !(await mayStillExist(sources, deletion.object, volume))) return undefined
   return { volume, revision: awaited ?? revision }
 }
 
@@ -68,8 +77,33 @@ async function indirectDeletion(
   const namespaceKey = keyOf('namespaces', '', namespace)
   if ((await objectAt(past, namespaceKey, place.revision - 1))?.metadata.deletionTimestamp)
     return (await lastDeletion(past, namespaceKey, place.revision))?.place.revision
-  const isPruned = isReconciled(object) && (await past.read(place))?.author.user === context.user.name
-  return isPruned ? place.revision : undefined
+  // An operator may copy its owner's labels, and replaces a PVC on purpose.
+  const isDeclared = isReconciled(object) && !object!.metadata.ownerReferences?.length
+  return isDeclared && (await past.read(place))?.author.user === context.user.name ? place.revision : undefined
+}
+
+/** Whether a person or a script has applied this SiteStack, Kustomization or HelmRelease anew since the deletion. */
+async function isAppliedAgain(
+  { registry, store }: HistorySources,
+  past: TransactionHistory,
+  key: string,
+  deletion: Revision,
+): Promise<boolean> {
+  const now = presentObject(registry, key)
+  if (!now || isReconciled(now)) return false
+  const then = await objectAt(past, key, deletion - 1)
+  // A Terminating one has pruned the data, which its deletion may not have meant.
+  if (then?.metadata.uid === now.metadata.uid || then?.metadata.deletionTimestamp) return false
+  // A binary search for its creation, because any number of status writes can follow that.
+  let [absent, present] = [deletion - 1, store.revision]
+  while (present - absent > 1) {
+    const middle = Math.floor((absent + present) / 2)
+    if ((await objectAt(past, key, middle))?.metadata.uid === now.metadata.uid) present = middle
+    else absent = middle
+  }
+  const place = await past.at(present)
+  const creation = place && (await past.read(place))
+  return creation !== undefined && !isReversal(creation)
 }
 
 async function mayStillExist(

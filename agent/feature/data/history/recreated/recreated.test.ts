@@ -3,6 +3,7 @@ import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
   persistentvolumeclaims as claims,
+  customresourcedefinitions,
   namespaces,
   secrets,
   services,
@@ -107,6 +108,47 @@ test('a PVC that Flux pruned waits when Flux creates it again, but not when a pe
   await t.create(claims, claim('a', undefined, { labels }))
   expect(await phase('a')).toBe('Bound')
   expect(t.data()).not.toContain(volume)
+})
+
+test('the PVC of a reconciled StatefulSet waits in a namespace without labels', async () => {
+  const [volume, revision] = await installAndDelete()
+  await apply(namespaces, { metadata: { name: namespace } })
+  const annotations = { 'argocd.argoproj.io/tracking-id': 'shop:apps/StatefulSet:shop/db' }
+  await apply(statefulsets, { ...statefulSet({ replicas: 1 }), metadata: { name: 'db', annotations } })
+  expect(await awaited()).toBe(revision)
+  await t.reverse({ revision })
+  expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
+})
+
+test("an operator that copies its owner's labels can replace a PVC", async () => {
+  const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'db' }]
+  await apply(claims, claim('a', undefined, { labels, ownerReferences }))
+  await flux(claims).delete('a')
+  await t.settle()
+  await apply(claims, claim('a', undefined, { labels, ownerReferences }))
+  expect(await phase('a')).toBe('Bound')
+})
+
+test.each([
+  ['stays', 'Pending'],
+  ['returns by an undo', 'Pending'],
+  ['is applied again', 'Bound'],
+])('if the stack of a deleted namespace %s, its PVC is %s', async (what, expected) => {
+  const stacks = { group: 'skein.local', version: 'v1', resource: 'sitestacks', kind: 'SiteStack', namespaced: false }
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+  await t.create(customresourcedefinitions, {
+    metadata: { name: 'sitestacks.skein.local' },
+    spec: { group: stacks.group, scope: 'Cluster', names: { plural: stacks.resource, kind: stacks.kind }, versions },
+  })
+  const stack = { apiVersion: 'skein.local/v1', kind: stacks.kind, metadata: { name: 'pos' } }
+  await t.create(stacks, stack)
+  await installAndDelete()
+  if (what !== 'stays') {
+    const revision = await t.delete(stacks, 'pos')
+    await (what === 'is applied again' ? t.create(stacks, stack) : t.reverse({ revision }))
+  }
+  await reinstall(undefined, { labels: { 'skein.local/site-stack': 'pos' } })
+  expect(await phase()).toBe(expected)
 })
 
 test("the data returns with its chart's password and its pool address, but without Helm's old records", async () => {

@@ -17,6 +17,13 @@ export function isWaitingFor(before: ApiObject, now: ApiObject): boolean {
   return isAnother && awaitedUndo(now) !== undefined && before.spec?.volumeName === now.spec?.volumeName
 }
 
+/** Whether `now` is a reconciler's replacement of `before`. A namespace without its label shows that by a PVC that waits. */
+export function isReinstalled(plan: Plan, before: ApiObject, now: ApiObject): boolean {
+  if (isReconciled(before) && isReconciled(now)) return true
+  const isNewNamespace = now.kind === 'Namespace' && before.metadata.uid !== now.metadata.uid
+  return isNewNamespace && presentIn(plan, claims, now.metadata.name!).some(({ object }) => awaitedUndo(object))
+}
+
 /** Plans to give a waiting PVC its volume. */
 export async function returnVolume(plan: Plan, key: string, before: ApiObject, now: ApiObject): Promise<void> {
   const volume = String(before.spec!.volumeName)
@@ -57,12 +64,12 @@ function returnSecret(plan: Plan, key: string, before: ApiObject, now: ApiObject
 
 /** Helm would take an earlier installation's record with a higher number for the current one. */
 export function isSupersededRelease(plan: Plan, { type, metadata: { namespace = '', labels } }: ApiObject): boolean {
-  const present = plan.present(keyOf('namespaces', '', namespace))
-  if (type !== 'helm.sh/release.v1' || !isReconciled(present)) return false
+  const present = living(plan.present(keyOf('namespaces', '', namespace)))
+  if (type !== 'helm.sh/release.v1' || !present) return false
   const isSameRelease = ({ object }: { object: ApiObject }): boolean =>
     object.type === type && object.metadata.labels?.name === labels?.name
   return (
-    'skein.local/site-stack' in (present!.metadata.labels ?? {}) ||
+    'skein.local/site-stack' in (present.metadata.labels ?? {}) ||
     presentIn(plan, 'secrets', namespace).some(isSameRelease)
   )
 }

@@ -12,7 +12,7 @@ import {
   selectedNodeAnnotation,
 } from '../../../../control/object/volume-match.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
-import { isReconciled } from '../model/reconcilers.ts'
+import { awaitedUndo, isReconciled } from '../model/reconcilers.ts'
 import { keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
 import { claims, statefulSets, volumes } from './data/cluster-state.ts'
@@ -80,7 +80,8 @@ function belongsTo(plan: Plan, trashed: Origin, { metadata }: ApiObject): boolea
   if (namespace === undefined) return isSameClaim
   // A namespace that a reconciler has installed again has the same purpose, although its UID differs.
   const successor = plan.present(keyOf(claims, metadata.namespace!, metadata.name!))
-  if (isSameClaim && (isReconciled(namespace) || isReconciled(successor))) return true
+  const isAwaited = successor !== undefined && awaitedUndo(successor) !== undefined
+  if (isSameClaim && (isAwaited || isReconciled(namespace) || isReconciled(successor))) return true
   // A PVC that was restored once already has a new UID, but its volume is still named after the first one.
   const isFirstClaim = trashed.volume === `pvc-${metadata.uid}` && trashed.owner?.name === metadata.name
   return namespace.metadata.uid === trashed.namespaceUid && (isSameClaim || isFirstClaim)

@@ -8,7 +8,6 @@ import { maxReadOperations } from '../model/log.ts'
 import { isByController, isHold, isOfStatus, isReversal, type Outline, outlineOf } from '../model/origins.ts'
 import { closedSecret } from '../model/permissions.ts'
 import type { QueryContext } from '../model/query-context.ts'
-import { isReconciled } from '../model/reconcilers.ts'
 import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
 import { isDerived, keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import { operationAt } from '../query/operation.ts'
@@ -20,7 +19,7 @@ import { refusePartOfHelmRun } from './helm.ts'
 import { isSameContent } from './plan/content.ts'
 import { Plan } from './plan/plan.ts'
 import { createDependents } from './recreation.ts'
-import { isSupersededRelease, returnCompanions } from './reinstallation.ts'
+import { isReinstalled, isSupersededRelease, returnCompanions } from './reinstallation.ts'
 
 /** What a command did to one object, from its first operation on it to its last. */
 interface Change {
@@ -116,7 +115,7 @@ async function takeBack(plan: Plan, { key, before, after, last }: Change): Promi
     const isSame = isSameContent((before ?? after)!, now, plan.definitionOf(key), [['metadata', 'finalizers']])
     const later = isSame ? undefined : await newestByPerson(plan.inquiry, key, last)
     // Its reconciler has already created it again, and would overwrite the earlier version.
-    if (later && isReconciled(before) && isReconciled(now)) return
+    if (later && before && isReinstalled(plan, before, now)) return
     // An object that an undo recreated differs in the fields that the cluster assigns, such as uids.
     if (later && !(before && isReversal(later))) {
       const what = before ? 'recreated' : 'changed'
