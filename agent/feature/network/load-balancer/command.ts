@@ -79,8 +79,9 @@ function listText({ pools, addresses }: PoolList): string {
       address,
       pool,
       services.join(', '),
-      node,
       state,
+      // Scripts read the node from the last column.
+      node,
     ],
   )
   const first =
@@ -89,5 +90,5 @@ function listText({ pools, addresses }: PoolList): string {
       : tableText(['POOL', 'ADDRESSES', 'STATE'], ofPools)
   return used.length === 0
     ? first
-    : `${first}\n\n${tableText(['ADDRESS', 'POOL', 'SERVICES', 'ANNOUNCED BY', 'STATE'], used)}`
+    : `${first}\n\n${tableText(['ADDRESS', 'POOL', 'SERVICES', 'STATE', 'ANNOUNCED BY'], used)}`
 }
