@@ -72,6 +72,15 @@ const selecting = (app: string): Scene => {
 }
 const unheld = { state: 'unheld', holder: undefined } as const
 const portTaken = { ports: [443], taken: [{ port: 80, by: 'another program' }] }
+const atPool = (...ports: number[]): Scene => ({
+  loadBalancers: new Set(),
+  nodes: () => [node('a', { ports: [80, 443] }), node('b', portTaken)],
+  service: () => ({ metadata, spec: { ports: ports.map((port) => ({ port })) } }),
+  publications: {
+    announcements: [{ address, services: ['kube-system/proxy'], state: 'held', holder: 'a' }],
+    routes: [{ ...route, poolService: 'kube-system/proxy' }],
+  },
+})
 
 test.each<[string, Scene, string]>([
   ['a holder with a ready pod', {}, 'serving'],
@@ -97,6 +106,7 @@ test.each<[string, Scene, string]>([
   ],
   ['old rules', { areRulesCurrent: () => false }, 'unknown outdated-rules'],
   ['a route', atNodes, 'serving'],
+  ['a route at a pool address', atPool(80, 443), 'serving'],
   ['the only proxy hangs', { ...atNodes, isProxyServing: () => false }, 'down no-proxy'],
   ['the proxy was not observed yet', { ...atNodes, isProxyServing: () => undefined }, 'unknown unobserved'],
   ['its port is taken', { ...atNodes, nodes: () => [node('a', portTaken)] }, 'down no-proxy'],
@@ -138,6 +148,10 @@ test("an outage begins with a server's silence, and names that server while its 
     [30_000, { pods: [pod('a', false)] }],
   )
   expect(state).toMatchObject({ state: 'down', reason: 'no-ready-pod', nodes: ['b'], sinceMs: createdMs + 1000 })
+})
+
+test('a port that the pool address has lost is an outage, and names the node on which it is taken', () => {
+  expect(play([dayMs, atPool(443)])).toMatchObject({ state: 'down', reason: 'no-proxy', nodes: ['b'] })
 })
 
 test("the holder's observation outweighs the others, and any observation outweighs none", () => {

@@ -70,10 +70,19 @@ export function judgeAddresses(facts: AddressFacts): Judged[] {
   const ofRoutes = publications.routes.flatMap(({ object, host, port, poolService, backends }) => {
     const own = poolService ? (fronts.get(poolService) ?? []) : atNode(runsProxy(node) ? ownAddresses[0] : undefined)
     const isMisrouted = object.kind === 'Ingress' && backends.length === 0 && lacksPorts(object as Ingress, host, facts)
-    const verdict: Verdict = isMisrouted ? { state: 'down', reason: 'no-port' } : judgeBackends(backends)
+    const ofBackends: Verdict = isMisrouted ? { state: 'down', reason: 'no-port' } : judgeBackends(backends)
+    const verdict =
+      (ofBackends.state === 'serving' && poolService && closedAtPool(poolService, port, facts)) || ofBackends
     return own.flatMap((front) => judge(object.kind!, object, { ...front, proxyPort: port }, verdict, host))
   })
   return [...ofApi, ...ofServices, ...ofRoutes].slice(0, maxAddresses)
+}
+
+/** A port that another program has on any node is taken out of the pool's Service, and so is closed at every holder. */
+function closedAtPool(poolService: string, port: number, facts: AddressFacts): Verdict | undefined {
+  if (facts.service(poolService)?.spec?.ports?.some((one) => one.port === port) !== false) return undefined
+  const blocked = facts.nodes().filter((node) => proxyStateOf(node).taken.some((one) => one.port === port))
+  return { state: 'down', reason: 'no-proxy', nodes: blocked.map(({ metadata }) => metadata!.name!) }
 }
 
 const unobserved: Verdict = { state: 'unknown', reason: 'unobserved' }
