@@ -60,6 +60,25 @@ test("a Deployment's crashing pods are one warning, which lasts through their sh
   expect(evaluate(running, [], 1000).warnings).toEqual([])
 })
 
+test('three pods that exceed their storage limit within ten minutes are a crash loop', () => {
+  const workload = { kind: 'Deployment', metadata: { namespace: 'shop', name: 'web' } }
+  const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime: new Date(1000).toISOString() }]
+  const subjects = (count: number, nowMs: number, message = 'Usage of EmptyDir volume "cache" exceeds the limit') => {
+    const pods = Array.from({ length: count }, (_, at) => ({
+      metadata: { namespace: 'shop', name: `${at}`, ownerReferences: ownedBy('ReplicaSet', 'web-123') },
+      status: { phase: 'Failed', reason: 'Evicted', message, conditions },
+    })) as Pod[]
+    const get = (_: string, key: string) => (key === 'shop/web' ? workload : undefined)
+    return evaluate({ ...none, pods, get }, [], nowMs).warnings.map(({ code, subject }) => `${code} ${subject}`)
+  }
+  expect(subjects(3, 2000)).toEqual(['workload-crash-loop shop/deployment/web'])
+  expect([subjects(2, 2000), subjects(3, 601_000), subjects(3, 2000, 'The node was low on memory')]).toEqual([
+    [],
+    [],
+    [],
+  ])
+})
+
 test.each([
   ['2030-01-01T00:00:00Z', 1],
   ['2030-01-03T00:00:00Z', 0],

@@ -52,7 +52,7 @@ export function monitorApplications({ client, term, nowMs, log, batchMs = 10_000
     byKind.set(ref.kind, informer)
     return () => informer.byIndex('suspect', 'true')
   }
-  const restarted = follow(pods, (pod) => restartedContainers(pod).length > 0)
+  const restarted = follow(pods, (pod) => restartedContainers(pod).length > 0 || pod.status?.reason === 'Evicted')
   const down = [deployments, statefulsets, daemonsets].map((ref) => follow(ref as ResourceRef<Workload>, hasNoReadyPod))
   const cronFailures = new CronFailures()
   const failed = follow(jobs, hasFailed, { seen: (job) => cronFailures.note(job) })

@@ -5,6 +5,7 @@ import type { CronJob, Job } from '../../../../../api/schema/generated/types/bat
 import type { ContainerStatus, Pod, Secret } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { ObjectMeta } from '../../../../../api/schema/generated/types/meta-v1.ts'
 import { type Warning, warningKey } from '../../../../framework/warning.ts'
+import { exceededStorageLimit } from './diagnosis/pod.ts'
 import { isMuted, limited } from './selection.ts'
 import {
   crashLoop,
@@ -76,7 +77,7 @@ export function evaluate(
   const listedKeys = new Set(listed.map(warningKey))
   const isListed = (warning: Warning) => listedKeys.has(warningKey(warning))
   const isActive = ({ fromMs = 0, untilMs = Infinity }: Problem) => fromMs <= nowMs && nowMs < untilMs
-  const crashes = all.pods.flatMap((pod) => crashesOf(pod, all, isListed))
+  const crashes = [...all.pods.flatMap((pod) => crashesOf(pod, all, isListed)), ...evictionLoops(all)]
   const crashing = new Set(crashes.filter(isActive).map(({ warning }) => warning.subject))
   const outages = all.unavailable.flatMap(({ workload, sinceMs }): Problem[] => {
     const warning = workloadUnavailable(named(workload))
@@ -132,6 +133,21 @@ function crashesOf(pod: Pod, all: Applications, isListed: (warning: Warning) => 
     return isListed(warning) ? [{ warning, objects, untilMs: crashedMs + recoveredMs }] : []
   })
 }
+
+/** An evicted pod is replaced and not restarted, so its workload has no back-off, and is ready most of the time. */
+function evictionLoops(all: Applications): Problem[] {
+  const evicted = all.pods.filter(exceededStorageLimit).map((pod) => withOwners(pod, all))
+  const byWorkload = Map.groupBy(evicted, (objects) => subjectOf(named(objects.at(-1)!)))
+  return [...byWorkload.values()].flatMap((own): Problem[] => {
+    const thirdLastMs = own.map(([pod]) => evictedMs(pod as Pod)).sort((a, b) => b - a)[2]
+    const objects = own[0]!
+    if (!thirdLastMs) return []
+    return [{ warning: crashLoop(named(objects.at(-1)!)), objects, untilMs: thirdLastMs + recoveredMs }]
+  })
+}
+
+const evictedMs = ({ status }: Pod): number =>
+  Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '') || 0
 
 function failureOf(job: Job, all: Applications): Problem[] {
   const objects = withOwners(job, all)

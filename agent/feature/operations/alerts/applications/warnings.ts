@@ -37,12 +37,13 @@ export const crashLoop = defineWarning(
     scope: 'cluster',
     causedBy: [],
     signals: 'workload',
-    summary: 'A container is in CrashLoopBackOff after three or more restarts.',
+    summary:
+      'A container is in CrashLoopBackOff after three or more restarts, or pods keep exceeding their storage limit.',
     remedy: 'Read its last output with kubectl logs --previous.',
   },
-  (workload: Named, pod: string, container: string) => ({
+  (workload: Named, pod?: string, container?: string) => ({
     ...about(workload, 'is in a crash loop'),
-    remedy: `see kubectl logs --previous -n ${workload.namespace} ${pod} -c ${container}`,
+    ...(pod && { remedy: `see kubectl logs --previous -n ${workload.namespace} ${pod} -c ${container}` }),
   }),
 )
 

@@ -27,17 +27,7 @@ export function diagnosePod(objects: Objects, pod: Pod): Diagnosis | undefined {
   const hasStopped = !statusesOf(pod).some(({ state }) => state?.running)
   if (metadata?.deletionTimestamp) return hasStopped ? blockingFinalizer('pod', pod) : undefined
   const edit = inTemplate(pod)
-  if (status?.reason === 'Evicted')
-    return byMessage(status.message, [
-      [
-        /EmptyDir volume "(.*?)"/,
-        (name) => ownFault(`its emptyDir ${name} exceeds its size limit`, `raise sizeLimit ${edit}`),
-      ],
-      [
-        /ephemeral (local )?storage (usage|limit)/,
-        () => ownFault('it exceeds its ephemeral-storage limit', `raise that limit ${edit}`),
-      ],
-    ])
+  if (status?.reason === 'Evicted') return exceededStorageLimit(pod)
   if (spec?.nodeName && !objects.get(nodes, spec.nodeName) && statusesOf(pod).length === 0)
     return { because: `its node ${safe(spec.nodeName)} does not exist`, remedy: `correct or remove nodeName ${edit}` }
   const isWaiting =
@@ -47,6 +37,22 @@ export function diagnosePod(objects: Objects, pod: Pod): Diagnosis | undefined {
     (spec?.nodeName ? onNode(objects, pod) : unscheduled(objects, pod))
   const isBeyondTemplate = direct?.isIndirect && direct.isOwnFault
   return direct && !isBeyondTemplate ? (outdated(objects, pod) ?? direct) : direct
+}
+
+/** Why the pod was evicted, unless the node was under pressure. */
+export function exceededStorageLimit(pod: Pod): Diagnosis | undefined {
+  if (pod.status?.reason !== 'Evicted') return undefined
+  const edit = inTemplate(pod)
+  return byMessage(pod.status.message, [
+    [
+      /EmptyDir volume "(.*?)"/,
+      (name) => ownFault(`its emptyDir ${name} exceeds its size limit`, `raise sizeLimit ${edit}`),
+    ],
+    [
+      /ephemeral (local )?storage (usage|limit)/,
+      () => ownFault('it exceeds its ephemeral-storage limit', `raise that limit ${edit}`),
+    ],
+  ])
 }
 
 function onNode(objects: Objects, pod: Pod): Diagnosis | undefined {
