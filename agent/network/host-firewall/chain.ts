@@ -26,6 +26,10 @@ export interface HostRule {
   accepts?: AllowRule
   /** For a jump rule whose conditions fit an `AllowRule`. */
   jumps?: { allowRule: AllowRule; to: string }
+  /** For a rule that refuses these ports to every sender, or to every sender on one interface. */
+  closes?: { protocol: string; ports: unknown[]; device?: string }
+  /** It treats some senders differently, so a later refusal may be meant for strangers. */
+  hasSource?: boolean
   /** For a rule that Skein added: the traffic that it accepts, as `textOf` formats it. */
   own?: string
 }
@@ -107,6 +111,37 @@ export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChai
   }
   visit(end < 0 ? chain.rules : chain.rules.slice(0, end + 1))
   return wanted.filter((allowRule) => !accepted.some((wider) => covers(wider, allowRule)))
+}
+
+/**
+ * The allow rules whose port the host closes to everybody with a rule of its own. Skein reports that, and does not override it.
+ * @param uplinks the host's interfaces to its networks. With several, a rule for one of them is a deliberate restriction.
+ */
+export function closedBy(
+  chain: HostChain,
+  others: ReadonlyMap<string, HostChain>,
+  wanted: AllowRule[],
+  uplinks: readonly string[],
+): AllowRule[] {
+  const visited = new Set([chain.name])
+  const inOrder = ({ rules }: HostChain): HostRule[] =>
+    rules.flatMap((rule) => {
+      const next = typeof rule.always === 'object' ? others.get(Object.values(rule.always)[0]!) : undefined
+      if (!next || visited.has(next.name)) return rule
+      visited.add(next.name)
+      return inOrder(next)
+    })
+  const rules = inOrder(chain).filter(({ own }) => own === undefined)
+  return wanted.filter((allowRule) => {
+    const isClosing = ({ closes }: HostRule): boolean =>
+      closes !== undefined &&
+      closes.protocol === allowRule.protocol &&
+      closes.ports.includes(allowRule.port) &&
+      (closes.device === undefined || uplinks.join() === closes.device)
+    const isOpening = ({ accepts, hasSource }: HostRule) => hasSource || (accepts && covers(accepts, allowRule))
+    const first = rules.find((rule) => isClosing(rule) || isOpening(rule))
+    return first !== undefined && isClosing(first)
+  })
 }
 
 /** Whether the wider rule matches every packet that the other rule matches. */

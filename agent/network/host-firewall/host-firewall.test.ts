@@ -91,6 +91,30 @@ test("what the host's own rules refuse stays refused", async () => {
   nft(['delete table ip filter'])
 })
 
+test("a rule that closes the proxy's port to all senders is reported, and stays", async () => {
+  const texts = () => firewall.warnings.map(({ text }) => text).join()
+  const ports = [80, 443, 8080, 8443].map((port): AllowRule => ({ protocol: 'tcp', port }))
+  firewall.admit('proxy', ports)
+  nft([
+    'add table inet office',
+    'add chain inet office input { type filter hook input priority filter; }',
+    'add chain inet office user',
+    'add rule inet office input iifname lo accept',
+    'add rule inet office input jump user',
+    'add rule inet office user iifname guests tcp dport 443 drop',
+    'add rule inet office user ip saddr 192.168.9.7 tcp dport 443 drop',
+    'add rule inet office user tcp dport { 80, 8080 } counter reject',
+    'add rule inet office user ip saddr 192.168.9.0/24 tcp dport 8443 accept',
+    'add rule inet office user tcp dport 8443 drop',
+  ])
+  await until('it is reported', () => texts().includes('(tcp 80, tcp 8080, by a rule in inet office input)'))
+  expect(node.sh('nft list table inet office')).not.toContain('skein-test')
+  nft(['insert rule inet office input iifname wg0 accept'])
+  await until('ports that are open to a VPN are not reported', () => texts() === '')
+  nft(['delete table inet office'])
+  firewall.admit('proxy', [])
+})
+
 test('a table of nftables that refuses at its end, for other nodes and this one', async () => {
   nft([
     'add table inet firewall',

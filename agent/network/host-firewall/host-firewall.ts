@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os'
 import { setAlignedInterval } from '../../../mesh/clock/aligned-interval.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Reconciler, type Requeue } from '../../framework/reconciler.ts'
@@ -6,6 +7,7 @@ import type { Family } from '../address/address.ts'
 import type { Nftables } from '../nftables/nftables.ts'
 import {
   type AllowRule,
+  closedBy,
   type Hook,
   type HostChain,
   hooks,
@@ -166,7 +168,16 @@ export class HostFirewall {
     const chains = await this.#read(found)
     await this.#placeAll(chains, wanted, found)
     await this.#placeInFirewalld(chains, wanted, found)
+    const ofProxy = this.#admitted.get('proxy') ?? []
     for (const { hook, name, family, chain, others, owner } of chains) {
+      const closed = closedBy(chain, others, hook === 'input' ? rulesOfFamily(ofProxy, family) : [], uplinks())
+      if (closed.length > 0)
+        found.push(
+          firewallRefusesPorts(
+            `${closed.map(textOf).join(', ')}, by a rule in ${name}`,
+            'remove that rule, or label the node skein.local/ingress=false',
+          ),
+        )
       if (owner !== 'another program') continue
       const refused = refusedBy(chain, others, rulesOfFamily(wanted[hook], family))
       noteRefusal(found, refused, hook, `${name}, whose table only its owner may change`, ownedTableRemedy(refused))
@@ -277,5 +288,11 @@ function noteRefusal(found: Warning[], refused: AllowRule[], hook: Hook, where: 
   const affectsPods = hook === 'forward' || refused.some(({ source }) => source !== undefined)
   found.push(affectsPods ? firewallRefusesPods(hook, where, remedy) : firewallRefusesPorts(where, remedy))
 }
+
+/** Skein's own interfaces have only /32 addresses. */
+const uplinks = (): string[] =>
+  Object.entries(networkInterfaces()).flatMap(([name, all]) =>
+    all?.some(({ family, internal, cidr }) => family === 'IPv4' && !internal && !cidr?.endsWith('/32')) ? name : [],
+  )
 
 const firstLine = ({ message }: Error): string => message.split('\n')[0]!

@@ -71,8 +71,42 @@ function readRule({ handle, comment, expr }: NonNullable<Listed['rule']>, mark: 
     mayReturn: expr.some((one) => 'return' in one),
     accepts,
     jumps,
+    closes: closedPorts(expr),
+    hasSource: !expr.some(isRefusal) && expr.some(selectsSenders),
     own,
   }
+}
+
+interface Match {
+  op: string
+  left: { payload?: { protocol: string; field: string }; meta?: { key: string } }
+  right: unknown
+}
+
+const matchOf = (statement: Statement) => statement.match as Match | undefined
+const isRefusal = (one: Statement): boolean => 'drop' in one || 'reject' in one || extension(one)?.name === 'REJECT'
+
+const isOfDevice = (match?: Match): boolean => ['iif', 'iifname'].includes(match?.left.meta?.key ?? '')
+
+/** By address, or by an interface such as that of a VPN. Nearly every firewall accepts the loopback interface. */
+function selectsSenders(statement: Statement): boolean {
+  const match = matchOf(statement)
+  return match?.left.payload?.field === 'saddr' || (isOfDevice(match) && match!.right !== 'lo')
+}
+
+function closedPorts(statements: Statement[]): HostRule['closes'] {
+  if (!statements.some(isRefusal)) return undefined
+  const found: Partial<HostRule['closes']> = {}
+  for (const statement of statements.filter((one) => !isIdle(one) && !isRefusal(one))) {
+    const { op, left, right } = matchOf(statement) ?? {}
+    if (op !== '==') return undefined
+    if (left?.payload?.field === 'dport') {
+      found.protocol = left.payload.protocol
+      found.ports = (right as { set?: unknown[] }).set ?? [right]
+    } else if (isOfDevice(matchOf(statement))) found.device = String(right)
+    else if (left?.meta?.key !== 'l4proto') return undefined
+  }
+  return found.ports && (found as HostRule['closes'])
 }
 
 const extension = (statement: Statement) => statement.xt as { type?: string; name?: string } | undefined
@@ -84,7 +118,7 @@ const isIdle = (statement: Statement): boolean =>
 function alwaysOf(statements: Statement[]): HostRule['always'] {
   const [verdict, ...more] = statements.filter((statement) => !isIdle(statement))
   if (verdict === undefined || more.length > 0) return undefined
-  if ('drop' in verdict || 'reject' in verdict || extension(verdict)?.name === 'REJECT') return 'refused'
+  if (isRefusal(verdict)) return 'refused'
   if ('accept' in verdict || 'return' in verdict) return 'passed'
   if ('jump' in verdict) return { jump: (verdict.jump as { target: string }).target }
   if ('goto' in verdict) return { goto: (verdict.goto as { target: string }).target }
@@ -97,9 +131,7 @@ function allowRuleOf(statements: Statement[]): AllowRule | undefined {
   let hasProtocol = false
   for (const statement of statements) {
     if (isIdle(statement) || 'accept' in statement || 'jump' in statement) continue
-    const match = statement.match as
-      | { op: string; left: { payload?: { protocol: string; field: string } }; right: unknown }
-      | undefined
+    const match = matchOf(statement)
     if (match?.op !== '==' || match.left.payload === undefined) return undefined
     const { protocol, field } = match.left.payload
     const { prefix } = match.right as { prefix?: { addr: string; len: number } }
