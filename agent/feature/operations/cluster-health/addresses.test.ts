@@ -3,7 +3,7 @@ import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf } from '../../../framework/warning.ts'
 import { type AddressState, addressDown } from '../../network/addresses/index.ts'
 import { responderFailing } from '../../network/load-balancer/announce/warnings.ts'
-import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
+import { crashLoop, serviceWithoutWorkload, workloadUnavailable } from '../alerts/applications/warnings.ts'
 import type { Outage } from './incident/outages.ts'
 import { withAddressStates } from './published-addresses.ts'
 import { clusterHealth } from './summary.ts'
@@ -52,6 +52,13 @@ test('an address is listed under its workload, which then is critical', () => {
   const address = down('web', { reason: 'no-ready-pod', workloads: [warning.subject] })
   expect(summaryOf([address], [{ warning, nodes: [] }])).toEqual([
     'critical workload-unavailable shop/deployment/web: 2',
+  ])
+})
+
+test('the mistake in a Service is not hidden by the outage of its own address', () => {
+  const warning = serviceWithoutWorkload({ kind: 'Service', namespace: 'shop', name: 'web' }, 'app=wep', 'app=web')
+  expect(summaryOf([down('web', { reason: 'no-ready-pod' })], [{ warning, nodes: [], isOwnFault: true }])).toEqual([
+    'critical service-without-workload shop/service/web: 2',
   ])
 })
 

@@ -27,8 +27,13 @@ export function withOutages(known: readonly Incident[], outages: readonly Outage
     const { code, text: title, remedy } = outage.warning
     return { ...incident, ...placeOf(outage), ...(code === incident.code && { title, remedy }), severity: 'critical' }
   })
+  // An address that is down does not say which selector or port is wrong. `withAddresses` lists it under the outage.
   const listed = new Set(
-    known.flatMap(({ details }) => details.flatMap(({ code, subject }) => (code === 'workload-moved' ? [] : subject))),
+    known.flatMap(({ details, acknowledged }) =>
+      details.flatMap(({ code, subject }) =>
+        code === 'workload-moved' || (code === 'address-down' && !acknowledged) ? [] : subject,
+      ),
+    ),
   )
   const mayExplain = ({ kind, acknowledged, details, nodes, sites }: Incident, outage: Outage): boolean => {
     if (acknowledged || outage.isOwnFault) return false
