@@ -107,7 +107,37 @@ const secretKeyRef = { name: 'login', key: 'password' }
 const needsKey = [pod({}, {}, { env: [{ valueFrom: { secretKeyRef } }] })]
 const unavailable = { type: 'Available', status: 'False', reason: 'ServiceNotFound', lastTransitionTime: past }
 
+const db = { labels: { app: 'db' } }
+const usingDb = (host: string, replicas: number, admitted?: string): Scene => ({
+  pods: [
+    pod(crashing(), {}, { env: [{ value: `postgres://${host}:5432` }] }),
+    ...(replicas ? [{ ...pod(ready), ...meta('db-1', db) }] : []),
+  ],
+  services: [{ ...meta('db'), spec: { selector: db.labels } }],
+  deployments: [{ ...meta('db'), spec: { replicas, template: { metadata: db } }, status: { readyReplicas: replicas } }],
+  networkpolicies: [admitted ?? []].flat().map((app) => ({
+    ...meta('out'),
+    spec: { policyTypes: ['Egress'], egress: [{ to: [{ podSelector: { matchLabels: { app } } }] }] },
+  })),
+})
+
 test.each<[string, Scene, RegExp]>([
+  ['a database that is scaled to zero', usingDb('db.shop', 0), /scaled to 0.*scale deployment\/db -n shop/],
+  ['no Service that the pod does not use', usingDb('db-2', 0), /status 1: read[^;]*$/],
+  [
+    'a policy for other pods',
+    usingDb('db', 1, 'database'),
+    /NetworkPolicy out blocks its connections to the Service db/,
+  ],
+  ['no policy that admits the database', usingDb('db', 1, 'db'), /status 1: read[^;]*$/],
+  [
+    "a probe's path",
+    {
+      pods: [pod(inState({ running: {} }), {}, { readinessProbe: { httpGet: { port: 80, path: '/up?key=1' } } })],
+      ...event('web-0', 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 404'),
+    },
+    /on port 80, where \/up returns HTTP 404/,
+  ],
   ['an unknown tag', { pods: [pod(waiting('ErrImagePull', 'x: not found'))] }, /lacks that name or tag/],
   ['a missing Secret', { pods: needsKey }, /Secret login that it needs does not exist/],
   ['a missing key', { pods: needsKey, secrets: [meta('login')] }, /Secret login has no key password/],
@@ -231,6 +261,8 @@ test('a policy that shuts out the ingress is alerted, and so is a full pool', ()
   expect(alertsOf(refused('no address is free in the pool lan: add some'))).toContain(
     'the pool lan has no free address',
   )
+  expect(alertsOf(refused('fd00::1 is outside every pool'))).toContain('fd00::1 that it requests is outside')
+  expect(alertsOf(refused('there is no pool "old": create it'))).toContain('the pool old that it requests')
   expect(alertsOf(refused('10.0.0.1 is used by bank/db'))).toMatch(
     /^[^\n]*not available: see skein why service\/web -n shop$/,
   )

@@ -129,7 +129,11 @@ function outOfMemory(pod: Pod, name: string): Diagnosis {
   return ownFault(`${because} at its limit of ${limit}`, `raise the memory limit ${how}`)
 }
 
-export function unreadyContainer(pod: Pod, { name, ready, started, state }: ContainerStatus): Diagnosis | undefined {
+export function unreadyContainer(
+  objects: Objects,
+  pod: Pod,
+  { name, ready, started, state }: ContainerStatus,
+): Diagnosis | undefined {
   if (ready || !state?.running) return undefined
   const container = containersOf(pod).find((one) => one.name === name)
   if (isInit(pod, name) && container?.restartPolicy !== 'Always')
@@ -143,8 +147,17 @@ export function unreadyContainer(pod: Pod, { name, ready, started, state }: Cont
   const ports = isUndeclared
     ? `, and the container declares ${declared.map((one) => one.containerPort).join(', ')}`
     : ''
-  return {
-    because: `its ${kind} probe has not passed${port ? ` on port ${safe(port)}${ports}` : ''}`,
+  const failing = (detail: string): Diagnosis => ({
+    because: `its ${kind} probe has not passed${port ? ` on port ${safe(port)}${detail}` : ''}`,
     remedy: `read ${logsOf(pod, name)}, or correct the probe ${inTemplate(pod)}`,
-  }
+  })
+  // An event does not say which container's probe has failed.
+  if (!probe.httpGet || containersOf(pod).filter((one) => one[`${kind}Probe`]?.httpGet).length > 1)
+    return failing(ports)
+  const path = /^\/[\w./-]{0,100}/.exec(probe.httpGet.path ?? '')?.[0] ?? '/'
+  const latest = messagesOf(objects, pod, 'Unhealthy').find((one) => one.toLowerCase().startsWith(kind))
+  return (
+    byMessage(latest, [[/statuscode: (\d{3})$/, (code) => failing(`, where ${path} returns HTTP ${code}`)]]) ??
+    failing(ports)
+  )
 }

@@ -5,6 +5,7 @@ import { isReady, podCondition } from '../../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
 import { blockingFinalizer } from './blocked.ts'
 import { failingContainer, statusesOf, unreadyContainer } from './container.ts'
+import { unusableDependency } from './dependencies.ts'
 import { unmetNeed } from './needs.ts'
 import {
   byMessage,
@@ -59,7 +60,7 @@ function onNode(objects: Objects, pod: Pod): Diagnosis | undefined {
   const statuses = statusesOf(pod)
   const found =
     firstOf(statuses, (one) => failingContainer(objects, pod, one)) ??
-    firstOf(statuses, (one) => unreadyContainer(pod, one))
+    firstOf(statuses, (one) => unreadyContainer(objects, pod, one))
   // The pod's status does not say why an application gives up.
   if (found) return (!found.isOwnFault && withSurroundings(objects, pod, found)) || found
   const edit = inTemplate(pod)
@@ -97,11 +98,11 @@ function withSurroundings(objects: Objects, pod: Pod, symptom: Diagnosis): Diagn
       : { because: `${symptom.because}, and its PVC ${name} is nearly full`, remedy: `${symptom.remedy}; ${remedy}` }
   })
   if (full) return { ...full, isIndirect: true }
-  const egress = blockedEgress(objects, pod)
+  const suspect = blockedEgress(objects, pod) ?? unusableDependency(objects, pod)
   return (
-    egress && {
-      because: `${symptom.because}, and ${egress.because}`,
-      remedy: `${symptom.remedy}; ${egress.remedy}`,
+    suspect && {
+      because: `${symptom.because}, and ${suspect.because}`,
+      remedy: `${symptom.remedy}; ${suspect.remedy}`,
       isIndirect: true,
     }
   )

@@ -76,9 +76,26 @@ export function blockedPort(objects: Objects, pod: Pod, port: PodPort, isFromPro
 export function blockedEgress(objects: Objects, pod: Pod): Diagnosis | undefined {
   const policies = isolating(objects, pod, 'Egress')
   if (policies.length === 0 || policies.some(({ spec }) => spec?.egress?.length)) return undefined
-  const { name, namespace } = policies[0]!.metadata!
-  return {
-    because: `the NetworkPolicy ${name} blocks all its outgoing connections`,
-    remedy: `allow its destinations with kubectl edit networkpolicy/${name} -n ${namespace}`,
-  }
+  return blockedBy(policies[0]!, 'all its outgoing connections')
 }
+
+/** @param backends the Service's pods, in the namespace of the client */
+export function blockedDestination(
+  objects: Objects,
+  client: Pod,
+  service: string,
+  backends: Pod[],
+): Diagnosis | undefined {
+  const policies = client.spec?.hostNetwork ? [] : isolating(objects, client, 'Egress')
+  const rules = policies.flatMap(({ spec }) => spec?.egress ?? [])
+  const mayAdmit = ({ podSelector = {} }: NetworkPolicyPeer) =>
+    backends.some(({ metadata }) => matchesLabelSelector(podSelector, metadata?.labels))
+  if (policies.length === 0 || rules.some(({ to }) => !to?.length || to.some(mayAdmit))) return undefined
+  const policy = policies.find(({ spec }) => spec?.egress?.length) ?? policies[0]!
+  return blockedBy(policy, `its connections to the Service ${service}`)
+}
+
+const blockedBy = ({ metadata }: NetworkPolicy, connections: string): Diagnosis => ({
+  because: `the NetworkPolicy ${metadata!.name} blocks ${connections}`,
+  remedy: `allow its destinations with kubectl edit networkpolicy/${metadata!.name} -n ${metadata!.namespace}`,
+})

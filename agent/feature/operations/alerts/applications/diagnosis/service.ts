@@ -152,6 +152,22 @@ export const missingAddress = (service: Service): Diagnosis =>
           'add a pool, or delete a Service that is unused; see skein pool list',
         ),
     ],
+    [
+      /^([\da-f.:]+)(?: with [\da-f.:]+)? is outside /,
+      () =>
+        ownFault(
+          `the address ${allocationFailureOf(service)!.split(' ')[0]} that it requests is outside the pools that it may use`,
+          `request an address of a pool, or none, with kubectl edit ${targetOf(service)}`,
+        ),
+    ],
+    [
+      /^there is no pool "(.*?)"/,
+      (pool) =>
+        ownFault(
+          `the pool ${pool} that it requests does not exist`,
+          `correct its annotation metallb.io/address-pool with kubectl edit ${targetOf(service)}`,
+        ),
+    ],
   ]) ?? ownFault('the address or pool that it requests is not available', `see skein why ${targetOf(service)}`)
 
 export const selects = ({ spec }: Service, { metadata }: Pod): boolean =>
