@@ -97,7 +97,7 @@ test("a namespace's editor sees and backs up only that namespace, and replaces n
   await expectOutputs('bob', {
     health: /^[13] namespace shop: .*Deployment shop\/web has no ready pod/s,
     'health -o json': /"namespace": ?"shop"/,
-    'health --past': /^0 (?!.*bank)/s,
+    'health --past': /^0 (?!.*(bank|forbidden))/s,
     'health --past -n bank': /^1 .*the role view in the namespace bank/,
     rollouts: /^0 There are no/,
     'volumes list -n shop': /^0 .*shop\/data/s,

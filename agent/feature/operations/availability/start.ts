@@ -45,7 +45,7 @@ export async function start(node: RecorderNeeds & { directory: DataDirectory }):
         const uid = uidOf(namespace)
         if (uid === undefined) throw new AdminRefusal(`there is no namespace ${namespace}: see kubectl get namespaces`)
         const expire = (): void => void setTimeout(() => shared.delete(uid), reuseMs).unref()
-        return shared.getOrInsertComputed(uid, () => query(uid).finally(expire))
+        return { namespace, ...(await shared.getOrInsertComputed(uid, () => query(uid).finally(expire))) }
       }),
     ],
   }

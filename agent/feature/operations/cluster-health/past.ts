@@ -29,7 +29,9 @@ export async function pastOf(flags: RunningNodeFlags, namespace?: string, isFull
       ? availabilityText(recorded.value, isFull)
       : `Unknown: availability could not be read: ${recorded.reason.message}`,
     incidents && `${incidents.length > 0 ? 'Resolved incidents:\n' : ''}${pastText(incidents, isFull)}`,
-    resolved.status === 'rejected' && `Unknown: incidents could not be read: ${resolved.reason.message}`,
+    resolved.status === 'rejected' &&
+      !availability?.namespace &&
+      `Unknown: incidents could not be read: ${resolved.reason.message}`,
   ]
   return [{ incidents, availability }, blocks.filter(Boolean).join('\n\n')]
 }

@@ -41,6 +41,8 @@ export interface SubjectAvailability extends Subject {
 
 /** Printed as JSON: fields are only added. */
 export interface AvailabilityReport {
+  /** Set if the report is limited to this namespace. */
+  namespace?: string
   since: string
   until: string
   /** The least available first. */
