@@ -1,7 +1,6 @@
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
-import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
@@ -18,7 +17,7 @@ import { acceptedRisksName, acknowledgementsName } from './acknowledgement.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
 import { diagnosed } from './applications/diagnosed.ts'
 import { monitorApplications } from './applications/monitor.ts'
-import { currentOutages, whyNotReady } from './applications/outages.ts'
+import { currentOutages, whyNotReadyIn } from './applications/outages.ts'
 import { PortMonitor } from './applications/port-monitor.ts'
 import { PublishedWarnings } from './applications/published.ts'
 import { VolumeMonitor } from './applications/volume-monitor.ts'
@@ -58,7 +57,7 @@ export async function start({
   mesh,
   localApi,
   ...node
-}: Needs): Promise<Started<{ healthSource: HealthSource; whyNotReady(pods: readonly Pod[]): string | undefined }>> {
+}: Needs): Promise<Started<{ healthSource: HealthSource; whyNotReady: ReturnType<typeof whyNotReadyIn> }>> {
   const log = node.log.child('notify')
   const client = localApi.client('system:skein:notify')
   const { namespace, type, prefix } = receiverSecrets
@@ -142,7 +141,7 @@ export async function start({
     past: async () => (await open()).incidents.past,
   }
   return {
-    gives: { healthSource, whyNotReady: (pods) => whyNotReady(clusterState(), pods) },
+    gives: { healthSource, whyNotReady: whyNotReadyIn(clusterState) },
     runnables: [
       { runsOn: 'one-node', reconciler, firstDelayMs: 15_000 },
       { runsOn: 'leader', client, log, start: (term) => monitorApplications({ ...term, nowMs: sources.nowMs, log }) },

@@ -1,6 +1,5 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import { siteOf, verdictOf } from '../../../../api/object/site.ts'
-import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextSweep } from '../../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
@@ -27,7 +26,7 @@ export interface RecorderNeeds {
   sitePods: SitePods
   addressStates?: AddressStates
   neighbourStatus(): { name: string; address: string; state: string }[]
-  whyNotReady?(pods: readonly Pod[]): string | undefined
+  whyNotReady?: WorkloadFacts['diagnose']
   log: Logger
 }
 
@@ -204,7 +203,7 @@ export class Recorder {
         this.#node.sitePods.podReadiness(name === assignment.nodeName ? undefined : name, uid),
       heardMs: (name) => silences.get(name)?.heardMs ?? nowMs,
       namespaceUid: (name) => networkAccess.namespace(name)?.metadata?.uid,
-      diagnose: (pods) => this.#node.whyNotReady?.(pods),
+      diagnose: (...workload) => this.#node.whyNotReady?.(...workload),
     }
   }
 }

@@ -24,7 +24,7 @@ export interface WorkloadFacts extends PodFacts {
   /** For a lost server. */
   heardMs(node: string): number
   namespaceUid(name: string): string | undefined
-  diagnose(pods: readonly Pod[]): string | undefined
+  diagnose(pods: readonly Pod[], kind: string, workload: KubernetesObject): string | undefined
 }
 
 /** A workload that is new, or was scaled to zero, has this long to become ready before it counts as down. */
@@ -135,8 +135,10 @@ export class WorkloadObserver {
       this.#startingUntilMs.set(key, startingUntilMs ?? untilMs)
       return { atMs, state: 'idle' }
     }
-    if (now.nodes.length === 0)
-      return { atMs, state: 'down', cause: facts.diagnose(own)?.slice(0, maxCauseLength) ?? plainCause(own) }
+    if (now.nodes.length === 0) {
+      const cause = facts.diagnose(own, key.split(' ')[0]!, workload)?.slice(0, maxCauseLength)
+      return { atMs, state: 'down', cause: cause ?? plainCause(own) }
+    }
     const hasLostItsServers = served.length > 0 && served.every((node) => now.nodes.includes(node))
     return {
       atMs: hasLostItsServers ? Math.max(...served.map(facts.heardMs)) : atMs,

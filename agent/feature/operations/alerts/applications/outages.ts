@@ -9,9 +9,9 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Outage } from '../../cluster-health/index.ts'
-import { type Objects, ownerOf } from './diagnosis/objects.ts'
+import { firstOf, type Objects, ownerOf } from './diagnosis/objects.ts'
 import { diagnosePod } from './diagnosis/pod.ts'
-import { diagnoseWorkload } from './diagnosis/workload.ts'
+import { diagnoseWorkload, type PodOwner, refusedPods } from './diagnosis/workload.ts'
 import { missingBackends } from './missing-backends.ts'
 import { hasNoReadyPod, named, type Workload } from './rules.ts'
 import { isMuted } from './selection.ts'
@@ -52,11 +52,12 @@ function workloadOutages(state: ClusterState): Outage[] {
   })
 }
 
-/** The cause for the first few pods of a workload that is down, as it follows "because". */
-export function whyNotReady(state: ClusterState, own: readonly Pod[]): string | undefined {
-  return own
-    .filter(({ metadata }) => !metadata?.deletionTimestamp)
-    .slice(0, 3)
-    .map((pod) => diagnosePod(objectsIn(state, pod.metadata!.namespace!), pod)?.because)
-    .find(Boolean)
-}
+/** The cause for the first few pods of a workload that is down, or for the lack of any, as it follows "because". */
+export const whyNotReadyIn =
+  (stateNow: () => ClusterState) =>
+  (own: readonly Pod[], kind: string, workload: KubernetesObject): string | undefined => {
+    const objects = objectsIn(stateNow(), named(workload).namespace)
+    const current = own.filter(({ metadata }) => !metadata?.deletionTimestamp).slice(0, 3)
+    if (current.length === 0) return refusedPods(objects, kind, workload as PodOwner)?.because
+    return firstOf(current, (pod) => diagnosePod(objects, pod))?.because
+  }
