@@ -38,5 +38,7 @@ export function summaryNotices(node: string, { isTimedOut, damagedFiles }: ScanS
 
 export function noLogsNotice({ namespace, workload, container }: Query): Notice {
   const subject = [container && `a container ${container}`, workload].filter(Boolean).join(' of ') || 'any pod'
-  return { reason: 'no-logs', text: `no logs of ${subject} were found in the namespace ${namespace}` }
+  const isService = /^(svc|services?)\//.test(workload ?? '')
+  const hint = isService ? ": name the Service's workload instead, such as deployment/NAME" : ''
+  return { reason: 'no-logs', text: `no logs of ${subject} were found in the namespace ${namespace}${hint}` }
 }
