@@ -27,6 +27,10 @@ interface LevelGateOptions {
 export class LevelGate implements LevelCheck {
   /** Set by the feature that takes snapshots. Resolves to the snapshot's name. */
   takeSnapshot: (() => Promise<string>) | undefined
+  /** Set by a feature whose existing objects would move to a newer format, although nobody has asked for that. */
+  automaticUse: LevelUse | undefined
+  /** Set by the upgrade feature: whether this executable came with a `skein upgrade` that is confirmed. */
+  isUpgradeFinal = async (): Promise<boolean> => false
   readonly #options: LevelGateOptions
   readonly #attempts = new Map<LevelUse, Promise<unknown>>()
 
@@ -71,11 +75,39 @@ export class LevelGate implements LevelCheck {
   }
 
   async assertPossible(use: LevelUse): Promise<void> {
-    if (!this.has(use.level)) await this.#request(use, true)
+    if (this.has(use.level)) return
+    await this.#request(use, true)
+    if (use.level >= ((await this.#unconfirmedUse())?.level ?? Infinity))
+      throw new AdminRefusal(`${use.what} prevents a downgrade: confirm the upgrade with "skein upgrade confirm"`)
+  }
+
+  /** Whether all nodes were upgraded by hand, and the level waits for `confirmUpgrade`. Rejects without a leader. */
+  async awaitsConfirmation(): Promise<boolean> {
+    const use = await this.#unconfirmedUse()
+    return use !== undefined && (await this.#askLeader({ level: use.level, isDryRun: true })).length === 0
+  }
+
+  /** Ends an upgrade by hand. Returns false, and changes nothing, if no level waits for that. */
+  async confirmUpgrade(): Promise<boolean> {
+    const use = await this.#unconfirmedUse()
+    if (use === undefined) return false
+    await this.#request(use, true)
+    this.#assertBackups(use)
+    await this.#raise(use)
+    return true
+  }
+
+  async #unconfirmedUse(): Promise<LevelUse | undefined> {
+    const use = this.automaticUse
+    return use && !this.has(use.level) && !(await this.isUpgradeFinal()) ? use : undefined
   }
 
   async #check(use: LevelUse): Promise<void> {
-    await this.#request(use, true)
+    await this.assertPossible(use)
+    this.#assertBackups(use)
+  }
+
+  #assertBackups(use: LevelUse): void {
     if (this.takeSnapshot === undefined)
       throw new AdminRefusal(
         `${use.what} needs a backup first, but the backup feature is still starting or has failed: see skein status`,

@@ -26,7 +26,7 @@ export const upgrade = defineFeature({
       load: () => import('./command/command.ts'),
     },
   ],
-  warnings: () => [import('./model/warnings.ts')],
+  warnings: () => [import('./model/warnings.ts'), import('./model/risks.ts')],
   load: () => import('./start.ts'),
   edge: { note: 'Is upgraded after all full peers. Does not reboot its host.', load: () => import('./edge/start.ts') },
 })

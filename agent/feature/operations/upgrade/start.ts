@@ -8,6 +8,7 @@ import { ReleaseError } from '../../../release/release-error.ts'
 import { edgeReportCall, fileCall, releaseCall } from './model/peer-rpc.ts'
 import { startUpgradeCall, steerUpgradeCall, trustCall, upgradeStatusCall } from './model/rpc.ts'
 import { configMapIn, rebootLockName, settingsName } from './model/settings.ts'
+import { upgradeUnconfirmed } from './model/risks.ts'
 import type { Needs, UpgradeService } from './service.ts'
 import { upgradeName, upgrades } from './shared/kind.ts'
 
@@ -70,8 +71,13 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
     run(await import('./rollout/admin.ts'), await open()).catch((error) => {
       throw error instanceof ReleaseError ? new AdminRefusal(error.message) : error
     })
+  const { levels } = node.cluster
+  levels.isUpgradeFinal = async () => service?.isFinal() ?? false
+  // Without a leader nothing can be confirmed, and health reports that.
+  const awaitsConfirmation = () => levels.awaitsConfirmation().catch(() => false)
   return {
-    gives: { isUpgradeFinal: async () => service?.isFinal() ?? false },
+    gives: { isUpgradeFinal: levels.isUpgradeFinal },
+    risks: async () => ({ risks: (await awaitsConfirmation()) ? [upgradeUnconfirmed()] : [] }),
     runnables: [{ runsOn: 'leader', client, log, start: startTerm }],
     async stop() {
       for (const stop of unlisten) stop()
@@ -84,9 +90,15 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
         serve((admin, { context }) => admin.startUpgrade(context, directory, request)),
       ),
       handle(upgradeStatusCall, () =>
-        serve(async (admin, { context, upgrade }) => ({ upgrade: upgrade && admin.overviewOf(context, upgrade) })),
+        serve(async (admin, { context, upgrade }) => ({
+upgrade: upgrade && admin.overviewOf(context, upgrade),
+awaitsConfirmation: (await awaitsConfirmation()) || undefined })),
       ),
-      handle(steerUpgradeCall, ({ action }) => serve((admin, { context }) => admin.steerUpgrade(context, action))),
+      handle(steerUpgradeCall, ({ action }) => serve(async (admin, { context, upgrade }) => {
+const isRolledOut = upgrade && admin.overviewOf(context, upgrade).phase === 'Upgraded' && !upgrade.status?.confirmedAt
+if (action === 'confirm' && !isRolledOut && (await levels.confirmUpgrade())) return
+await admin.steerUpgrade(context, action)
+})),
       handle(trustCall, (request) =>
         serve(async (admin, { context }) => ({ fingerprints: await admin.changeTrust(context, request) })),
       ),

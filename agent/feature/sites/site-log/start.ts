@@ -113,6 +113,8 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     wake()
     changed()
   })
+  // These logs may come from an earlier release, to which the administrator may still want to return.
+  if (known.size > 0) cluster.levels.automaticUse = guardGrantsUse
   const labelled = createInformerOnUse(node.localApi.registry, client, namespaces, {
     matches: ({ metadata }) => metadata.labels?.[siteLabel] !== undefined,
     labelSelector: siteLabel,

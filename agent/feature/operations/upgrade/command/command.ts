@@ -62,7 +62,10 @@ const status: Subcommand<RunningNodeFlags & { watch?: boolean }> = {
   },
   async run(flags, _args, context) {
     if (flags.watch) return follow(flags, context)
-    printOverview((await askNode(flags, upgradeStatusCall)).upgrade, context)
+    const { upgrade, awaitsConfirmation } = await askNode(flags, upgradeStatusCall)
+    if (awaitsConfirmation && context.output === 'text')
+      context.print('The nodes were upgraded by hand. A downgrade is possible until you run skein upgrade confirm.')
+    else printOverview(upgrade, context)
     return 0
   },
 }
@@ -125,7 +128,8 @@ export const command: CommandGroup = {
     {
       ...steering('confirm', 'give up the rollback and allow new data formats', 'The upgrade becomes permanent.'),
       async preview(flags) {
-        const { upgrade } = await askNode(flags, upgradeStatusCall)
+        const { upgrade, awaitsConfirmation } = await askNode(flags, upgradeStatusCall)
+        if (awaitsConfirmation) return ['take a backup, and switch to data that the previous release cannot read']
         return upgrade ? [`make release ${upgrade.version} permanent: skein upgrade rollback stops working`] : []
       },
     },
