@@ -50,9 +50,9 @@ describe('the Debian package', () => {
   )
 
   test(
-    'skein install runs a node, and that a pod',
+    'skein install at a terminal keeps the recovery key in a file, and its node runs a pod',
     async () => {
-      expect(await runFirstPod(container)).toBe('started\n')
+      expect(await runFirstPod(container, { isAtTerminal: true })).toBe('started\n')
       expect((await container.run(['systemctl', 'is-enabled', 'skein'])).stdout).toBe('enabled\n')
       const logs = (...flags: string[]) => container.output(['skein', 'node', 'logs', '--since=1h', ...flags])
       const [last, all] = [await logs('--tail=5'), await logs()]

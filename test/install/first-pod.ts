@@ -25,11 +25,11 @@ spec:
 const patienceMs = 300_000
 
 /** What a person does with a fresh installation: looks, starts the service, and runs a pod. Gives the pod's output. */
-export async function runFirstPod(container: Container): Promise<string> {
+export async function runFirstPod(container: Container, { isAtTerminal = false } = {}): Promise<string> {
   const { exitCode, stdout, stderr } = await container.run(['skein', 'check'], { timeoutMs: patienceMs })
   if (exitCode !== 0) throw new Error(`skein check ended with ${exitCode}:\n${stdout}${stderr}`)
-  await container.output(['skein', 'install', '--wait'], { timeoutMs: patienceMs })
-  // There is no terminal that could show the key.
+  const install = isAtTerminal ? ['script', '-qec', 'skein install', '/dev/null'] : ['skein', 'install', '--wait']
+  await container.output(install, { timeoutMs: patienceMs })
   await container.output(['test', '-s', '/root/skein-recovery-key'])
   await container.output(['skein', 'status'])
   await container.output(['sh', '-c', 'mkdir -p ~/.kube && skein kubeconfig > ~/.kube/config'])

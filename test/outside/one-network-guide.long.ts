@@ -63,7 +63,7 @@ async function expectPreparedServer(): Promise<void> {
 const results: Record<string, () => Promise<void>> = {
   async 1() {
     for (const server of servers) expect(await world.hosts[server].status()).toMatchObject({ ready: true })
-    expect(world.printed).toContain('The recovery key of this cluster is shown only once')
+    expect(world.printed).toContain('the recovery key to /root/skein-recovery-key')
     await world.output('server-1', 'test ! -e /root/skein-recovery-key')
     await expectPreparedServer()
   },

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { parseToken } from '../../../mesh/identity/token.ts'
@@ -22,7 +22,6 @@ import { isSameValue, type SettingValue, settingsOf } from '../../config/setting
 import { logIgnoredOptions } from '../../feature/applications/k3s/index.ts'
 import { StoredRoster } from '../../feature/sites/edge/index.ts'
 import { parseDuration } from '../../framework/command/duration.ts'
-import { recoveryKeyText } from '../../framework/command/recovery-input.ts'
 import { declareWait } from '../../framework/command/standard-flags.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
@@ -53,12 +52,11 @@ type InstallFlags = NodeFlags & {
   wait?: boolean
   timeout: string
   recoveryKeyFile?: string
-  showsRecoveryKey?: boolean
 }
 
 export const command: CommandModule<InstallFlags> = {
   description:
-    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one, and shows its recovery key on a terminal. Without a terminal, the key is written to /root/skein-recovery-key. An executable in a home directory is copied to /usr/local/bin.',
+    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one, and writes its recovery key to /root/skein-recovery-key. An executable in a home directory is copied to /usr/local/bin.',
   examples: {
     'skein install --recovery-key-file /root/skein-recovery-key': 'Create a new cluster on this server.',
     'skein install --join /root/skein.token': 'Join an existing cluster with the token in this file.',
@@ -115,13 +113,12 @@ export const command: CommandModule<InstallFlags> = {
     if (unit?.isInUse) await recordMember(previous, file, log)
     const entry = await checkedEntry(options, tokenText)
     const waits = flags.wait ?? context.isInteractive
-    const isWatched = waits && context.isInteractive && context.isTerminal && context.output === 'text'
     // An interrupted first start may have written its key already.
     const isBegun = existsSync(directory.nodeKey) && options.recoveryKeyFile !== undefined
     const choosesKeyFile = entry === 'creates' && !isBegun && !edits.has('recovery-key-file')
     const keyFile = choosesKeyFile ? defaultKeyFile(options.recoveryKeyFile) : undefined
-    // A person at a terminal sees the key instead. If the wait is interrupted, health reports the file.
-    if (keyFile) return command.run({ ...flags, recoveryKeyFile: keyFile, showsRecoveryKey: isWatched }, args, context)
+    // A key that is only printed is lost with the terminal. Health reports the file until it is moved away.
+    if (keyFile) return command.run({ ...flags, recoveryKeyFile: keyFile }, args, context)
     if (entry === 'creates') checkNewCluster(options, previous, flags.dataDir !== undefined, log)
     if (isTokenUnused) {
       log.warn(
@@ -152,19 +149,15 @@ export const command: CommandModule<InstallFlags> = {
     const report = (line: string) => context.output === 'text' && context.print(line)
     const advice = waits ? 'Ctrl-C only stops the waiting' : 'follow its progress with skein status --watch'
     report(`${news}the node starts now and at every boot (${unitFile}): ${advice}`)
-    if (entry === 'creates' && options.recoveryKeyFile !== undefined && !flags.showsRecoveryKey)
+    const recoveryKeyFile = entry === 'creates' ? options.recoveryKeyFile : undefined
+    if (recoveryKeyFile !== undefined)
       report(
-        `the node writes the recovery key to ${options.recoveryKeyFile}: move that file to a safe place outside the cluster, because you need it to restore backups`,
+        `the node writes the recovery key to ${recoveryKeyFile}: move that file to a safe place outside the cluster, because you need it to restore backups`,
       )
     if (waits) {
       const { node, cluster } = await untilReady({ directory, previous: invocation, timeoutMs, report })
       report(`node ${node} of cluster ${cluster} is ready`)
     }
-    if (flags.showsRecoveryKey) {
-      report(`\n${recoveryKeyText(readFileSync(flags.recoveryKeyFile!, 'utf8').trim())}`)
-      rmSync(flags.recoveryKeyFile!)
-    }
-    const recoveryKeyFile = entry === 'creates' ? options.recoveryKeyFile : undefined
     if (context.output === 'json') context.print(JSON.stringify({ ...answer, recoveryKeyFile }))
     return 0
   },

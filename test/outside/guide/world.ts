@@ -135,7 +135,8 @@ export class World {
   async type(machine: MachineName, line: string): Promise<string> {
     if (line.startsWith('export ')) this.#exports += `${line}\n`
     const atTerminal = `cd ~admin && ${quote(['runuser', '-u', 'admin', '--', 'script', '-qec', line, '/dev/null'])}`
-    const printed = await this.output(machine, machine === 'laptop' ? line : atTerminal)
+    const keys = line.includes('rm -i ') ? 'y\n' : undefined
+    const printed = await this.output(machine, machine === 'laptop' ? line : atTerminal, keys)
     this.printed += printed
     return printed
   }
