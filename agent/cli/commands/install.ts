@@ -33,6 +33,7 @@ import { saveProxy } from '../../host/systemd/proxy-file.ts'
 import { untilReady } from '../../host/systemd/readiness.ts'
 import { serviceExecutable } from '../../host/systemd/service-executable.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
+import { linkFormerPath } from '../../node/storage/data-directory-path.ts'
 import { embeddedClients } from '../../payload/embedded.ts'
 import { defaultKeyFile } from '../flags/default-key-file.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
@@ -125,6 +126,8 @@ export const command: CommandModule<InstallFlags> = {
         'the join token is not used, because this node is in a cluster already. To join another cluster, or one that was restored or recovered on another server, run skein uninstall --state first',
       )
     }
+    const link = entry === 'resumes' ? await linkFormerPath(directory) : undefined
+    if (link) log.info(`${link} is now a link into ${directory.root}: keep it, because PersistentVolumes use that path`)
     // The configuration and the unit are readable by everybody.
     if (tokenText !== undefined && entry === 'joins') await writePrivateFile(directory.joinToken, `${tokenText}\n`)
     // Earlier releases have no --config. After a downgrade the node then fails instead of running without its settings.

@@ -1,5 +1,5 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { stateDirectoryOf } from '../../worker/runtime/state-directory.ts'
@@ -26,4 +26,25 @@ export function nameInUse(given: string): string {
 export async function rememberName(directory: DataDirectory): Promise<void> {
   const file = fileOf(directory)
   if ((await readPrivateFile(file)) !== directory.root) await writePrivateFile(file, directory.root)
+}
+
+/**
+ * PVs name their folders by path. If the directory has moved since its last start and has volumes, this links the former
+ * path to it, and returns the link. Throws if something else is there, because pods would keep writing to that.
+ */
+export async function linkFormerPath(directory: DataDirectory): Promise<string | undefined> {
+  const name = await readPrivateFile(fileOf(directory))
+  if (!name || !existsSync(directory.volumes)) return undefined
+  const former = dataDirectoryAt(name)
+  if (existsSync(former.volumes) && realpathSync(former.volumes) === realpathSync(directory.volumes)) return undefined
+  if (!readdirSync(directory.volumes).some((folder) => folder.startsWith('pvc-'))) return undefined
+  // The former directory may be a mount point, or hold the addons that the executable has unpacked since.
+  const part = (['root', 'worker'] as const).find((one) => !lstatSync(former[one], { throwIfNoEntry: false }))
+  if (part === undefined)
+    throw new Error(
+      `${directory.root} is a copy of ${former.root}, and pods would keep writing to the volumes in ${former.volumes}. Run skein uninstall, make sure that the copy is current, and rename ${former.worker}. Then repeat this command`,
+    )
+  mkdirSync(dirname(former[part]), { recursive: true })
+  symlinkSync(directory[part], former[part])
+  return former[part]
 }
