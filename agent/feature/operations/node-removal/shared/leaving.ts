@@ -3,6 +3,8 @@ import { bindMountKindOf } from '../../../../../api/schema/bind-mount.ts'
 import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 
 const ownerOf = ({ metadata }: Pod) => metadata?.ownerReferences?.find(({ controller }) => controller)
+/** No controller would replace it. */
+export const isBare = (pod: Pod): boolean => !ownerOf(pod) && !pod.metadata?.deletionTimestamp
 export const podText = ({ metadata }: Pod) => `pod ${metadata?.namespace}/${metadata?.name}`
 
 /** DaemonSet pods, static pods and finished pods stay until the Node object is deleted. */
@@ -13,7 +15,7 @@ export function hasToLeave(pod: Pod): boolean {
 
 /** What a drain cannot move to another node, one phrase for each pod and volume. */
 export function immovable(node: string, leaving: Pod[], volumes: PersistentVolume[]): string[] {
-  const bare = leaving.filter((pod) => !ownerOf(pod) && !pod.metadata?.deletionTimestamp)
+  const bare = leaving.filter(isBare)
   const claims = volumes.flatMap((volume) =>
     isPinnedTo(volume, node) && volume.status?.phase !== 'Released' && !bindMountKindOf(volume)
       ? (volume.spec?.claimRef ?? [])

@@ -103,6 +103,18 @@ test('a PodDisruptionBudget prevents the reboot', async () => {
   expect([rebooted, await cordons(), failure()]).toEqual([[], '000', expect.stringContaining('default/web')])
 })
 
+test('a pod without a controller stays, and outlasts a slow reboot', async () => {
+  const stored = cluster.client.resource(pods, 'default')
+  const tolerations = ['node.kubernetes.io/unreachable', 'other'].map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }))
+  const pod = { metadata: { name: 'web' }, spec: { nodeName: 'node-0', tolerations, containers: [{ name: 'web', image: 'web' }] } }
+  await cluster.until('the service account exists', () => stored.create(pod).then(Boolean, () => false))
+  await cluster.until('the pod runs', async () => (await stored.get('web')).status?.phase === 'Running')
+  await run(3, server(0))
+  const { metadata, spec } = await stored.get('web')
+  expect([rebooted, metadata?.deletionTimestamp]).toEqual([[0], undefined])
+  expect(spec?.tolerations?.map(({ tolerationSeconds }) => tolerationSeconds)).toEqual([1200, 300])
+})
+
 test('an encrypted server reboots only if a method other than its TPM unlocks it', async () => {
   const first = server(0)
   const [tpm, file] = [{ method: 'tpm' as const }, { method: 'file' as const }]

@@ -148,7 +148,7 @@ export class Rebooter {
     const { client, self, log, view, nowMs } = this.#context
     if (!(await this.#mayReboot()) || (await readUpgrade(client))?.status?.turn) return this.#release(stored)
     await this.#cordon(stored, true)
-    const [remaining] = await evictPods(client, self)
+    const [remaining] = await evictPods(client, self, stepTimeoutMs)
     if (remaining) return `${remaining} could not be evicted`
     this.#drainedAtMs ??= nowMs()
     const handover = pendingHandover(view, self, nowMs() - this.#drainedAtMs)
