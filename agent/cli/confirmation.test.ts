@@ -4,7 +4,8 @@ import { afterAll, beforeEach, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { listAwaitedCall, listNodesCall } from '../cluster/rpc.ts'
+import { listAwaitedCall, listNodesCall, showTimeCall } from '../cluster/rpc.ts'
+import { keyStatusCall, rotateKeysCall } from '../feature/access/keys/rpc.ts'
 import {
   forgetCall,
   listBackupsCall,
@@ -39,6 +40,12 @@ const server = await serveAdmin(
       ),
     })),
     handle(listNodesCall, () => [{ name: 's2', state: 'away' } as never]),
+    handle(showTimeCall, () => ({ cluster: '2040', clocks: '2030' })),
+    handle(keyStatusCall, () => ({ active: 1 }) as never),
+    handle(rotateKeysCall, ({ isDryRun }) => {
+      if (!isDryRun) forgotten.push('the keys')
+      return { warnings: [] }
+    }),
     handle(listAwaitedCall, () => []),
     handle(
       overviewCall,
@@ -91,6 +98,20 @@ test.each([
   async (_name, keys, status, expected) => {
     expect(await onTerminal(forget, keys)).toEqual({ status, screen: expect.stringContaining(effect) })
     expect(forgotten).toEqual(expected)
+  },
+  60_000,
+)
+
+test.each([
+  ['time correct', /from 2040 to 2030.*delete the Kubernetes Events/s],
+  ['keys rotate', /revoke all join tokens.*full backup.*prevent a downgrade/s],
+  ['uninstall --state', /lost if this is its last node.*leave no backup.*recovery key/s],
+])(
+  '%s shows what cannot be undone, and asks',
+  async (line, effects) => {
+    const { status, screen } = await onTerminal(line, '\r')
+    expect([status, screen, forgotten]).toEqual([1, expect.stringMatching(effects), []])
+    expect(screen).toContain('nothing was changed')
   },
   60_000,
 )

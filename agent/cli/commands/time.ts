@@ -20,6 +20,10 @@ const correct: Subcommand<RunningNodeFlags> = {
   summary: "set cluster time back to the nodes' clocks",
   description: 'Fix the wrong clock first. Then run this on the leader, which skein status names.',
   examples: { 'skein time correct': "Set cluster time back after a node's clock was ahead." },
+  async preview(flags) {
+    const { cluster, clocks } = await askNode(flags, showTimeCall)
+    return [`set cluster time back from ${cluster} to ${clocks}`, 'delete the Kubernetes Events']
+  },
   async run(flags, _args, context) {
     const times = await askNode(flags, correctTimeCall)
     const text = `cluster time was ${times.cluster} and is now ${times.clocks}`

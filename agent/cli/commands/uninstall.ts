@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { sizeText } from '../../../api/schema/size-text.ts'
@@ -55,12 +55,17 @@ export const command: CommandModule<Flags> = {
   },
   async preview(flags, _args, context) {
     const directory = dataDirectoryAt((await checkedRemoval(flags, context)).options.dataDirectory)
-    const { root, branch } = directory
+    const { root, branch, snapshots } = directory
     const effects = [`stop all pods on ${hostname()}, and remove the node's service and network setup`]
     if (isLocked(root))
       return flags.volumes ? [...effects, `delete the encrypted ${root} unread, with all volumes and backups`] : effects
     if (flags.state || flags.data)
-      effects.push(`delete the keys and the cluster state in ${root}; the cluster is lost if this is its last node`)
+      effects.push(
+        `permanently delete the keys and the cluster state in ${root}; the cluster is lost if this is its last node`,
+        existsSync(snapshots) && readdirSync(snapshots).length > 0
+          ? `keep the backups in ${snapshots}; a restore needs the recovery key`
+          : 'leave no backup on this server; a restore needs one from elsewhere, and the recovery key',
+      )
     if (flags.data) effects.push('delete the images and the audit log')
     const unmerged = flags.discardUnmerged && existsSync(branch) ? await countUnmergedRecords(branch) : 0
     if (unmerged > 0) effects.push(`delete the site's unmerged changes (${unmerged})`)
