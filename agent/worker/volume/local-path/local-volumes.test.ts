@@ -182,6 +182,23 @@ test('a deletion and the trash wait for a disk that was unmounted while the node
   expect(volumes.trash.list()).toHaveLength(1)
 })
 
+test('a PVC that is deleted on a node that started without its disk keeps its data in the trash', async () => {
+  const path = await provisioned()
+  await volumes.stop()
+  const mount = unmount()
+  start()
+  await until('the node warns', async () => volumes.warnings[0]?.code === 'volume-folders-missing')
+  await release(path)
+  await volumes.stop()
+  mount()
+  start()
+  await until('it is trashed', async () => volumes.trash.list().length === 1)
+  await volumes.stop()
+  const { trash, id } = volumes.trash.locate(volumes.trash.list()[0]!.id)
+  await trash.takeOut(id)
+  expect(readFileSync(join(path, 'file'), 'utf8')).toBe('orders')
+})
+
 test.each(['.trash', '.restore'])("a directory with somebody else's %s is refused", async (name) => {
   mkdirSync(join(disk, name, 'photos'), { recursive: true })
   await request('data', disk)

@@ -93,6 +93,17 @@ test('a rollout deletes ephemeral volumes; more replicas do not', async () => {
   await expectNeedsDiscard({ revision: await t.patch(deployments, 'web', imagePatch('two')) })
 })
 
+test('a restore keeps a later PVC, and what it deletes comes back with an undo', async () => {
+  const to = now()
+  await claimInUse()
+  await t.create(configmaps, { metadata: { name: 'later' }, data: { colour: 'red' } })
+  const data = t.data()
+  const { revision, changes } = await t.reverse({ to, namespace })
+  expect(changes.map(({ name }) => name).sort()).toEqual(['later', 'web'])
+  await t.reverse({ revision })
+  expect([t.data(), (await t.of(configmaps).get('later')).data]).toEqual([data, { colour: 'red' }])
+})
+
 test('a restore keeps later snapshots and objects with finalizers, and their owners', async () => {
   const group = 'snapshot.storage.k8s.io'
   const define = async (kind: string, namespaced: boolean) => {
