@@ -67,35 +67,38 @@ test('a follower names old nodes, and has the level raised only after a snapshot
   expect(await outcome()).toEqual({})
 })
 
-test.each(['by hand', 'by skein upgrade'])('existing objects raise the level only when an upgrade %s is confirmed', async (how) => {
-  const status = { role: 'leader' as const, leader: 's1', featureLevel: 8 }
-  let lagging = [{ id: 's2', isOlder: true }]
-  const requireLevel = async (level: number, { isDryRun = false } = {}) => {
-    if (!isDryRun && lagging.length === 0) status.featureLevel = level
-    return lagging
-  }
-  const gate = new LevelGate({
-    consensus: Object.assign(status, { status, requireLevel }),
-    tunnels: linkedPeers(1, 0).all[0]!.tunnels,
-    nameOf: String,
-    barrier: async () => {},
-  })
-  const backups: number[] = []
-  gate.takeSnapshot = async () => String(backups.push(status.featureLevel))
-  expect(await gate.confirmUpgrade()).toBe(false)
-  const use = levelUse(10, 'it')
-  gate.automaticUse = use
-  expect(await gate.awaitsConfirmation()).toBe(false)
-  await expect(gate.confirmUpgrade()).rejects.toThrow('upgrade s2')
+test.each(['by hand', 'by skein upgrade'])(
+  'existing objects raise the level only when an upgrade %s is confirmed',
+  async (how) => {
+    const status = { role: 'leader' as const, leader: 's1', featureLevel: 8 }
+    let lagging = [{ id: 's2', isOlder: true }]
+    const requireLevel = async (level: number, { isDryRun = false } = {}) => {
+      if (!isDryRun && lagging.length === 0) status.featureLevel = level
+      return lagging
+    }
+    const gate = new LevelGate({
+      consensus: Object.assign(status, { status, requireLevel }),
+      tunnels: linkedPeers(1, 0).all[0]!.tunnels,
+      nameOf: String,
+      barrier: async () => {},
+    })
+    const backups: number[] = []
+    gate.takeSnapshot = async () => String(backups.push(status.featureLevel))
+    expect(await gate.confirmUpgrade()).toBe(false)
+    const use = levelUse(10, 'it')
+    gate.automaticUse = use
+    expect(await gate.awaitsConfirmation()).toBe(false)
+    await expect(gate.confirmUpgrade()).rejects.toThrow('upgrade s2')
 
-  lagging = []
-  expect(await gate.tryRaise(use)).toContain('skein upgrade confirm')
-  await expect(gate.require(levelUse(10, 'a new volume'))).rejects.toThrow('skein upgrade confirm')
-  await gate.require(levelUse(9, 'a feature of the previous release'))
-  expect([status.featureLevel, await gate.awaitsConfirmation()]).toEqual([9, true])
+    lagging = []
+    expect(await gate.tryRaise(use)).toContain('skein upgrade confirm')
+    await expect(gate.require(levelUse(10, 'a new volume'))).rejects.toThrow('skein upgrade confirm')
+    await gate.require(levelUse(9, 'a feature of the previous release'))
+    expect([status.featureLevel, await gate.awaitsConfirmation()]).toEqual([9, true])
 
-  if (how === 'by hand') expect(await gate.confirmUpgrade()).toBe(true)
-  else gate.isUpgradeFinal = async () => true
-  expect(await gate.tryRaise(use)).toBeUndefined()
-  expect([status.featureLevel, backups, await gate.awaitsConfirmation()]).toEqual([10, [8, 9], false])
-})
+    if (how === 'by hand') expect(await gate.confirmUpgrade()).toBe(true)
+    else gate.isUpgradeFinal = async () => true
+    expect(await gate.tryRaise(use)).toBeUndefined()
+    expect([status.featureLevel, backups, await gate.awaitsConfirmation()]).toEqual([10, [8, 9], false])
+  },
+)

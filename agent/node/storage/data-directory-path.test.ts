@@ -20,14 +20,17 @@ beforeEach(async () => {
 })
 afterEach(() => rmSync(root, { recursive: true }))
 
-test.each(['root', 'worker'] as const)("a PV's path leads to a moved data directory, by a link at its %s", async (part) => {
-  expect(await linkFormerPath(former)).toBeUndefined()
-  renameSync(former.root, moved.root)
-  if (part === 'worker') mkdirSync(former.root)
-  expect(await linkFormerPath(moved)).toBe(former[part])
-  expect(readFileSync(fileIn(former), 'utf8')).toBe('42')
-  expect(await linkFormerPath(moved)).toBeUndefined()
-})
+test.each(['root', 'worker'] as const)(
+  "a PV's path leads to a moved data directory, by a link at its %s",
+  async (part) => {
+    expect(await linkFormerPath(former)).toBeUndefined()
+    renameSync(former.root, moved.root)
+    if (part === 'worker') mkdirSync(former.root)
+    expect(await linkFormerPath(moved)).toBe(former[part])
+    expect(readFileSync(fileIn(former), 'utf8')).toBe('42')
+    expect(await linkFormerPath(moved)).toBeUndefined()
+  },
+)
 
 test('a copy is refused while the original is still there', async () => {
   cpSync(former.root, moved.root, { recursive: true })

@@ -6,9 +6,9 @@ import type { Started } from '../../../framework/feature.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
 import { ReleaseError } from '../../../release/release-error.ts'
 import { edgeReportCall, fileCall, releaseCall } from './model/peer-rpc.ts'
+import { upgradeUnconfirmed } from './model/risks.ts'
 import { startUpgradeCall, steerUpgradeCall, trustCall, upgradeStatusCall } from './model/rpc.ts'
 import { configMapIn, rebootLockName, settingsName } from './model/settings.ts'
-import { upgradeUnconfirmed } from './model/risks.ts'
 import type { Needs, UpgradeService } from './service.ts'
 import { upgradeName, upgrades } from './shared/kind.ts'
 
@@ -91,14 +91,18 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
       ),
       handle(upgradeStatusCall, () =>
         serve(async (admin, { context, upgrade }) => ({
-upgrade: upgrade && admin.overviewOf(context, upgrade),
-awaitsConfirmation: (await awaitsConfirmation()) || undefined })),
+          upgrade: upgrade && admin.overviewOf(context, upgrade),
+          awaitsConfirmation: (await awaitsConfirmation()) || undefined,
+        })),
       ),
-      handle(steerUpgradeCall, ({ action }) => serve(async (admin, { context, upgrade }) => {
-const isRolledOut = upgrade && admin.overviewOf(context, upgrade).phase === 'Upgraded' && !upgrade.status?.confirmedAt
-if (action === 'confirm' && !isRolledOut && (await levels.confirmUpgrade())) return
-await admin.steerUpgrade(context, action)
-})),
+      handle(steerUpgradeCall, ({ action }) =>
+        serve(async (admin, { context, upgrade }) => {
+          const isRolledOut =
+            upgrade && admin.overviewOf(context, upgrade).phase === 'Upgraded' && !upgrade.status?.confirmedAt
+          if (action === 'confirm' && !isRolledOut && (await levels.confirmUpgrade())) return
+          await admin.steerUpgrade(context, action)
+        }),
+      ),
       handle(trustCall, (request) =>
         serve(async (admin, { context }) => ({ fingerprints: await admin.changeTrust(context, request) })),
       ),

@@ -46,7 +46,10 @@ export const startUpgradeCall = adminCall('upgrade-start', {
   .returns<Overview>()
 
 /** `awaitsConfirmation` is about an upgrade by hand. */
-export const upgradeStatusCall = adminCall('upgrade-status').reads().delegable().returns<{ upgrade?: Overview; awaitsConfirmation?: true }>()
+export const upgradeStatusCall = adminCall('upgrade-status')
+  .reads()
+  .delegable()
+  .returns<{ upgrade?: Overview; awaitsConfirmation?: true }>()
 
 export const steerUpgradeCall = adminCall('upgrade-steer', { action: field.string }).logs('action').returns<void>()
 

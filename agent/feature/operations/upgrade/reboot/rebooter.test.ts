@@ -105,8 +105,16 @@ test('a PodDisruptionBudget prevents the reboot', async () => {
 
 test('a pod without a controller stays, and outlasts a slow reboot', async () => {
   const stored = cluster.client.resource(pods, 'default')
-  const tolerations = ['node.kubernetes.io/unreachable', 'other'].map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }))
-  const pod = { metadata: { name: 'web' }, spec: { nodeName: 'node-0', tolerations, containers: [{ name: 'web', image: 'web' }] } }
+  const tolerations = ['node.kubernetes.io/unreachable', 'other'].map((key) => ({
+    key,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    tolerationSeconds: 300,
+  }))
+  const pod = {
+    metadata: { name: 'web' },
+    spec: { nodeName: 'node-0', tolerations, containers: [{ name: 'web', image: 'web' }] },
+  }
   await cluster.until('the service account exists', () => stored.create(pod).then(Boolean, () => false))
   await cluster.until('the pod runs', async () => (await stored.get('web')).status?.phase === 'Running')
   await run(3, server(0))
