@@ -8,13 +8,13 @@ import { linkFormerPath, rememberName } from './data-directory-path.ts'
 let root: string
 let former: DataDirectory
 let moved: DataDirectory
-const fileIn = ({ volumes }: DataDirectory) => join(volumes, 'pvc-1/orders')
+const fileIn = ({ volumes }: DataDirectory) => join(volumes, 'imported/orders')
 
 beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'skein-moved-'))
   former = dataDirectoryAt(join(root, 'former'))
   moved = dataDirectoryAt(join(root, 'moved'))
-  for (const path of [former.run, join(former.volumes, 'pvc-1')]) mkdirSync(path, { recursive: true })
+  for (const path of [former.run, join(former.volumes, 'imported')]) mkdirSync(path, { recursive: true })
   writeFileSync(fileIn(former), '42')
   await rememberName(former)
 })
@@ -42,7 +42,7 @@ test('a copy is refused while the original is still there', async () => {
 })
 
 test('a node without volumes leaves no link', async () => {
-  rmSync(join(former.volumes, 'pvc-1'), { recursive: true })
+  rmSync(join(former.volumes, 'imported'), { recursive: true })
   renameSync(former.root, moved.root)
   await linkFormerPath(moved)
   expect(existsSync(former.root)).toBe(false)

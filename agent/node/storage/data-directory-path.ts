@@ -37,7 +37,7 @@ export async function linkFormerPath(directory: DataDirectory): Promise<string |
   if (!name || !existsSync(directory.volumes)) return undefined
   const former = dataDirectoryAt(name)
   if (existsSync(former.volumes) && realpathSync(former.volumes) === realpathSync(directory.volumes)) return undefined
-  if (!readdirSync(directory.volumes).some((folder) => folder.startsWith('pvc-'))) return undefined
+  if (readdirSync(directory.volumes).every((folder) => folder.startsWith('.'))) return undefined
   // The former directory may be a mount point, or hold the addons that the executable has unpacked since.
   const part = (['root', 'worker'] as const).find((one) => !lstatSync(former[one], { throwIfNoEntry: false }))
   if (part === undefined)
