@@ -110,6 +110,19 @@ test.each([
   expect(rollout.run()).toBe(order)
 })
 
+test.each([
+  ['a1! a2 b1 c1', 'b1 a1! Progressing'],
+  ['a1! a2 c1', 'Progressing'],
+])('%s: a blocked node holds back the edge nodes, and the leader only until another node is done', (nodes, order) => {
+  const rollout = new Rollout(nodes)
+  rollout.nodes[1]!.phase = 'Blocked'
+  rollout.nodes.at(-1)!.isEdge = true
+  expect(rollout.run()).toBe(order)
+  expect(rollout.upgrade.status?.message).toContain('a2 is blocked')
+  rollout.nodes[1]!.phase = 'Staged'
+  expect(rollout.run()).toMatch(/^a2 .*c1 Upgraded$/)
+})
+
 test('a new Upgrade waits for a node that may still be restarting for a deleted one', () => {
   const rollout = new Rollout('b1 c1 d1 a1!')
   const report = {} as NodeReport

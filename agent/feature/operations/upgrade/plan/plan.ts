@@ -103,9 +103,10 @@ function chooseNext(remaining: NodeFacts[], input: PlanInput): NodeFacts | strin
   const edges = online.filter(({ isEdge, phase }) => isBack && isEdge && phase === 'Staged')
   const named = remaining.filter(({ name, isEdge }) => name === canary && !isEdge && !isBack)
   const peers = online.filter(({ isEdge }) => !isEdge)
-  const groups = [named, edges, peers.filter(({ role }) => role !== 'leader'), peers, online]
-  const candidates = groups.find((list) => list.length > 0) ?? []
   const isFirst = !isBack && !nodes.some(({ phase, isEdge }) => phase === 'Done' && !isEdge)
+  // Like an offline node, a blocked node does not keep a release from the leader. But the leader is not the canary.
+  const followers = peers.filter(({ role, phase }) => role !== 'leader' && (isFirst || isBack || phase !== 'Blocked'))
+  const candidates = [named, edges, followers, peers, online].find((list) => list.length > 0) ?? []
   if (isFirst && canary && !nodes.some(({ name }) => name === canary))
     return `there is no node ${canary}: correct or remove spec.canary`
   let reason: string | undefined
