@@ -97,6 +97,7 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
       ),
       handle(steerUpgradeCall, ({ action }) =>
         serve(async (admin, { context, upgrade }) => {
+          if (action === 'resume-reboots') return (await import('./reboot/resume.ts')).resumeReboots(context)
           const isRolledOut =
             upgrade && admin.overviewOf(context, upgrade).phase === 'Upgraded' && !upgrade.status?.confirmedAt
           if (action === 'confirm' && !isRolledOut && (await levels.confirmUpgrade())) return

@@ -17,7 +17,7 @@ export interface Overview extends Progress {
   nodes: (NodeFacts & { isWindowOpen: boolean; version?: string; receivedBytes?: number })[]
 }
 
-export type Action = 'pause' | 'resume' | 'abort' | 'rollback' | 'confirm'
+export type Action = 'pause' | 'resume' | 'resume-reboots' | 'abort' | 'rollback' | 'confirm'
 
 const [text, flag] = [field.optional(field.string), field.optional(field.boolean)]
 

@@ -43,7 +43,7 @@ export const rebootFailed = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'An automatic reboot has failed, so no further server is rebooted.',
-    remedy: 'Check the server and uncordon it. Then delete the ConfigMap skein-reboot in kube-system.',
+    remedy: 'Repair the server. Then run skein upgrade resume-reboots.',
   },
   (node: string, reason: string) => ({ subject: node, text: `automatic reboots have stopped at ${node}: ${reason}` }),
 )

@@ -7,6 +7,7 @@ import { simulatedContext } from '../test/simulated-context.ts'
 import { healthy } from '../test/stand-in.ts'
 import { rebootFailure } from './lock.ts'
 import { Rebooter } from './rebooter.ts'
+import { resumeReboots } from './resume.ts'
 
 let cluster: SimulatedCluster
 let nowMs: number
@@ -76,6 +77,18 @@ test('a server that is unhealthy afterwards stays cordoned and stops the others'
   first.context.health = async () => ({ ...healthy, ready: false })
   await run(10, first, server(1))
   expect([rebooted, await cordons(), failure()]).toEqual([[0], '100', expect.stringContaining('not ready')])
+})
+
+test.each([false, true])('resume-reboots ends only a failed reboot (cordoned before: %p)', async (unschedulable) => {
+  await cluster.client.resource(nodes).patch('node-0', { spec: { unschedulable } }, { type: 'merge' })
+  const [first, second] = [server(0), server(1)]
+  first.context.health = async () => ({ ...healthy, ready: false })
+  await run(2, first)
+  expect(await resumeReboots(second.context).catch(String)).toContain('no automatic reboot has failed')
+  await run(8, first, second)
+  await resumeReboots(second.context)
+  await run(6, first, second)
+  expect([rebooted, await cordons(), failure()]).toEqual([[0, 1], unschedulable ? '100' : '000', undefined])
 })
 
 test('a server that does not return stops the others', async () => {
