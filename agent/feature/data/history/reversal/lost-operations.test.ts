@@ -32,3 +32,9 @@ test('a lost change does not prevent the undoing of a later change', async () =>
   await t.reverse({ last: true })
   expect(await messageOf(t.of(configmaps).get('b'))).toContain('not found')
 })
+
+test("undo --last on a node names the author of another person's command", async () => {
+  await t.create(configmaps, { metadata: { name: 'a' } })
+  expect((await t.reverse({ last: true })).notes.join()).toContain('the last command is by alice')
+  expect((await t.reverse({ last: true })).notes.join()).not.toContain('the last command is by')
+})

@@ -44,6 +44,8 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
   const command = `skein undo ${named.revision}${more && ' --command'}`
   const plan = new Plan(inquiry, `undo ${named.revision}${more}`, command)
   refusePartOfHelmRun(plan, named, isWhole)
+  if (spec.last && named.author.user !== inquiry.rights.user.name)
+    plan.notes.add(`the last command is by ${named.author.user}: on a node, --last takes the last command of any person`)
   if (!isWhole && !(await others.next()).done) {
     plan.notes.add(`the command that made revision ${named.revision} changed more: --command reverts all of it`)
   }
