@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkedOptions, settingKeys } from '../cli/flags/node-settings.ts'
 import { mergeEntries, readConfig } from './config-files.ts'
-import { changeText, planChange } from './plan-change.ts'
+import { appendedTo, changeText, droppedValues, planChange } from './plan-change.ts'
 import { prepareConfig } from './save-config.ts'
 import type { SettingValue } from './setting.ts'
 
@@ -180,4 +180,14 @@ describe('changing', () => {
   test('a token is not written under any key', async () => {
     await expect(change({ 'cluster-name': token })).rejects.toThrow('a join token does not belong')
   })
+})
+
+test('--append keeps the values of a list, and a replacement names those that it drops', () => {
+  const settings = (values: Record<string, SettingValue>) => new Map(Object.entries(values))
+  const existing = settings({ 'tls-san': ['a', 'b'], dht: 'none', snapshots: ['/usb'] })
+  expect(appendedTo(existing, settings({ 'tls-san': ['b', 'c'], dht: 'public', device: ['scale'] }))).toEqual(
+    settings({ 'tls-san': ['a', 'b', 'c'], dht: 'public', device: ['scale'] }),
+  )
+  expect(droppedValues({ key: 'tls-san', from: ['a', 'b'], to: ['b', 'c'] })).toEqual(['a'])
+  expect(droppedValues({ key: 'tls-san', from: ['a'] })).toEqual([])
 })

@@ -57,6 +57,21 @@ export function planChange({ file, entries, before, edits: wanted }: ChangeReque
   return { edits, entries: next, changes }
 }
 
+/** For `--append`: each list follows the values that the main file has for its key. A drop-in keeps its own values. */
+export function appendedTo(existing: Settings, given: Settings): Settings {
+  return new Map(
+    [...given].map(([key, value]) => [
+      key,
+      Array.isArray(value) ? [...new Set([existing.get(key) ?? [], value].flat() as string[])] : value,
+    ]),
+  )
+}
+
+/** The values that a list loses because it is replaced by another. */
+export function droppedValues({ from, to }: SettingChange): string[] {
+  return Array.isArray(from) && Array.isArray(to) ? from.filter((value) => !to.includes(value)) : []
+}
+
 export function changeText({ key, from, to }: SettingChange): string {
   if (from === undefined) return `+ ${key}: ${valueText(to!)}`
   if (to === undefined) return `- ${key}: ${valueText(from)}`

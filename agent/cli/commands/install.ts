@@ -15,10 +15,11 @@ import {
 } from '../../cluster/first-start.ts'
 import { assertSameCluster, assertTokenFits } from '../../cluster/join-or-create.ts'
 import { tokenOfFlag } from '../../cluster/token-source.ts'
+import { mergeEntries } from '../../config/config-files.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
-import { changeText, type PlannedChange, planChange } from '../../config/plan-change.ts'
+import { appendedTo, changeText, droppedValues, type PlannedChange, planChange } from '../../config/plan-change.ts'
 import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
-import { isSameValue, type SettingValue, settingsOf } from '../../config/setting.ts'
+import { isSameValue, type Settings, type SettingValue, settingsOf } from '../../config/setting.ts'
 import { logIgnoredOptions } from '../../feature/applications/k3s/index.ts'
 import { StoredRoster } from '../../feature/sites/edge/index.ts'
 import { parseDuration } from '../../framework/command/duration.ts'
@@ -50,6 +51,7 @@ import { plannedStart } from '../flags/planned-start.ts'
 
 type InstallFlags = NodeFlags & {
   unset?: string[]
+  append?: boolean
   wait?: boolean
   timeout: string
   recoveryKeyFile?: string
@@ -61,12 +63,14 @@ export const command: CommandModule<InstallFlags> = {
   examples: {
     'skein install --recovery-key-file /root/skein-recovery-key': 'Create a new cluster on this server.',
     'skein install --join /root/skein.token': 'Join an existing cluster with the token in this file.',
+    'skein install --append --tls-san api.example.com': 'Add a name, and keep the earlier names.',
     'skein install --unset snapshots': 'Remove a setting from the configuration file.',
   },
   configured: 'itself',
   declare(command) {
     declareStartFlags(command)
     command.option('--unset <key...>', 'remove settings from the configuration file, such as snapshots')
+    command.option('--append', 'add the values of list flags to those in the configuration file, instead of replacing them')
     declareWait(command, 'the node is ready', 'on a terminal')
     command.option('--timeout <duration>', 'how long to wait', '5m')
   },
@@ -92,7 +96,7 @@ export const command: CommandModule<InstallFlags> = {
     }
     const { file, entries } = readConfiguration(context.configFile, unit, false)
     const before = readConfiguration(undefined, unit, false)
-    const edits = wantedEdits(flags, unit)
+    const edits = wantedEdits(flags, unit, mergeEntries(entries.filter((entry) => entry.file === file)))
     const plan = planChange({ file, entries, before: before.settings, edits })
     const write = prepareConfig(file, plan.edits, settingKeys)
     // A value that cannot be used is refused now, not by a unit that fails at each boot.
@@ -167,8 +171,9 @@ export const command: CommandModule<InstallFlags> = {
 }
 
 /** Merges the unit's flags, this command's flags and its `--unset`, in that order. Leaves out the join token. */
-function wantedEdits(flags: InstallFlags, unit: UnitSettings | undefined): Map<string, SettingValue | undefined> {
-  const given = withAbsolutePaths(settingsOf(flags, settingKeys), process.cwd())
+function wantedEdits(flags: InstallFlags, unit: UnitSettings | undefined, inFile: Settings): Map<string, SettingValue | undefined> {
+  const typed = withAbsolutePaths(settingsOf(flags, settingKeys), process.cwd())
+  const given = flags.append ? appendedTo(new Map([...inFile, ...(unit?.settings ?? [])]), typed) : typed
   const edits = new Map<string, SettingValue | undefined>([...(unit?.settings ?? []), ...given])
   edits.delete('join')
   for (const key of flags.unset?.flatMap((keys) => keys.split(',')) ?? []) {
@@ -246,5 +251,8 @@ function warnOfOtherWriters(executable: string, configFile: string, log: Logger)
 
 function changesText(file: string, { changes }: PlannedChange): string {
   if (changes.length === 0) return `no setting changes in ${file}`
-  return [`settings in ${file}:`, ...changes.map((change) => `  ${changeText(change)}`)].join('\n')
+  const advice = changes
+    .filter((change) => droppedValues(change).length > 0)
+    .map((change) => `${change.key} no longer has ${droppedValues(change).join(', ')}: --append adds to a list`)
+  return [`settings in ${file}:`, ...changes.map((change) => `  ${changeText(change)}`), ...advice].join('\n')
 }
