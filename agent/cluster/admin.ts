@@ -38,6 +38,7 @@ import {
   type VotersView,
   votersCall,
 } from './rpc.ts'
+import { removeInTurn } from './vote-handover.ts'
 
 export interface AdminSources {
   options: MemberOptions
@@ -78,7 +79,8 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
     handle(removeNodeCall, async ({ name, force }) => {
       // A missing warning must not prevent the removal.
       const warnings = await sources.running.admin.call(removalWarningsCall, { name }).catch(() => undefined)
-      return { ...(await remove(sources, name, force)), warnings }
+      const pending = await remove(sources, name, force)
+      return { name, warnings: pending.length > 0 ? [...(warnings ?? []), ...pending] : warnings }
     }),
     handle(votersCall, ({ wanted }) => voters(sources, wanted)),
   ]
@@ -227,24 +229,33 @@ async function assertHasNoData(running: RunningNode, name: string): Promise<void
   )
 }
 
+/** Returns warnings. */
 async function remove(
   sources: AdminSources & { running: RunningNode },
   name: string,
   isForced = false,
-): Promise<{ name: string }> {
+): Promise<string[]> {
   const { mesh, cluster } = sources
   const { membership } = cluster
   const own = membership.member(mesh.links.self)
   if (own?.name === name) {
     throw new AdminRefusal(`${name} is this node: run skein node remove on another node, then skein uninstall here`)
   }
-  if ((membership.nodeNamed(name) ?? membership.awaitedNamed(name)) !== undefined) {
-    await assertWritable(sources)
-    if (!isForced) await assertHasNoData(sources.running, name)
+  const unknown = new AdminRefusal(`no node is named ${name}: skein node list shows them`)
+  const isKnown = (membership.nodeNamed(name) ?? membership.awaitedNamed(name)) !== undefined
+  if (isKnown) await assertWritable(sources)
+  const end = async (): Promise<string[]> => {
+    if (isKnown && !isForced) await assertHasNoData(sources.running, name)
+    const member = await membership.change(`node ${name} is removed`, () =>
+      removeMember(membership, name, { keyring: sources.liveKeyring.current, nowMs: mesh.clock.nowMs() }),
+    )
+    if (member === undefined) throw unknown
+    return []
   }
-  const member = await membership.change(`node ${name} is removed`, () =>
-    removeMember(membership, name, { keyring: sources.liveKeyring.current, nowMs: mesh.clock.nowMs() }),
-  )
-  if (member === undefined) throw new AdminRefusal(`no node is named ${name}: skein node list shows them`)
-  return { name }
+  const isPending = () =>
+    knownVoters(mesh.links.self, mesh.consensus.status.configuration, mesh.remembered).some(
+      (key) => membership.member(key) === undefined,
+    )
+  // A stolen server must not have to wait for its turn.
+  return isForced || !isKnown ? end() : removeInTurn({ isPending }, end)
 }
