@@ -105,6 +105,7 @@ describe('the commands of README and docs', () => {
       'skein upgrade start ./release': 'does not exist',
       'skein upgrade pause': 'there is no upgrade',
       'skein upgrade resume': 'there is no upgrade',
+      'skein upgrade resume-reboots': 'no automatic reboot has failed',
       'skein upgrade abort': 'there is no upgrade',
       'skein upgrade rollback': 'there is no upgrade',
       'skein upgrade confirm': 'there is no upgrade',
