@@ -318,6 +318,9 @@ test('a node is cordoned and drained, as far as disruption budgets allow', async
   await visit.click('Drain')
   await visit.click('Drain', 'dialog')
   await visit.sees('disruption budget', 'dialog li')
+  await visit.keys('Escape', 'Escape')
+  await visit.page.mouse.click(1, 1)
+  expect(await visit.page.evaluate('dispatchEvent(new Event("beforeunload", { cancelable: true }))')).toBe(false)
   await Promise.all([visit.sees(`${node} is drained.`), kubectl('delete', 'pdb', 'stock')])
   expect(await kubectl('get', 'pods', '-o', 'name', `--field-selector=spec.nodeName=${node}`)).toMatch(
     /^pod\/sensors-\w+\n$/,

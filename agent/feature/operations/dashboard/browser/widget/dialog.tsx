@@ -24,17 +24,26 @@ function ignoreDoubleClick(event: MouseEvent): void {
   event.stopPropagation()
 }
 
-/** A native dialog: it traps the focus, closes on Escape, and restores the focus. */
-export function Dialog({ title, isWide, isSticky, close, children }: DialogProps) {
+/**
+ * A native dialog: it traps the focus, closes on Escape, and restores the focus. Closing cancels a running action,
+ * so while it `isBusy`, only its own button closes it, and the browser asks before it leaves the page.
+ */
+export function Dialog({ title, isWide, isSticky, isBusy, close, children }: DialogProps & { isBusy?: boolean }) {
   const element = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const dialog = element.current!
     dialog.showModal()
     return () => dialog.close()
   }, [])
+  useLayoutEffect(() => {
+    if (!isBusy) return
+    const hold = (event: Event) => event.preventDefault()
+    addEventListener('beforeunload', hold)
+    return () => removeEventListener('beforeunload', hold)
+  }, [isBusy])
   return (
     <dialog
-      closedby={isSticky ? 'closerequest' : 'any'}
+      closedby={isBusy ? 'none' : isSticky ? 'closerequest' : 'any'}
       ref={element}
       class={isWide ? 'dialog wide' : 'dialog'}
       aria-label={title}
@@ -58,7 +67,7 @@ interface Deed {
 export function Confirm({ verb, look = 'primary', act, children, ...dialog }: DialogProps & Deed) {
   const { isBusy, error, attempt } = useAttempt()
   return (
-    <Dialog {...dialog}>
+    <Dialog {...dialog} isBusy={isBusy}>
       <Form class="stack" submit={() => act && attempt(() => act().then(announce).then(dialog.close))}>
         {children}
         <Failure error={error} />
