@@ -18,6 +18,7 @@ import type { MemberOptions } from './flags.ts'
 import { knownVoters } from './known-peers.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, joinReachWarning, reachableAt, tokenOrder } from './own-addresses.ts'
+import { removeInTurn } from './removal/vote-handover.ts'
 import {
   type AwaitedNode,
   createEdgeTokenCall,
@@ -38,7 +39,6 @@ import {
   type VotersView,
   votersCall,
 } from './rpc.ts'
-import { removeInTurn } from './vote-handover.ts'
 
 export interface AdminSources {
   options: MemberOptions

@@ -70,7 +70,10 @@ export const command: CommandModule<InstallFlags> = {
   declare(command) {
     declareStartFlags(command)
     command.option('--unset <key...>', 'remove settings from the configuration file, such as snapshots')
-    command.option('--append', 'add the values of list flags to those in the configuration file, instead of replacing them')
+    command.option(
+      '--append',
+      'add the values of list flags to those in the configuration file, instead of replacing them',
+    )
     declareWait(command, 'the node is ready', 'on a terminal')
     command.option('--timeout <duration>', 'how long to wait', '5m')
   },
@@ -171,7 +174,11 @@ export const command: CommandModule<InstallFlags> = {
 }
 
 /** Merges the unit's flags, this command's flags and its `--unset`, in that order. Leaves out the join token. */
-function wantedEdits(flags: InstallFlags, unit: UnitSettings | undefined, inFile: Settings): Map<string, SettingValue | undefined> {
+function wantedEdits(
+  flags: InstallFlags,
+  unit: UnitSettings | undefined,
+  inFile: Settings,
+): Map<string, SettingValue | undefined> {
   const typed = withAbsolutePaths(settingsOf(flags, settingKeys), process.cwd())
   const given = flags.append ? appendedTo(new Map([...inFile, ...(unit?.settings ?? [])]), typed) : typed
   const edits = new Map<string, SettingValue | undefined>([...(unit?.settings ?? []), ...given])

@@ -22,7 +22,11 @@ const correct: Subcommand<RunningNodeFlags> = {
   examples: { 'skein time correct': "Set cluster time back after a node's clock was ahead." },
   async preview(flags) {
     const { cluster, clocks } = await askNode(flags, showTimeCall)
-    return [`set cluster time back from ${cluster} to ${clocks}`, 'delete the Kubernetes Events', 'prevent a downgrade to 0.1.0']
+    return [
+      `set cluster time back from ${cluster} to ${clocks}`,
+      'delete the Kubernetes Events',
+      'prevent a downgrade to 0.1.0',
+    ]
   },
   async run(flags, _args, context) {
     const times = await askNode(flags, correctTimeCall)

@@ -8,8 +8,8 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../test/lab/failure.ts'
 import { adminHandlers } from '../../../cluster/admin.ts'
+import { removeInTurn } from '../../../cluster/removal/vote-handover.ts'
 import { nodeDataCall, removeNodeCall } from '../../../cluster/rpc.ts'
-import { removeInTurn } from '../../../cluster/vote-handover.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { AdminRegistry, handle } from '../../../framework/admin-rpc.ts'
 import { drainAndRemove } from './removal.ts'
@@ -40,8 +40,20 @@ beforeEach(async () => {
     addresses,
     change: async () => members.pop(),
   }
-  const status = { configuration: { get voters() { return voters }, outgoing: [], learners: [] } }
-  const mesh = { links: { self: 'self', status: () => [{ peer: name, state: 'connected' }] }, consensus: { status }, remembered: {} }
+  const status = {
+    configuration: {
+      get voters() {
+        return voters
+      },
+      outgoing: [],
+      learners: [],
+    },
+  }
+  const mesh = {
+    links: { self: 'self', status: () => [{ peer: name, state: 'connected' }] },
+    consensus: { status },
+    remembered: {},
+  }
   admin = new AdminRegistry([handle(nodeDataCall, () => data)])
   admin.add(adminHandlers({ mesh, cluster: { membership }, running: { admin } } as never))
 })

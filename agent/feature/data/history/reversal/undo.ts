@@ -45,7 +45,9 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
   const plan = new Plan(inquiry, `undo ${named.revision}${more}`, command)
   refusePartOfHelmRun(plan, named, isWhole)
   if (spec.last && named.author.user !== inquiry.rights.user.name)
-    plan.notes.add(`the last command is by ${named.author.user}: on a node, --last takes the last command of any person`)
+    plan.notes.add(
+      `the last command is by ${named.author.user}: on a node, --last takes the last command of any person`,
+    )
   if (!isWhole && !(await others.next()).done) {
     plan.notes.add(`the command that made revision ${named.revision} changed more: --command reverts all of it`)
   }

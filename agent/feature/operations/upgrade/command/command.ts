@@ -105,7 +105,11 @@ function steering(action: Action, summary: string, effect: string): Subcommand<R
       const { print, output } = context
       await askNode(flags, steerUpgradeCall, { action })
       if (flags.wait) return follow(flags, context)
-      print(output === 'json' ? JSON.stringify({ action }) : `${effect} See skein ${action === 'resume-reboots' ? 'health' : 'upgrade status'}.`)
+      print(
+        output === 'json'
+          ? JSON.stringify({ action })
+          : `${effect} See skein ${action === 'resume-reboots' ? 'health' : 'upgrade status'}.`,
+      )
       return 0
     },
   }
@@ -123,7 +127,11 @@ export const command: CommandGroup = {
     trust,
     steering('pause', 'pause downloads and restarts', 'The rollout pauses after the node that is restarting.'),
     steering('resume', 'continue after a pause or a failure', 'The rollout continues, and failed nodes try again.'),
-    steering('resume-reboots', 'continue the automatic reboots after one has failed', 'The failed server takes pods again, unless you had cordoned it, and the reboots continue.'),
+    steering(
+      'resume-reboots',
+      'continue the automatic reboots after one has failed',
+      'The failed server takes pods again, unless you had cordoned it, and the reboots continue.',
+    ),
     steering('abort', 'end the rollout', 'The rollout ends, and upgraded nodes keep the new release.'),
     steering('rollback', 'return all nodes to their previous executable', 'The nodes go back one at a time.'),
     {

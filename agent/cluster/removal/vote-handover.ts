@@ -1,4 +1,4 @@
-import { AdminRefusal } from '../framework/admin-rpc.ts'
+import { AdminRefusal } from '../../framework/admin-rpc.ts'
 
 export interface VoteHandover {
   /** Whether a node that is no longer a member is still a voter. */
