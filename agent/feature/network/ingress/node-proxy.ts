@@ -294,6 +294,7 @@ export class NodeProxy {
   }
 
   #observed(observation: Observation): void {
+    if (this.#reconciler.isStopped) return
     const { network, log } = this.#options
     if (observation === 'answers') {
       // The previous agent's process counts only after this agent has tried to replace it.
