@@ -51,7 +51,9 @@ test("a deleted pod's lines need pods/log in its own namespace, and only its nod
   await Bun.write(finalized, JSON.stringify({ ...(await client.resource(namespaces).get('shop')), spec: {} }))
   await kubectl(`replace --raw /api/v1/namespaces/shop/finalize -f ${finalized}`)
   await kubectl('create namespace shop')
-  expect(await whyAs('cat', 'pod/report-1-a')).toContain('pods/log')
+  const formerTenant = await whyAs('cat', 'pod/report-1-a')
+  expect(formerTenant).toContain('was deleted')
+  expect(formerTenant).not.toMatch(/crashed|bad row/)
 })
 
 test("a node that is down shows what is known, and the agent's lines need nodes/log", async () => {
