@@ -100,6 +100,13 @@ test('a new volume gets the room of the trash, but nothing is purged for one tha
   expect([await owner.makeRoom(directory, volume(115)), removed]).toEqual([undefined, ['a', 'b']])
 })
 
+test('a small volume stays if the large one that has to go makes enough room', async () => {
+  store(trash('small', 0.5), trash('large', 0), { kind: 'logs' })
+  stock[0]!.sizeBytes = () => 1
+  freeBytes = 200
+  expect([await owner.makeRoom(directory, volume(120)), removed]).toEqual([undefined, ['logs', 'large']])
+})
+
 test('a volume never displaces what was just deleted in its namespace, nor what may return with it', async () => {
   store(trash('orders', 0, 'shop'), trash('archive', 2, 'shop'))
   freeBytes = 200

@@ -13,6 +13,7 @@ import {
   missingFor,
   type Need,
   removalOrder,
+  sparingOrder,
 } from './policy.ts'
 
 /** A disk that hangs must not hold up the others. */
@@ -68,7 +69,7 @@ export class DiskSpaceOwner {
 
   /** What could be freed on a directory's disk. */
   async removableBytes(directory: string): Promise<number> {
-    return sizeOf(await this.#removableOn((await stat(directory)).dev))
+    return sumOf(await sizesOf(await this.#removableOn((await stat(directory)).dev)))
   }
 
   /** Frees space on a directory's disk. Resolves to undefined if the need is met, and otherwise to what is in the way. */
@@ -79,7 +80,8 @@ export class DiskSpaceOwner {
       const all = await this.#removableOn(dev)
       const order = removalOrder(all, need)
       const spared = all.flatMap((one) => (one.kind === 'trash' && !order.includes(one) ? one.id : []))
-      const removableBytes = await sizeOf(order)
+      const sizes = await sizesOf(order)
+      const removableBytes = sumOf(sizes)
       const disk = await this.#measure(directory)
       const missing = missingFor(need, disk, this.#options.thresholds)
       const room = { freeBytes: disk.bavail * disk.bsize, missingBytes: missing.bytes, removableBytes }
@@ -87,7 +89,7 @@ export class DiskSpaceOwner {
         const purge = spared.length > 0 ? `, or delete data in the trash with skein volumes purge ${spared[0]}` : ''
         return `free ${Math.ceil((missing.bytes - removableBytes) / 2 ** 20)} MiB on the disk of ${directory}${purge}`
       }
-      await this.#free(directory, need, order, missing)
+      await this.#free(directory, need, sparingOrder(order, sizes, missing.bytes), missing)
       return undefined
     })
   }
@@ -172,8 +174,10 @@ export class DiskSpaceOwner {
   }
 }
 
-async function sizeOf(all: readonly Removable[]): Promise<number> {
-  let bytes = 0
-  for (const one of all) bytes += await one.sizeBytes()
-  return bytes
+async function sizesOf(all: readonly Removable[]): Promise<number[]> {
+  const sizes: number[] = []
+  for (const one of all) sizes.push(await one.sizeBytes())
+  return sizes
 }
+
+const sumOf = (sizes: readonly number[]): number => sizes.reduce((sum, size) => sum + size, 0)

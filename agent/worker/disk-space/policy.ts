@@ -84,6 +84,23 @@ export function removalOrder<One extends Candidate>(candidates: readonly One[], 
   return candidates.filter((one) => givesWay(one, need)).sort((a, b) => rankOf(a) - rankOf(b) || ageOf(b) - ageOf(a))
 }
 
+/** Postpones the deleted volumes whose space is not needed, because a larger one has to go anyway. */
+export function sparingOrder<One extends Candidate>(
+  order: readonly One[],
+  sizes: readonly number[],
+  missingBytes: number,
+): One[] {
+  let [count, surplusBytes] = [0, -missingBytes]
+  while (count < order.length && surplusBytes < 0) surplusBytes += sizes[count++]!
+  const spared: One[] = []
+  for (let index = count - 1; index >= 0; index--) {
+    if (order[index]!.kind !== 'trash' || sizes[index]! > surplusBytes) continue
+    surplusBytes -= sizes[index]!
+    spared.unshift(order[index]!)
+  }
+  return [...order.slice(0, count).filter((one) => !spared.includes(one)), ...spared, ...order.slice(count)]
+}
+
 export interface Room {
   freeBytes: number
   /** From `missingFor`. */
