@@ -1,14 +1,13 @@
-import { type ClaimRecord, claimRecordOf, claimsOf, hostClaimsAnnotation } from '../object/host-claims.ts'
+import {
+  type ClaimRecord,
+  claimingResources,
+  claimRecordOf,
+  claimsOf,
+  hostClaimsAnnotation,
+} from '../object/host-claims.ts'
 import type { ApiObject } from '../object/object.ts'
 import { qualifiedResource } from '../object/status.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
-
-const claimingResources = new Set([
-  'ingresses.networking.k8s.io',
-  'ingressroutes.traefik.io',
-  'ingressroutes.traefik.containo.us',
-  ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes'].map((name) => `${name}.gateway.networking.k8s.io`),
-])
 
 /**
  * Records when an object claimed each of its host names. The first claim owns a name, and `creationTimestamp` alone would

@@ -9,6 +9,7 @@ import { localPathSource } from './local-path-source.ts'
 import { nodeRestriction } from './node-restriction/node-restriction.ts'
 import { nodeTaint } from './node-taint.ts'
 import { notEnforced } from './not-enforced.ts'
+import { hostGrants } from './permissions/host-grants.ts'
 import { permissions } from './permissions/permissions.ts'
 import type { EscalationAuthorizer } from './permissions/rbac-escalation.ts'
 import { podPriority } from './pod-priority.ts'
@@ -59,6 +60,7 @@ export function admissionPlugins(
     webhooks(registry, authorizer, log),
     chartAuthor(authorizer),
     portClaims(authorizer),
+    hostGrants(authorizer),
     resourceQuota(registry),
   ]
 }

@@ -6,6 +6,13 @@ import { millisOf } from './time.ts'
 /** Holds a `ClaimRecord` as JSON. Only the API server writes it: it replaces whatever a client sends. */
 export const hostClaimsAnnotation = 'skein.local/host-claims'
 
+export const claimingResources = new Set([
+  'ingresses.networking.k8s.io',
+  'ingressroutes.traefik.io',
+  'ingressroutes.traefik.containo.us',
+  ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes'].map((name) => `${name}.gateway.networking.k8s.io`),
+])
+
 /** Times are RFC 3339 with milliseconds, because `creationTimestamp` cannot order two claims of the same second. */
 export interface ClaimRecord {
   /** The time of every claim that is not in `added`. Absent on objects that an earlier release created. */

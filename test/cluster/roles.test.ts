@@ -131,6 +131,21 @@ test("an editor cannot use the ServiceAccount of a HelmChart's failing Job, whic
   })
 })
 
+test('an editor gets neither root nor a foreign host name, and a revoked name loses its roles', async () => {
+  const privileged = 'run root --image=skein.local/busybox:1 --privileged'
+  await expectOutputs('bob', {
+    [`kubectl ${privileged}`]: /^1 .*violates PodSecurity/,
+    'kubectl create ingress nas --rule=nas.lan/*=web:80': /^1 .*may not use the host name nas.lan/,
+  })
+  const add = (role: string) => server.ask('user', 'add', 'eve', '--role', role, '--out', join(laptop.directory, role))
+  expect(await add('edit').catch(String)).toContain('--force')
+  expect(await skein('vera', 'health -o json')).not.toMatch(/tenant-|pod-security-/)
+  await add('cluster-admin')
+  await server.ask('user', 'revoke', 'eve')
+  await add('viewer')
+  await expectOutputs('viewer', { 'kubectl get nodes': /^0 .*s1/s, 'kubectl get secrets': /^1 .*Forbidden/ })
+})
+
 test('an operator drains and restarts, but cannot relabel a node', async () => {
   await expectOutputs('olga', {
     'kubectl -n bank rollout restart deployment/web': /^0 .*restarted/,

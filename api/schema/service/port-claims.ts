@@ -57,7 +57,7 @@ function sharingTerms({ metadata, spec }: Service): string {
   return `shared/${Bun.hash.crc32(JSON.stringify([key, pods])).toString(16)}`
 }
 
-function publishedPorts({ metadata, spec }: Service): number[] {
+export function publishedPorts({ metadata, spec }: Service): number[] {
   const text = metadata?.annotations?.['skein.local/publish']?.trim().toLowerCase() ?? ''
   if (text === 'true')
     return (spec?.ports ?? []).flatMap(({ protocol = 'TCP', port }) => (protocol === 'TCP' ? port : []))

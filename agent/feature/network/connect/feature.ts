@@ -12,7 +12,7 @@ export const connect = defineFeature({
     },
   ],
   subcommands: { user: () => import('./user-add.ts') },
-  warnings: () => [import('./protocol/warnings.ts'), import('./risks.ts')],
+  warnings: () => [import('./protocol/warnings.ts'), import('./risks.ts'), import('./server/risks.ts')],
   load: () => import('./start.ts'),
   edge: { note: 'Laptops connect through full peers.' },
 })

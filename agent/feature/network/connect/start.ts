@@ -33,9 +33,12 @@ export async function start(node: Needs): Promise<Started> {
       await profiles.stop()
     },
     warnings: () => service?.usage.warnings() ?? [],
-    risks() {
+    async risks() {
       const members = cluster.membership.members.map(({ key, name }) => ({ ...cluster.membership.finding(key), name }))
-      return accessRisks(members, profiles.byKey.size)
+      const { tenantRisks } = await import('./server/tenants.ts')
+      return {
+        risks: [...accessRisks(members, profiles.byKey.size).risks, ...tenantRisks(node.localApi.registry.view())],
+      }
     },
     metrics: () => service?.usage.metrics() ?? [],
     admin: [

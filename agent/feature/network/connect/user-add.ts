@@ -6,7 +6,9 @@ import { daysOf } from '../../access/users/index.ts'
 import { dateOf, saveProfile } from './command.ts'
 import { addUserCall } from './protocol/rpc.ts'
 
-const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out?: string; days: string }> = {
+const add: Subcommand<
+  RunningNodeFlags & { role: string; namespace?: string; out?: string; days: string; force?: boolean }
+> = {
   name: 'add',
   summary: 'give a user a role, and a file that reaches the cluster from anywhere',
   description:
@@ -15,8 +17,7 @@ const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out
     'skein user add alice --role cluster-admin': 'Add an administrator, and write alice.kubeconfig.',
     'skein user add olga --role operator':
       'Let olga drain and restart nodes and take backups, without access to Secrets.',
-    'skein user add bob --role edit -n shop':
-      'Let bob run applications in one namespace. Unless it enforces Pod Security, bob can become root on the servers.',
+    'skein user add bob --role edit -n shop': 'Let bob run applications in one namespace.',
   },
   declare(command) {
     command
@@ -27,12 +28,13 @@ const add: Subcommand<RunningNodeFlags & { role: string; namespace?: string; out
         'view',
       )
       .option('-n, --namespace <name>', 'grant the role only in this namespace (default: in the whole cluster)')
+      .option('--force', 'leave the namespace unrestricted, and grant even a role that amounts to root')
       .option('--out <file>', 'the file to create (default: NAME.kubeconfig)')
       .option('--days <number>', 'how long the file is valid', '365')
   },
   async run(flags, [user = ''], context) {
     const { role, namespace, out: file = `${user.replace(/[^\p{L}\d@.-]/gu, '_')}.kubeconfig` } = flags
-    const request = { user, role, namespace, days: daysOf(flags.days) }
+    const request = { user, role, namespace, force: flags.force, days: daysOf(flags.days) }
     const { id, expiresMs } = await saveProfile(flags, context, file, () => askNode(flags, addUserCall, request))
     const lines = [
       `Added ${user} with the role ${role} in ${namespace ? `the namespace ${namespace}` : 'the whole cluster'}.`,

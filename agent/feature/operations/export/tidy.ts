@@ -9,6 +9,7 @@ export const userSetNames = {
     'device.skein/allowed',
     'skein.local/alerts',
     'skein.local/allowed-addresses',
+    'skein.local/allowed-hosts',
     'skein.local/allowed-ports',
     'skein.local/autonomy',
     'skein.local/ingress-budget',

@@ -30,8 +30,9 @@ export const addUserCall = adminCall('user-add', {
   days: field.number,
   role: field.string,
   namespace: field.optional(field.string),
+  force: field.optional(field.boolean),
 })
-  .logs('user', 'role', 'namespace')
+  .logs('user', 'role', 'namespace', 'force')
   .returns<AddedProfile>()
 export const listCall = adminCall('connect-list').reads().delegable().returns<ConnectReport>()
 /** The number of profiles. Unlike the list, it contacts no other node. */

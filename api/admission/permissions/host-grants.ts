@@ -1,0 +1,73 @@
+import type { Authorizer } from '../../auth/authorizer.ts'
+import { annotatedNames, canonicalHost, claimedHosts, claimingResources } from '../../object/host-claims.ts'
+import type { KubernetesObject } from '../../object/object.ts'
+import { forbidden, qualifiedResource } from '../../object/status.ts'
+import type { AdmissionPlugin } from '../../resource/admission.ts'
+import type { ClusterView } from '../../resource/definition.ts'
+import { namespaces } from '../../schema/generated/resources.ts'
+import type { Namespace, Service } from '../../schema/generated/types/core-v1.ts'
+import { publishedPorts } from '../../schema/service/port-claims.ts'
+import { allowedPortsAnnotation, grantsOf } from '../../schema/service/port-grants.ts'
+import { missingPermission } from './object-permission.ts'
+
+/** On a Namespace: names, `*.DOMAIN` for all names below a domain, or `*`. Without the annotation, all names are allowed. */
+export const allowedHostsAnnotation = 'skein.local/allowed-hosts'
+
+const namingResources = ['services', ...claimingResources]
+
+const namesIn = (list = ''): string[] => (list.match(/[^\s,]+/g) ?? []).map(canonicalHost)
+
+/** The names for which the object can get a route, a certificate, a DNS record or a tunnel. */
+function hostsOf(object: KubernetesObject): string[] {
+  const published = namesIn(object.metadata?.annotations?.['skein.local/publish']).filter(
+    (word) => !/^(true|false|\d+(:.*)?)$/.test(word),
+  )
+  // A listener without a host name gives `*`, which gets none of these.
+  const routed = claimedHosts(object).filter((host) => host !== '*')
+  return [...routed, ...annotatedNames(object, 'hostname'), ...published]
+}
+
+export function hostsInUse(view: ClusterView, namespace: string): string[] {
+  const objects = namingResources.flatMap((qualified) => {
+    const [resource, ...group] = qualified.split('.')
+    return view.list({ resource: resource!, group: group.join('.') }, namespace)
+  })
+  return [...new Set(objects.flatMap(hostsOf))].sort()
+}
+
+const covers = (grant: string, host: string): boolean =>
+  grant === host || grant === '*' || (grant.startsWith('*.') && host.endsWith(grant.slice(1)))
+
+/** The first host name or public port that the write adds without a grant, and the annotation that would grant it. */
+function ungranted(owner: KubernetesObject, object: KubernetesObject, current?: KubernetesObject): string[] {
+  const [grants, held] = [
+    namesIn(owner.metadata!.annotations![allowedHostsAnnotation]),
+    current ? hostsOf(current) : [],
+  ]
+  const host = hostsOf(object).find((one) => !held.includes(one) && !grants.some((grant) => covers(grant, one)))
+  if (host !== undefined) return [`use the host name ${host}`, allowedHostsAnnotation]
+  if (object.kind !== 'Service') return []
+  const [{ ports }, before] = [grantsOf(owner as Namespace), current ? publishedPorts(current as Service) : []]
+  const isGranted = (port: number) =>
+    ports.some(({ protocol = 'TCP', first, last }) => protocol === 'TCP' && first <= port && port <= last)
+  const port = publishedPorts(object as Service).find((one) => !before.includes(one) && !isGranted(one))
+  return port === undefined ? [] : [`publish the port ${port}`, allowedPortsAnnotation]
+}
+
+/** Lets the users of a namespace with host name grants add only granted names and public ports. An object keeps what it has. */
+export function hostGrants(authorizer: Authorizer): AdmissionPlugin {
+  return {
+    name: 'HostGrants',
+    validate(request) {
+      const { definition, object, current, namespace, name, view } = request
+      if (!object || !namingResources.includes(qualifiedResource(definition))) return
+      const owner = view.get(namespaces, '', namespace)?.object
+      if (owner?.metadata.annotations?.[allowedHostsAnnotation] === undefined) return
+      const [action, annotation] = ungranted(owner, { ...object, kind: definition.kind }, current)
+      // A role in the namespace does not count, so no namespace is given here.
+      if (action === undefined || !missingPermission(authorizer, request, 'patch', namespaces, namespace)) return
+      const remedy = `ask a cluster administrator to add it to the namespace's annotation ${annotation}`
+      throw forbidden(definition, name, `the namespace ${namespace} may not ${action}: ${remedy}`)
+    },
+  }
+}
