@@ -7,7 +7,7 @@ export const users = defineFeature({
   commands: [
     { name: 'user', summary: 'add, list and revoke users and their certificates', load: () => import('./command.ts') },
   ],
-  warnings: () => [import('./warnings.ts')],
+  warnings: () => [import('./warnings.ts'), import('./risks.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

@@ -21,6 +21,7 @@ import { revocationCall } from './peer-rpc.ts'
 import type { UserChange } from './records.ts'
 import { userReports } from './report-api.ts'
 import { revocationsOf } from './revocations.ts'
+import { expiryRisks } from './risks.ts'
 import { rolesOf } from './roles.ts'
 import { admitCall, kubeconfigCall, listCall, recordCall, revokeCall } from './rpc.ts'
 import type { UserOverview } from './shared/summary.ts'
@@ -90,6 +91,7 @@ export async function start(
       )
       return late.length === 0 ? [] : [revocationPending(late.length)]
     },
+    risks: () => expiryRisks(certificates.overview().certificates, nowMs()),
     metrics() {
       const overview = certificates.overview()
       return [
