@@ -12,6 +12,8 @@ import {
   configmaps,
   customresourcedefinitions,
   jobs,
+  namespaces,
+  persistentvolumeclaims,
   podtemplates,
   secrets,
 } from '../../api/schema/generated/resources.ts'
@@ -84,7 +86,8 @@ const installer = (name: string, spec: HelmChartSpec, config?: HelmChartConfigSp
     }),
   )
 const install = (...args: Parameters<typeof installer>) => installer(...args)().message
-const uninstall = (name: string) => podFor(uninstallInputs(helmChart('default', name)))().message
+const uninstall = (name: string, keepsData = true) =>
+  podFor(uninstallInputs(helmChart('default', name), keepsData))().message
 const shown = (name: string) => t.client.resource(configmaps, 'default').get(name)
 const revisions = async (name: string) =>
   (await t.client.resource(secrets, 'default').list({ labelSelector: `name=${name}` })).items.map(
@@ -170,6 +173,34 @@ test("a first install does not overwrite an existing CRD with the chart's", asyn
   await t.client.resource(customresourcedefinitions).create(sampleCrd('Till', 'newer'))
   const archive = chartArchive('1.0.0', 'shop', { 'crds/till.yaml': JSON.stringify(sampleCrd('Till')) })
   expect(await install('crds', { chartContent: archive.toString('base64') })).toContain('conflict')
+})
+
+test('an uninstall keeps PVCs, CRDs and namespaces, and the next install adopts them', async () => {
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name }, ...more })
+  const items = [object('PersistentVolumeClaim', 'listed', { spec }), object('ConfigMap', 'listed')]
+  const extra = [
+    object('PersistentVolumeClaim', 'data', { spec }),
+    object('Namespace', 'own'),
+    sampleCrd('Order'),
+    { apiVersion: 'v1', kind: 'List', items },
+  ]
+  const kept = async () =>
+    [
+      ...(await t.client.resource(persistentvolumeclaims, 'default').list()).items,
+      await t.client.resource(namespaces).get('own'),
+      await t.client.resource(customresourcedefinitions).get('orders.example.com'),
+    ].map(({ metadata }) => [metadata!.uid, metadata!.deletionTimestamp])
+  expect(await install('kept', { values: { extra } })).toBe('')
+  const before = await kept()
+  expect(await uninstall('kept')).toBe('')
+  for (const name of ['kept', 'listed']) expect(await shown(name).catch(String)).toContain('not found')
+  expect(await kept()).toEqual(before)
+  expect(await install('kept', { values: { extra } })).toBe('')
+  expect(await kept()).toEqual(before)
+  expect(await uninstall('kept', false)).toBe('')
+  const { items: left } = await t.client.resource(persistentvolumeclaims, 'default').list()
+  expect(left.filter(({ metadata }) => !metadata!.deletionTimestamp)).toEqual([])
 })
 
 test('another server gets the password only on request, and a range works with oci:// entries', async () => {

@@ -20,6 +20,7 @@ import {
   splitKey,
 } from '../../../control/object/meta.ts'
 import type { KubernetesObject, ResourceRef } from '../../../control/object/types.ts'
+import { enablesSafeguards, safeguardsConfigMap, settingsNamespace } from '../../../framework/settings.ts'
 import { authorRefusal } from './authors.ts'
 import { chargedInputs } from './budget.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
@@ -70,7 +71,10 @@ export class ChartJobs {
       await this.revoke()
       await this.deleteJobs()
     }
-    const inputs = isDeleting(chart) ? uninstallInputs(chart) : this.#installInputs(chart)
+    const safeguards = this.context.informers.of(configmaps).get(keyFor(settingsNamespace, safeguardsConfigMap))
+    const inputs = isDeleting(chart)
+      ? uninstallInputs(chart, enablesSafeguards(safeguards))
+      : this.#installInputs(chart)
     const { installedInputs, jobName } = chart.status ?? {}
     if (installedInputs) {
       // Users who may only edit the namespace can delete or imitate the Job. That must not grant its role again.

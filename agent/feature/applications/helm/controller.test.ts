@@ -7,9 +7,11 @@ import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
+  configmaps,
   customresourcedefinitions,
   jobs,
   namespaces,
+  persistentvolumeclaims,
   rolebindings,
   roles,
   secrets,
@@ -24,6 +26,7 @@ import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { admissionPlugins } from './admission.ts'
 import { controllers } from './controllers.ts'
+import { uninstallRisks } from './risks.ts'
 import { helmCrds } from './settings.ts'
 import {
   chartLabel,
@@ -154,6 +157,23 @@ test.each<[string, boolean, () => Promise<unknown>]>([
   if (what !== 'an unmanaged one') expect(await bindingNames()).not.toContain('helm-shop-till')
   expect([...started.values()]).toEqual(['helm-install-till', ...(uninstalls ? ['helm-delete-till'] : [])])
   expect([(await of(helmCharts).list()).items, await created(rolebindings), await created(jobs)]).toEqual([[], [], []])
+})
+
+test.each([true, false])('with safeguards %p, an uninstall keeps data or that is a risk', async (isOn) => {
+  const settings = { metadata: { name: 'skein-safeguards' }, data: { enabled: String(isOn) } }
+  await cluster.client.resource(configmaps, 'kube-system').create(settings)
+  await create()
+  await of(persistentvolumeclaims).create({
+    metadata: { name: 'data', annotations: { 'meta.helm.sh/release-name': 'till' } },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  })
+  await settle()
+  expect(uninstallRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ subject: 'shop/till' }])
+  fate = 'run'
+  await of(helmCharts).delete('till')
+  await settle()
+  const [inputs] = await created(secrets)
+  expect(JSON.parse(atob(inputs!.data!['request.json']!))).toMatchObject({ uninstall: true, keepsData: isOn })
 })
 
 test("another controller's CRD and HelmCharts are left alone until they are handed over", async () => {

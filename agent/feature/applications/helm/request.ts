@@ -21,6 +21,8 @@ export interface JobRequest {
   /** Identifies the HelmChart in a label of the release. */
   owner: string
   uninstall?: boolean
+  /** The uninstall leaves PVCs, PVs, CRDs and Namespaces. */
+  keepsData?: boolean
   /** Of everything that affects the release. */
   hash: string
   version?: string
@@ -80,8 +82,14 @@ function releaseOf(chart: HelmChart) {
   }
 }
 
-export function uninstallInputs(chart: HelmChart): JobInputs {
-  const request = { ...releaseOf(chart), timeout: chart.spec?.timeout || '5m', uninstall: true, hash: 'uninstall' }
+export function uninstallInputs(chart: HelmChart, keepsData: boolean): JobInputs {
+  const request = {
+    ...releaseOf(chart),
+    timeout: chart.spec?.timeout || '5m',
+    uninstall: true,
+    keepsData,
+    hash: 'uninstall',
+  }
   return { request, files: {}, fullHash: hashOf(chart.spec) }
 }
 

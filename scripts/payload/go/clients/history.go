@@ -1,4 +1,4 @@
-// Reads a release's revisions for job.go, and unlocks a release whose Helm run was interrupted.
+// Reads a release's revisions for job.go, keeps data out of an uninstall, and unlocks a release whose Helm run was interrupted.
 
 package main
 
@@ -18,6 +18,7 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 	"helm.sh/helm/v4/pkg/storage"
 	"helm.sh/helm/v4/pkg/storage/driver"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
 
@@ -31,6 +32,9 @@ const (
 var statelessKinds = strings.Fields(`ClusterRole ClusterRoleBinding ConfigMap CronJob DaemonSet Deployment
 	HorizontalPodAutoscaler HTTPRoute Ingress IngressClass Job MutatingWebhookConfiguration NetworkPolicy Pod
 	PodDisruptionBudget PodMonitor Role RoleBinding Service ServiceAccount ServiceMonitor ValidatingWebhookConfiguration`)
+
+// Deleting an object of these kinds deletes data, also that of other releases.
+var keptKinds = strings.Fields("CustomResourceDefinition Namespace PersistentVolume PersistentVolumeClaim")
 
 // The oldest revision is first.
 type history []*release.Release
@@ -102,6 +106,42 @@ func (job request) readHistory() (history, *storage.Storage, error) {
 	}
 	slices.SortFunc(past, func(a, b *release.Release) int { return a.Version - b.Version })
 	return past, configuration.Releases, nil
+}
+
+// Takes the objects of keptKinds out of the last revision, so that an uninstall leaves them. A later release of the same name adopts them.
+func (job request) releaseData() error {
+	if !job.KeepsData {
+		return nil
+	}
+	past, store, err := job.readHistory()
+	last := past.last()
+	if last == nil {
+		return err
+	}
+	documents, err := readDocuments(strings.NewReader(last.Manifest))
+	if err != nil {
+		return err
+	}
+	var remaining []string
+	for _, one := range documents {
+		objects := []unstructured.Unstructured{one.object}
+		if list, err := one.object.ToList(); one.object.IsList() && err == nil {
+			objects = list.Items
+		}
+		for _, object := range objects {
+			if slices.Contains(keptKinds, object.GetKind()) {
+				fmt.Printf("Keeping %s %s. To delete its data, use kubectl delete.\n", object.GetKind(), object.GetName())
+			} else if object.GetKind() != "" {
+				text, err := object.MarshalJSON()
+				if err != nil {
+					return err
+				}
+				remaining = append(remaining, "# A comment makes Helm read this as YAML.\n"+string(text))
+			}
+		}
+	}
+	last.Manifest = strings.Join(remaining, "\n---\n")
+	return store.Update(last)
 }
 
 func unlock(revision *release.Release, store *storage.Storage) error {

@@ -28,7 +28,7 @@ import (
 // JobRequest in agent/feature/applications/helm/request.ts describes the fields.
 type request struct {
 	Release, Namespace, Driver, Owner, Hash, FailurePolicy, ServerSide, Timeout, Version string
-	Uninstall, TakeOwnership, FollowsLatest, SharesClusterObjects                        bool
+	Uninstall, KeepsData, TakeOwnership, FollowsLatest, SharesClusterObjects             bool
 	ForceConflicts                                                                       *bool
 	PullArguments, PullEnvironment, UpgradeArguments                                     []string
 }
@@ -90,6 +90,9 @@ func attempt(ctx context.Context, inputs string) error {
 		return err
 	}
 	if job.Uninstall {
+		if err := job.releaseData(); err != nil {
+			return err
+		}
 		return job.change(ctx, "uninstall", job.Release)
 	}
 	return job.install(ctx, past)
