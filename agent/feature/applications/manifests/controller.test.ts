@@ -136,6 +136,17 @@ test('a file that another user could change is refused', async () => {
   expect(riskOf(target, Object.assign(statSync(target), { uid: 4242 }), true)).toContain('belongs to user 4242')
 })
 
+test('a file with a Secret is hidden from other users', async () => {
+  await using cluster = await startCluster()
+  const { a } = cluster
+  const files = { 'app.yaml': app('one'), 'db.yaml': secret('stringData: {password: a}') }
+  for (const [file, text] of Object.entries(files)) a.write(file, text)
+  const paths = Object.keys(files).map((file) => join(a.path, file))
+  for (const path of paths) chmodSync(path, 0o644)
+  for (const _ of [1, 2]) expect(await a.sync()).toBe('app.yaml applied\ndb.yaml applied')
+  expect(paths.map((path) => statSync(path).mode & 0o777)).toEqual([0o644, 0o640])
+})
+
 test('a file is not read while it is open for writing, or has just changed', async () => {
   await using cluster = await startCluster()
   const { a, b } = cluster

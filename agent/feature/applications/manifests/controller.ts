@@ -1,3 +1,4 @@
+import { chmod } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
@@ -22,6 +23,7 @@ export interface ControllerOptions {
   log: Logger
 }
 
+const readByOthers = 0o004
 const retryPolicy = { firstMs: 500, maxMs: 120_000 }
 
 /** Runs a pass over the directory whenever a file or a record changes. It has a timer only while work is unfinished. */
@@ -118,9 +120,22 @@ export class ManifestController {
     const reading = await this.#reader.read(found, forced)
     const renamed = new Set(found.filter((each) => this.#directory.wasRenamed(each)).map(({ file }) => file))
     const { statuses, needsRetry } = await this.#applier.sync(reading.manifests, renamed, forced)
+    for (const { file, path, stats } of found) {
+      const hasSecret = reading.manifests.get(file)?.objects.some(({ kind }) => kind === 'Secret')
+      // Only now, because a file whose mode has changed no longer counts as renamed.
+      if (hasSecret && stats.mode & readByOthers) await this.#hide(path, stats.mode)
+    }
     if (reading.others.some(({ state }) => state === 'pending')) this.reconciler.wakeAfter(settleMs)
     if (needsRetry || reading.needsRetry) this.reconciler.wakeAfter(this.#backoff.nextMs())
     return [...reading.others, ...statuses]
+  }
+
+  async #hide(path: string, mode: number): Promise<void> {
+    const { log } = this.#options
+    await chmod(path, mode & 0o770).then(
+      () => log.info('a manifest holds a Secret, so other users can no longer read it', { path }),
+      ({ message }) => log.warn('all users can read a manifest that holds a Secret', { path, error: message }),
+    )
   }
 
   #report(statuses: FileStatus[]): void {
