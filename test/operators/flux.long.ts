@@ -134,7 +134,9 @@ test('Flux applies a repository, follows its commits, corrects drift and prunes'
   await untilEqual('the application is unchanged', page, 'second\n')
 
   await kubectl('delete', 'kustomization/shop', '--timeout=150s')
-  await kubectl('wait', '--for=delete', 'namespace/shop', '--timeout=150s')
+  await kubectl('wait', '--for=delete', '-n', 'shop', 'deployment/web', '--timeout=150s')
+  expect(await kubectl('get', 'namespace/shop')).toContain('Active')
+  await kubectl('delete', 'namespace/shop', '--timeout=150s')
 }, 1200_000)
 
 test("Flux gives a new cluster the settings of another cluster's export", async () => {

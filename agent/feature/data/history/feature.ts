@@ -35,7 +35,7 @@ export const history = defineFeature({
       load: () => import('./commands/why.ts'),
     },
   ],
-  warnings: () => [import('./recreated/warnings.ts')],
+  warnings: () => [import('./recreated/warnings.ts'), import('./recreated/risks.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

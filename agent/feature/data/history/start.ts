@@ -12,6 +12,7 @@ import { serveHistory } from './api/group.ts'
 import type { HistorySources, OwnNode } from './model/query-context.ts'
 import { awaitedUndo } from './model/reconcilers.ts'
 import { recreatedClaimGuard } from './recreated/admission.ts'
+import { pruningRisks } from './recreated/risks.ts'
 import { claimAwaitsUndo } from './recreated/warnings.ts'
 import { keptHistory } from './retention-status.ts'
 
@@ -64,6 +65,7 @@ export async function start(node: Needs): Promise<Started> {
             ? []
             : claimAwaitsUndo(claim.metadata.namespace!, claim.metadata.name!, revision)
         }),
+    risks: () => pruningRisks(registry.view()),
     status: async () => ({ history: await kept() }),
   }
 }

@@ -1,2 +1,3 @@
 /** What other features need of volumes even in a cluster that has none. */
 export { undeleteWith } from './control/undelete.ts'
+export { isPrunedByDefault } from './flux-pruning.ts'

@@ -3,6 +3,7 @@ import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
   persistentvolumeclaims as claims,
+  configmaps,
   customresourcedefinitions,
   namespaces,
   secrets,
@@ -12,6 +13,7 @@ import {
 import { admissionPlugins } from '../../volumes/flux-pruning.ts'
 import { awaitedUndo } from '../model/reconcilers.ts'
 import { claim, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
+import { pruningRisks } from './risks.ts'
 
 const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' }
 const name = 'data-db-0'
@@ -172,12 +174,22 @@ test("the data returns with its chart's password and its pool address, but witho
   expect((await t.of(services).get('db')).metadata.annotations?.['skein.local/former-addresses']).toBe('192.0.2.1')
 })
 
-test('Flux is told not to prune a protected namespace and its PVCs, unless they allow it', async () => {
+test('Flux is told not to prune namespaces and PVCs, in an upgraded cluster only protected ones, unless they allow it', async () => {
   const prune = 'kustomize.toolkit.fluxcd.io/prune'
   for (const plugin of admissionPlugins()) t.cluster.api.registry.admission.add(plugin)
   const markOf = async (ref: ResourceRef, object: object) =>
     (await flux(ref).create(object as ApiObject)).metadata.annotations?.[prune]
-  expect(await markOf(claims, claim('unprotected', undefined, { labels }))).toBeUndefined()
+  expect(await markOf(claims, claim('earlier', undefined, { labels }))).toBeUndefined()
+  const risks = () => pruningRisks(t.cluster.api.registry.view()).risks
+  expect(risks()).toMatchObject([{ subject: namespace }])
+  const settings = t.cluster.client.resource(configmaps, 'kube-system')
+  await settings.create({ metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } })
+  expect(await markOf(claims, claim('unprotected', undefined, { labels }))).toBe('disabled')
+  const created = await t.cluster.client.resource(namespaces).create({ metadata: { name: 'new', labels } })
+  expect(created.metadata!.annotations?.[prune]).toBe('disabled')
+  await t.patch(claims, 'earlier', { metadata: { labels: { edited: 'true' } } })
+  expect(risks()).toEqual([])
+  await settings.delete('skein-safeguards')
   await t.patch(namespaces, namespace, { metadata: { labels: { ...labels, 'skein.local/site': 'lyon' } } })
   expect((await t.of(namespaces).get(namespace)).metadata.annotations?.[prune]).toBe('disabled')
   expect(await markOf(claims, claim('kept', undefined, { labels }))).toBe('disabled')

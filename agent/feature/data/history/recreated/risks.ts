@@ -1,0 +1,24 @@
+import type { ClusterView } from '../../../../../api/resource/definition.ts'
+import { namespaces, persistentvolumeclaims } from '../../../../../api/schema/generated/resources.ts'
+import { defineRisk, type RiskFindings } from '../../../../framework/warning.ts'
+import { isPrunedByDefault } from '../../volumes/light-index.ts'
+
+export const fluxPrunesData = defineRisk(
+  {
+    code: 'flux-prunes-data',
+    summary: 'Flux deletes a PVC, or its namespace, when that object is removed from Git.',
+    remedy: 'Annotate the namespace and its PVCs with kustomize.toolkit.fluxcd.io/prune=disabled, or with enabled.',
+  },
+  (namespace: string) => ({
+    subject: namespace,
+    text: `Flux deletes data of the namespace ${namespace} when it is removed from Git`,
+  }),
+)
+
+/** Admission has not marked these objects, because they were last written without the safeguards. */
+export function pruningRisks(view: ClusterView): RiskFindings {
+  const exposed = view
+    .list(persistentvolumeclaims)
+    .filter((claim) => [claim, view.get(namespaces, '', claim.metadata.namespace!)?.object].some(isPrunedByDefault))
+  return { risks: [...new Set(exposed.map(({ metadata }) => metadata.namespace!))].map((one) => fluxPrunesData(one)) }
+}
