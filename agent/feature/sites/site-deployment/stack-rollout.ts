@@ -9,7 +9,7 @@ import { labelPredicate } from '../../../control/object/selector.ts'
 import { weightOf } from '../../../framework/object-work/budget.ts'
 import { authorRefusal } from '../../applications/helm/index.ts'
 import { digestOf } from '../../applications/manifests/index.ts'
-import { installClusterObjects } from './cluster-objects/install.ts'
+import { installClusterObjects, unbindDropped } from './cluster-objects/install.ts'
 import type { StackCrds } from './crds/install.ts'
 import { providerSecretName } from './crds/provider-secret.ts'
 import type { Health } from './release/health.ts'
@@ -76,6 +76,8 @@ export class StackRollout {
       // It is no obstacle, so that another version can still be installed.
       if (refusal) target.health = { phase: 'Failed', message: refusal, recheckAtMs: nowMs + retryMs }
       if (!target.isOnline || !target.updated) continue
+      if (target.isUnproven && target.health.phase === 'Ready')
+        await unbindDropped(this.context, this.writer, nameOf(this.stack), target.place.namespace)
       await target.place.followUpdate(target.health)
       if (target.isUnproven && target.health.phase !== 'Ready') await this.#serveClusterObjects(target)
     }

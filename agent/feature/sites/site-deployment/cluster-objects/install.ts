@@ -1,10 +1,10 @@
-/** Installs a stack's cluster-scoped objects once an administrator has approved them. It deletes none of them. */
+/** Installs a stack's cluster-scoped objects once an administrator has approved them. It deletes only ClusterRoleBindings. */
 import { isReason } from '../../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { clusterrolebindings, configmaps, namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../../api/schema/generated/types/apiextensions-v1.ts'
-import type { Subject } from '../../../../../api/schema/generated/types/rbac-v1.ts'
+import type { ClusterRoleBinding, Subject } from '../../../../../api/schema/generated/types/rbac-v1.ts'
 import type { ControlContext } from '../../../../control/controller-runtime/context.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isDeleting, keyFor, nameOf } from '../../../../control/object/meta.ts'
@@ -82,6 +82,45 @@ async function prepare(
   // A copy without the undefined fields.
   const body = JSON.parse(JSON.stringify(wanted))
   return () => api.patch(nameOf(object), body, { type: 'apply', fieldManager, force: true })
+}
+
+/** Call it when a site has become Ready with a new version. Until then, the site's earlier pods may need what that version drops. */
+export async function unbindDropped(
+  { informers }: ControlContext,
+  writer: Writer,
+  stack: string,
+  namespace: string,
+): Promise<void> {
+  const requestedBy = (site: string): string[] => {
+    const request = informers.of(configmaps).get(keyFor(site, proposalName))
+    try {
+      return request ? objectsFor(readProposal(request), site).filter(isBinding).map(nameOf) : []
+    } catch (error) {
+      // Helm has not written this, and a site's editor must not be able to hold up the rollout.
+      if (error instanceof StackError) return []
+      throw error
+    }
+  }
+  const own = requestedBy(namespace)
+  const isOfHelm = (one: ClusterRoleBinding): boolean =>
+    'meta.helm.sh/release-name' in (one.metadata?.annotations ?? {})
+  const dropped = informers
+    .of(clusterrolebindings)
+    .list()
+    .filter((one) => stackOf(one) === stack && !own.includes(nameOf(one)) && !isOfHelm(one))
+  if (dropped.length === 0) return
+  const sites = informers
+    .of(namespaces)
+    .list()
+    .flatMap((one) => (stackOf(one) === stack ? nameOf(one) : []))
+  const requested = new Set(sites.flatMap(requestedBy))
+  for (const binding of dropped) {
+    const subjects = (binding.subjects ?? []).filter((one) => one.namespace !== namespace)
+    const isUsed = requested.has(nameOf(binding)) || subjects.some((one) => sites.includes(one.namespace ?? ''))
+    if (!isUsed) await writer.delete(clusterrolebindings, binding)
+    else if (subjects.length < (binding.subjects?.length ?? 0))
+      await writer.update(clusterrolebindings, { ...binding, subjects })
+  }
 }
 
 /** Whoever creates a deleted namespace again must not inherit its permissions. */
