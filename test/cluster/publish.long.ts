@@ -88,6 +88,20 @@ test('what nobody allows is not published, and says why; then a port is reached 
   for (const at of [atRendezvous, atMember]) expect(await get(at, 'http://any:2222/')).toStartWith('shop')
 })
 
+test('a NetworkPolicy decides which clients reach a published port', async () => {
+  const admit = (cidr: string) => {
+    const spec = { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr } }] }] }
+    const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' }, spec }
+    return shop.kubectl(['apply', '-f', '-'], { stdin: manifest(policy) })
+  }
+  await admit('51.10.0.98/32')
+  for (const at of [atRendezvous, atMember]) await untilEqual(at, () => get(at, 'http://any:2222/'), '')
+  await admit(`${ofClient}/32`)
+  for (const at of [atRendezvous, atMember])
+    await until(at, async () => (await get(at, 'http://any:2222/')).startsWith('shop'))
+  await shop.kubectl(['delete', 'networkpolicy', 'web'])
+})
+
 test("an annotated Ingress is reached with the client's address, TLS ends in the shop, and no other host is reached by it", async () => {
   await shop.kubectl(['annotate', 'ingress', 'shop', 'skein.local/publish=true'])
   await listed(`shop.example.com at ${atRendezvous} and ${atMember}`)

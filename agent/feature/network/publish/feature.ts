@@ -14,6 +14,7 @@ export const publish = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  warnings: () => [import('./risks.ts')],
   use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: { note: 'Ends no tunnels of published applications.' },

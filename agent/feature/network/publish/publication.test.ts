@@ -45,6 +45,14 @@ test.each<[Published[], string]>([
   )
 })
 
+test('with the safeguards, a name needs an owner', () => {
+  const all = [ingress('a', 'shop.example', 'shop.example, any.example')]
+  const owners = new HostOwners(storedObjects(all.map(({ object }) => object)))
+  expect(readPublications(all, { slices: () => [] }, owners, true)).toMatchObject([
+    { routes: [{ route: 'shop.example' }], faults: [expect.stringContaining('has the host any.example')] },
+  ])
+})
+
 test('one entrance is enough; a failure is told when all have answered', () => {
   const answers = new Map<string, OfferResponse | undefined>()
   expect(statusOf([22], answers)?.detail).toStartWith('there is no reverse tunnel server')

@@ -84,17 +84,18 @@ function portHolders(sorted: readonly Published[], owners: PortOwners | undefine
   return holders
 }
 
-/** A port belongs to the oldest claim on it. A name can be published only by its owner, if it has one. */
+/** A port belongs to the oldest claim on it. A name can be published only by its owner. A name without one would expose the rules that have no host. */
 export function readPublications(
   all: readonly Published[],
   access: Pick<NetworkAccess, 'slices'> & Partial<Pick<NetworkAccess, 'portOwners'>>,
   hostOwners: HostOwners,
+  needsOwner = false,
 ): Publication[] {
   const age = ({ object }: Published) => `${object.metadata?.creationTimestamp} ${keyOf(object)}`
   const sorted = all.toSorted((one, other) => (age(one) < age(other) ? -1 : 1))
   const owners = portHolders(sorted, access.portOwners?.())
   const claim = (route: Route, { object }: Published): string | undefined => {
-    if (typeof route === 'string') return hostOwners.publishRefusal(route, object)
+    if (typeof route === 'string') return hostOwners.publishRefusal(route, object, needsOwner)
     const owner = `the service ${keyOf(object)}`
     return owners.get(route) === owner
       ? undefined

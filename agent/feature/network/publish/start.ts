@@ -53,6 +53,8 @@ export async function start(node: Needs): Promise<Started> {
       hostOwners: () => followed.current(),
       client,
       access,
+      view: () => node.localApi.registry.view(),
+      ignoresPolicies: options.disabled?.includes('network-policy'),
       seed,
       objects,
       clock,
@@ -93,6 +95,7 @@ export async function start(node: Needs): Promise<Started> {
       owners?.stop()
       await loaded?.stop()
     },
+    risks: async () => ({ risks: (await (await publisher)?.risks()) ?? [] }),
     admin: [
       handle(listPublishedCall, async () => listPublished(objects(), seed())),
       handle(setPublishedCall, async (request) => setPublished(client, request)),

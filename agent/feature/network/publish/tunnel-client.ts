@@ -3,15 +3,24 @@ import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Duplex } from 'streamx'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { printableName } from '../../../../mesh/logger/printable.ts'
+import { parseAddress } from '../../../network/address/address.ts'
+import { holds, type Range } from '../../../network/policy/ranges.ts'
 import { sourceTest } from '../../../network/services/source-ranges.ts'
 import { socketSettings, splice } from '../../../network/splice.ts'
 import type { Route } from './allow-list.ts'
 import { proxyHeader } from './proxy-header.ts'
 import { type ClientStream, type Offer, type OfferResponse, TunnelConnection } from './tunnel-connection.ts'
 
+export interface Endpoint {
+  address: string
+  port: number
+  /** The clients that NetworkPolicies admit. Absent: all. */
+  admits?: Range[]
+}
+
 /** Where the clients of a route go on this node: those of a name to its proxy, those of a port to one of `endpoints`. */
 export interface Target {
-  endpoints: { address: string; port: number }[]
+  endpoints: Endpoint[]
   /** The allowed source ranges. Absent: all clients are allowed. */
   allowedFrom?: string[]
 }
@@ -29,6 +38,9 @@ const redialBackoff = { firstMs: 250, maxMs: 10_000 }
 const maxSentence = 300
 
 const sentenceOf = (said: unknown): string => printableName(String(said).slice(0, maxSentence))
+
+export const endpointsFor = ({ endpoints }: Target, client: string): Endpoint[] =>
+  endpoints.filter(({ admits }) => !admits || (parseAddress(client) !== undefined && holds(admits, client)))
 
 /** Keeps a node's connection to one tunnel server. The server is untrusted: it can reach only what is published. */
 export class TunnelClient {
@@ -111,7 +123,8 @@ export class TunnelClient {
     const visit = { ...said, name: said.name?.toString() }
     const target = this.#targetOf(visit)
     if (target === undefined) throw new Error('that is not published')
-    const socket = visit.name === undefined ? toEndpoint(target) : this.#toProxy(visit)
+    const socket =
+      visit.name === undefined ? toEndpoint(endpointsFor(target, String(visit.client))) : this.#toProxy(visit)
     this.#visits.set(socket, visit)
     socket.on('close', () => this.#visits.delete(socket))
     splice(tunnel, socket)
@@ -127,8 +140,8 @@ export class TunnelClient {
   }
 }
 
-function toEndpoint({ endpoints }: Target): Socket {
+function toEndpoint(endpoints: Endpoint[]): Socket {
   const endpoint = endpoints[Math.floor(Math.random() * endpoints.length)]
-  if (endpoint === undefined) throw new Error('no pod is ready')
+  if (endpoint === undefined) throw new Error('no ready pod admits the client')
   return connect({ host: endpoint.address, port: endpoint.port, ...socketSettings })
 }

@@ -107,9 +107,9 @@ export class HostOwners {
   }
 
   /** Why the object may not publish the name. That exposes the owner's paths too, which an Ingress's guests may not do. */
-  publishRefusal(name: string, object: KubernetesObject): string | undefined {
+  publishRefusal(name: string, object: KubernetesObject, needsOwner = false): string | undefined {
     const holding = this.#holdingOf(name, true)
-    if (!holding) return undefined
+    if (!holding) return needsOwner ? `no Ingress or route has the host ${name}: add it to one` : undefined
     const { object: owner, isRecorded } = holding.first
     const isAllowed =
       owner.kind === 'Ingress' || owner.kind === 'IngressRoute'
