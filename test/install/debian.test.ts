@@ -132,7 +132,7 @@ describe('the Debian package', () => {
       expect(await commandLine()).toEqual(['/usr/bin/skein', 'start', ''])
       const edits = 's/^ExecStart=.*/& --listen 127.0.0.1:6443 127.0.0.1:7443 --dht none\\nEnvironment=SITE=shop/'
       await container.output(['sh', '-c', `sed '${edits}' /usr/lib/systemd/system/skein.service > ${ownUnit}`])
-      const first = await install('--certificate-lifetime', '90d')
+      const first = await install('--certificate-lifetime', '90d', '--append', '--listen', '127.0.0.1:7443')
       expect(first).toContain('= listen: [127.0.0.1:6443, 127.0.0.1:7443] (taken over from the systemd unit)\n')
       expect(first).toContain('+ certificate-lifetime: 90d\n')
       expect(await install('--unset', 'certificate-lifetime')).toContain(

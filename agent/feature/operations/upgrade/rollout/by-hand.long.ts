@@ -14,8 +14,11 @@ test('a protected cluster that was upgraded by hand can go back until the upgrad
   const cluster = await ClusterOfThree.open('by-hand', { executable: previous })
   cleanUp.defer(() => cluster.close())
   const first = cluster.servers[0]!
-  const level = async () => JSON.parse(await first.ask('storage-format', '-o', 'json')).featureLevel
-  const isAtRisk = async () => (await first.skein(['health', '-o', 'json'])).stdout.includes('upgrade-unconfirmed')
+  const level = async () => JSON.parse(await first.ask('storage-format', 'status', '-o', 'json')).featureLevel
+  const isAtRisk = async () =>
+    (await first.skein(['health', '-o', 'json', '--data-dir', first.dataDirectory])).stdout.includes(
+      'upgrade-unconfirmed',
+    )
   const install = async (executable: string) => {
     for (const server of cluster.servers) {
       await copyFile(executable, `${server.executable}.new`)
@@ -36,13 +39,13 @@ test('a protected cluster that was upgraded by hand can go back until the upgrad
   await until('the site has a leader', async () => Boolean((await first.status())?.siteLog?.leader), 180_000)
 
   await install(builtExecutable)
-  await until('health lists the risk', isAtRisk, 180_000)
+  await until('health lists the risk', isAtRisk, 60_000)
   expect(await first.ask('upgrade', 'status')).toContain('skein upgrade confirm')
   await install(previous)
   expect(await level()).toBe(siteLogLevel)
 
   await install(builtExecutable)
-  await until('health lists the risk', isAtRisk, 180_000)
+  await until('health lists the risk', isAtRisk, 60_000)
   await first.ask('upgrade', 'confirm')
   expect([await level(), await isAtRisk()]).toEqual([guardGrantsLevel, false])
 }, 900_000)
