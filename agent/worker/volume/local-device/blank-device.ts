@@ -13,10 +13,10 @@ const zeros = Buffer.alloc(blockBytes)
 const ones = Buffer.alloc(blockBytes, 0xff)
 
 /**
- * Whether a device without a signature looks unused: all samples are erased (zeros, or the ones of erased flash), or all are random,
- * as on a new encrypted device. Anything else may be a file system that lost its first blocks. Throws if the device cannot be read.
+ * What a device without a signature holds: all samples are `erased` (zeros, or the ones of erased flash), or all are `random`,
+ * as on an encrypted device. Anything else is `data`, such as a file system that lost its first blocks. Throws if the device cannot be read.
  */
-export async function isBlank(device: string, sizeBytes: number): Promise<boolean> {
+export async function contentOf(device: string, sizeBytes: number): Promise<Kind> {
   const handle = await open(device)
   try {
     const buffer = Buffer.alloc(sampleBytes)
@@ -26,10 +26,10 @@ export async function isBlank(device: string, sizeBytes: number): Promise<boolea
       for (let at = 0; at + blockBytes <= bytesRead; at += blockBytes) {
         const kind = kindOf(buffer.subarray(at, at + blockBytes))
         expected ??= kind
-        if (kind === 'data' || kind !== expected) return false
+        if (kind === 'data' || kind !== expected) return 'data'
       }
     }
-    return true
+    return expected ?? 'erased'
   } finally {
     await handle.close()
   }

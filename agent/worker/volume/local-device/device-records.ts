@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, realpathSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -14,6 +14,8 @@ export interface BlockDevice {
   identity: string
 }
 
+const blockFolder = '/sys/class/block'
+const volumeFile = ({ metadata }: PersistentVolume): string => `volume-${basename(metadata!.uid!)}`
 const identityFiles = ['loop/backing_file', 'dm/uuid', 'md/uuid', 'wwid', 'device/wwid', 'device/cid', 'serial']
 
 /** @param path as the PV names the device, which identifies a disk that has no serial number */
@@ -21,12 +23,21 @@ export function blockDeviceAt(path: string, deviceNumber: number): BlockDevice {
   const major = Math.floor(deviceNumber / 2 ** 8) % 2 ** 12
   const minor = (deviceNumber % 2 ** 8) + Math.floor(deviceNumber / 2 ** 20) * 2 ** 8
   const own = realpathSync(`/sys/dev/block/${major}:${minor}`)
+  return { path: realpathSync(path), ...describe(own, path) }
+}
+
+/** @param own the device's folder in /sys */
+function describe(own: string, path: string): Omit<BlockDevice, 'path'> {
   const start = attribute(own, 'start')
   const disk = start === '' ? own : dirname(own)
   const serial = identityFiles.map((name) => attribute(disk, name)).find((text) => text !== '')
   const sizeBytes = Number(attribute(own, 'size')) * 512
-  return { path: realpathSync(path), sizeBytes, identity: [serial ?? path, start, sizeBytes].join(' ') }
+  return { sizeBytes, identity: [serial ?? path, start, sizeBytes].join(' ') }
 }
+
+/** The kernel assigns these names in the order in which it finds the devices, so they can change at a boot. */
+export const isKernelName = (path: string): boolean =>
+  /^\/dev\/(?:(?:s|h|v|xv)d[a-z]|(?:nvme|mmcblk|loop|dm-|md)\d)/.test(path)
 
 /** Empty if this kind of device has no such attribute. */
 function attribute(folder: string, name: string): string {
@@ -39,7 +50,7 @@ function attribute(folder: string, name: string): string {
 
 /**
  * Records on this node's disk which `local` volumes were mounted, by PV and by device: a PV may be re-created or lost
- * in a restore, and another disk may appear under the PV's path. Needs no quorum. Only the existence of a file counts.
+ * in a restore, and another disk may appear under the PV's path. Needs no quorum.
  */
 export class DeviceRecords {
   readonly #folder: string
@@ -50,6 +61,15 @@ export class DeviceRecords {
 
   wasMounted(volume: PersistentVolume, device: BlockDevice): boolean {
     return this.#mountedFiles(volume, device).some((file) => existsSync(file))
+  }
+
+  /** The present name of the device that the PV first used, if that is another one and still in this server. */
+  movedDevice(volume: PersistentVolume, device: BlockDevice): string | undefined {
+    const recorded = attribute(this.#folder, volumeFile(volume))
+    const isRecorded = ({ identity }: Pick<BlockDevice, 'identity'>) =>
+      recorded === `${volume.metadata!.name} ${identity}`
+    if (recorded === '' || isRecorded(device)) return undefined
+    return readdirSync(blockFolder).find((name) => isRecorded(describe(realpathSync(join(blockFolder, name)), '')))
   }
 
   async noteMounted(volume: PersistentVolume, device: BlockDevice): Promise<void> {
@@ -81,7 +101,7 @@ export class DeviceRecords {
   }
 
   #mountedFiles(volume: PersistentVolume, device: BlockDevice): string[] {
-    return [join(this.#folder, `volume-${basename(volume.metadata!.uid!)}`), this.#deviceFile('device', device)]
+    return [join(this.#folder, volumeFile(volume)), this.#deviceFile('device', device)]
   }
 
   #deviceFile(prefix: string, { identity }: BlockDevice): string {

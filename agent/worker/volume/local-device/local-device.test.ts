@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
 import { randomBytes, randomUUID } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { EventInput } from '../../../../api/client/event/event-sink.ts'
@@ -122,9 +122,11 @@ testInNamespace('a local volume on a device', import.meta.path, {}, () => {
     await mountLocalDevice({ path }, use('h', { volumeUid: 'first' }))
     await release('h')
     await erase(path, 4096)
+    const byPath = join(directory, 'by-path')
+    symlinkSync(replacement.path, byPath)
     for (const [device, volumeUid] of [
       [path, 're-created'],
-      [replacement.path, 'first'],
+      [byPath, 'first'],
     ]) {
       expect(await messageOf(mountLocalDevice({ path: device! }, use('h', { volumeUid })))).toContain(
         'was in use before',
@@ -144,11 +146,29 @@ testInNamespace('a local volume on a device', import.meta.path, {}, () => {
     const partition = join(directory, 'partition')
     await output(['mknod', partition, 'b', major!, minor!])
     const others = [await disk(Buffer.alloc(16 * 2 ** 20, 0xff)), await disk(randomBytes(16 * 2 ** 20))]
-    for (const device of [{ path: partition }, ...others]) {
+    const encrypted = others.pop()!
+    const before = encrypted.hash()
+    expect(await messageOf(mountLocalDevice(encrypted, use('i')))).toContain('may hold encrypted data')
+    expect(encrypted.hash()).toBe(before)
+    const byId = join(directory, 'by-id')
+    symlinkSync(encrypted.path, byId)
+    for (const device of [{ path: partition }, ...others, { path: byId }]) {
       await mountLocalDevice(device, use('i'))
-      expect(mountsOf(device.path)).toEqual([expect.stringContaining(' ext4 ')])
+      expect(mountsOf(realpathSync(device.path))).toEqual([expect.stringContaining(' ext4 ')])
       await release('i')
     }
+  })
+
+  test("a disk that has taken the name of the PV's disk is not mounted, unless it replaces that disk", async () => {
+    const [own, other] = [await disk(), await disk()]
+    await output(['mkfs.ext4', '-q', other.path])
+    const pod = use('j', { volumeUid: 'renamed' })
+    await mountLocalDevice(own, pod)
+    await release('j')
+    expect(await messageOf(mountLocalDevice(other, pod))).toContain(`the volume's disk is ${own.path}`)
+    await output(['losetup', '--detach', ...devices.splice(devices.indexOf(own.path), 1)])
+    await mountLocalDevice(other, pod)
+    await release('j')
   })
 
   test('one with partitions is left as it is', async () => {

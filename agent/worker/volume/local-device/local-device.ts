@@ -9,8 +9,8 @@ import { findProgram, tryProgram } from '../../../../mesh/program/program.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
 import { isMounted, runHostCommand } from '../filesystem/mount-point.ts'
-import { isBlank } from './blank-device.ts'
-import { type BlockDevice, blockDeviceAt, DeviceRecords } from './device-records.ts'
+import { contentOf } from './blank-device.ts'
+import { type BlockDevice, blockDeviceAt, DeviceRecords, isKernelName } from './device-records.ts'
 import { deviceNotFormatted } from './warnings.ts'
 
 const mountTimeoutMs = 120_000
@@ -65,6 +65,11 @@ export class LocalDevices {
     const device = blockDeviceAt(path, statSync(path).rdev)
     await this.#turns.run(device.path, async () => {
       if (!isMounted(target)) {
+        const moved = isKernelName(path) && this.#records.movedDevice(volume, device)
+        if (moved)
+          throw new Error(
+            `${path} is now another disk, and the volume's disk is /dev/${moved}: create the PV again with a path in /dev/disk/by-id`,
+          )
         if (!(await hasSignature(device.path))) await this.#format(use, device)
         this.#refusals.delete(target)
         await this.#records.noteFormatted(device)
@@ -83,9 +88,10 @@ export class LocalDevices {
     const { path, fsType } = use.volume.spec!.local!
     const type = fsType || 'ext4'
     if (this.#records.wasMounted(use.volume, device)) this.#refuse(use, 'the volume was in use before')
-    if (!this.#records.isHalfFormatted(device) && !(await isBlank(device.path, device.sizeBytes))) {
-      this.#refuse(use, 'it holds data')
-    }
+    const content = this.#records.isHalfFormatted(device) ? 'erased' : await contentOf(device.path, device.sizeBytes)
+    if (content === 'data') this.#refuse(use, 'it holds data')
+    if (content === 'random' && isKernelName(path))
+      this.#refuse(use, 'it may hold encrypted data, and this name can mean another disk after a reboot')
     if (!use.isWritten) throw new Error(`${path} has no file system, and is not formatted for a read-only mount`)
     // As upstream, ext file systems reserve no blocks for root.
     const command = [program(`mkfs.${type}`), ...(type.startsWith('ext') ? ['-m0'] : []), device.path]
