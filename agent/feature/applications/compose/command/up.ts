@@ -1,9 +1,10 @@
 import { hostname } from 'node:os'
 import { stringify } from 'yaml'
 import { defaultRanges } from '../../../../cluster/assignment/requested-ranges.ts'
+import { confirm, printDryRun } from '../../../../framework/command/confirmation.ts'
 import { parseDuration } from '../../../../framework/command/duration.ts'
 import { askNode, nodeItems } from '../../../../framework/command/running-node.ts'
-import { declareWait } from '../../../../framework/command/standard-flags.ts'
+import { declareConfirmation, declareWait } from '../../../../framework/command/standard-flags.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../../../framework/command.ts'
 import { listImagesCall } from '../../../../worker/rpc.ts'
 import { importWritten } from '../../images/index.ts'
@@ -17,6 +18,7 @@ import { findBuilder } from './builder.ts'
 import { Builds, pulledImages } from './builds.ts'
 import { dockerLogins } from './docker-logins.ts'
 import { localHost } from './local-host.ts'
+import { newExposures } from './new-exposures.ts'
 import { printProgress } from './progress.ts'
 import { declareProject, type ProjectFlags, projectOptions, repeated } from './project-flags.ts'
 import { startProject } from './start-project.ts'
@@ -32,11 +34,13 @@ interface Flags extends ProjectFlags {
   removeOrphans?: boolean
   forceRecreate?: boolean
   wait?: boolean
+  yes?: boolean
+  dryRun?: boolean
 }
 
 export const command: CommandModule<Flags> = {
   description:
-    'The project gets a namespace, and its services run on this node, or on --node. Settings that Skein cannot honour are listed first. Run the command again to apply changes.',
+    'The project gets a namespace, and its services run on this node, or on --node. Settings that Skein cannot honour are listed first. On a terminal, it asks before it gives a service new access to the server, or publishes a new route. Run the command again to apply changes.',
   examples: {
     'skein up compose.yaml': 'Start or update the project.',
     'skein up compose.yaml compose.prod.yaml --profile metrics --wait':
@@ -59,6 +63,7 @@ export const command: CommandModule<Flags> = {
       .option('--remove-orphans', 'remove services that are no longer in the files')
       .option('--force-recreate', 'also recreate the services that have not changed')
       .option('-d, --detach', 'has no effect: services always run in the background')
+    declareConfirmation(command)
     declareWait(command, 'all health checks pass', 'no')
   },
   async run(flags, args, context) {
@@ -112,6 +117,10 @@ export const command: CommandModule<Flags> = {
       throw new CommandError(
         `nothing was changed: correct the unsupported settings, or start without them by adding ${waivers.join(' ')}`,
       )
+    const exposures = newExposures(plan, node, flags.remote !== undefined)
+    if (flags.dryRun)
+      return printDryRun(flags, [`start or update the project ${plan.namespace}`, ...exposures], context)
+    if (exposures.length > 0 && context.isInteractive && !flags.yes) await confirm(flags, 'Continue?', exposures)
     const logins = await dockerLogins(pulledImages(plan), note)
     if (!node.hasDockerSettings)
       for (const { registry } of logins)

@@ -112,7 +112,7 @@ export function convertRoutes(
     project.findings.add(
       'note',
       'routes',
-      "only the labels apply; if Traefik's entry points had middlewares, add them to the routers",
+      "only the labels apply; if Traefik's entry points had middlewares, a private address or TLS options, add that protection to the routers, or use --no-routes",
     )
   const podOf = (key: string) => {
     const tree = treeOf(all.get(key)!)

@@ -114,6 +114,8 @@ export interface TargetNode {
   address?: string
   /** False for release 0.3.0, which lacks user names, image health checks, devices, stop signals and shared networks. */
   hasDockerSettings?: boolean
+  /** What the stored project already exposes; see `exposuresOf`. Absent in earlier releases. */
+  exposures?: string[]
   /** Absent for a release without routes. `services` are those of the project that the cluster has. */
   ingress?: { nodeCidr: string; isEnabled?: boolean; services: string[] }
 }

@@ -18,6 +18,7 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { middlewareKinds } from '../../../network/ingress/light-index.ts'
+import { exposuresOf } from '../model/exposure.ts'
 import { projectLabel, serviceLabel } from '../model/plan.ts'
 import type { Progress } from '../model/rpc.ts'
 
@@ -97,6 +98,16 @@ export class StoredProject {
         .map(({ metadata }) => ({ kind, metadata }))
     })
     return (await Promise.all(lists)).flat()
+  }
+
+  /** What the project's workloads and routes expose. */
+  async exposures(): Promise<string[]> {
+    const lists = ['Deployment', 'Job', 'Ingress'].map(async (kind) => {
+      const labelSelector = `${projectLabel}=${this.namespace}`
+      const { items } = await this.resource({ kind }).list({ labelSelector, resourceVersion: '0' })
+      return items.map((item) => ({ ...item, kind }))
+    })
+    return exposuresOf((await Promise.all(lists)).flat())
   }
 
   /** Where `skein up` last ran. `isRemoved`: that was not on the node `here`, but on one that has left the cluster. */

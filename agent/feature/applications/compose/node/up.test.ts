@@ -180,3 +180,15 @@ test("labels do not outrank the user's own Ingress", async () => {
     .create({ metadata: { name: 'own' }, spec: { rules: [{ host: 'a.test' }] } })
   await expect(run(routed)).rejects.toThrow('default/own also serves a.test')
 })
+
+test('the node reports what the stored project exposes, in the words of the plan', async () => {
+  await run(
+    'cap_add: [NET_ADMIN], pid: host, expose: [80], labels: ["traefik.enable=true", "traefik.http.routers.w.rule=Host(`a.example.com`)"]',
+  )
+  expect(await new StoredProject(api.client, 'default', 0, signal).exposures()).toEqual([
+    "give web access to the server's processes",
+    'give web the capability NET_ADMIN',
+    'publish http://a.example.com/ on every node, without any middleware',
+    'publish https://a.example.com/ on every node, without any middleware',
+  ])
+})
