@@ -1,11 +1,12 @@
 /** Runs `skein` as a process, on a real pseudo-terminal, against an admin socket that records what is destroyed. */
 
 import { afterAll, beforeEach, expect, test } from 'bun:test'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { listAwaitedCall, listNodesCall, showTimeCall } from '../cluster/rpc.ts'
 import { keyStatusCall, rotateKeysCall } from '../feature/access/keys/rpc.ts'
+import { targetNodeCall, upCall } from '../feature/applications/compose/model/rpc.ts'
 import {
   forgetCall,
   listBackupsCall,
@@ -13,6 +14,8 @@ import {
   planReplaceCall,
 } from '../feature/data/backup/volume/model/rpc.ts'
 import { overviewCall } from '../feature/data/volumes/rpc.ts'
+import { convertCall } from '../feature/data/volumes/source/fill/rpc.ts'
+import { planProtectAllCall, planProtectionCall } from '../feature/sites/sites/protect/rpc.ts'
 import { AdminRegistry, handle } from '../framework/admin-rpc.ts'
 import { serveAdmin } from '../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
@@ -22,6 +25,8 @@ import { runCommandLine } from './command-line.ts'
 const { root, run, adminSocket } = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-confirm-')))
 mkdirSync(run)
 let forgotten: string[] = []
+let started: string[] = []
+let exposures: string[] = []
 const server = await serveAdmin(
   adminSocket,
   new AdminRegistry([
@@ -51,11 +56,29 @@ const server = await serveAdmin(
       overviewCall,
       () => ({ summaries: [{ namespace: 'shop', pvc: 'db', mode: 'local-path', primary: 's2' }] }) as never,
     ),
+    handle(convertCall, async function* ({ pvc, storageClass }) {
+      started.push(pvc)
+      yield { result: { pvc, storageClass, volume: 'pvc-1' } }
+    }),
+    handle(planProtectAllCall, () => ({ steps: [], namespaces: ['shop'], unprotected: [] })),
+    handle(planProtectionCall, () => ({ steps: ['convert the PVC data'] }) as never),
+    handle(targetNodeCall, () => ({
+      name: 's1',
+      hasDockerSettings: true,
+      ingress: { nodeCidr: '10.44.0.0/16', isEnabled: true, services: [] },
+      exposures,
+    })),
+    handle(upCall, async function* ({ plan }) {
+      started.push(plan.namespace)
+      yield { subject: 'web', message: 'created' }
+    }),
     handle(forgetCall, ({ claim }) => ({ removed: forgotten.push(claim) })),
   ]),
 )
 beforeEach(() => {
   forgotten = []
+  started = []
+  exposures = []
 })
 afterAll(async () => {
   await server.stop()
@@ -156,3 +179,40 @@ test('-n completes a name, and never changes or widens its meaning', async () =>
   expect(await inScript('volumes restore --lost -n shop')).toStartWith('2 skein: -n needs a name')
   expect(forgotten).toEqual(['shop/data'])
 })
+
+test('a conversion asks before it restarts pods, except in a script', async () => {
+  const convert = 'volumes convert shop/data --class copied'
+  const screen = expect.stringMatching(/restart the pods.*PodDisruptionBudget.*twice the size.*cannot be undone/s)
+  expect(await onTerminal(convert, '\r')).toEqual({ status: 1, screen })
+  expect(await onTerminal('protect --all', '\r')).toEqual({
+    status: 1,
+    screen: expect.stringMatching(/shop: convert the PVC data.*nothing was changed/s),
+  })
+  expect(started).toEqual([])
+  expect(await inScript(convert)).toStartWith('0 PVC shop/data is ready')
+}, 60_000)
+
+test('skein up asks before new access to the server and new routes, except in a script', async () => {
+  const directory = join(root, 'wiki')
+  mkdirSync(directory)
+  symlinkSync('/etc', join(directory, 'link'))
+  const labels = ['traefik.enable=true', 'traefik.http.routers.w.rule=Host(`wiki.example.com`)']
+  const web = { image: 'web', restart: 'always', privileged: true, expose: [80], labels }
+  const volumes = ['./data:/data', './link/ssh:/keys:ro', '/srv:/srv']
+  writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services: { web: { ...web, volumes } } }))
+  const { status, screen } = await onTerminal(`up ${directory}`, '\r')
+  exposures = screen.match(/(?<=^ {2}- )[^\r\n]+/gm)!
+  expect([status, started, ...exposures]).toEqual([
+    1,
+    [],
+    'give web full control of the server, as a privileged container',
+    `give web read access to the server's ${directory}/link/ssh`,
+    "give web write access to the server's /srv",
+    'publish http://wiki.example.com/ on every node, without any middleware',
+    'publish https://wiki.example.com/ on every node, without any middleware',
+  ])
+  expect((await onTerminal(`up ${directory}`, '\r')).status).toBe(0)
+  exposures = []
+  expect(await inScript(`up ${directory}`)).toStartWith('0 ')
+  expect(started).toEqual(['wiki', 'wiki'])
+}, 60_000)

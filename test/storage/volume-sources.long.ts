@@ -135,7 +135,9 @@ test('a conversion survives a cancellation and a power cut, and keeps every comm
     'head -c 30000000 /dev/urandom >bulk; ln bulk link; chown 70:71 bulk; chmod 2640 bulk; truncate -s 300M sparse'
   await output(['sh', '-ec', `cd ${folder}; ${fill}; sync bulk sparse`])
   const [uid, first] = [await get(s1, 'pvc/db', '.metadata.uid'), await backUp(s1)]
-  expect(await refusal(s2, 'convert', 'default/db', '--class', 'copied')).toContain('too much for a volume of 20Mi')
+  expect(await refusal(s2, 'convert', 'default/db', '--class', 'copied', '--size', '20Mi')).toContain(
+    'too much for a volume of 20Mi',
+  )
   expect(await refusal(s2, 'convert', 'default/db', '--class', 'local-path')).toContain('expected copied')
   const convert = ['convert', 'default/db', '--class', 'copied', '--size', '200Mi']
 

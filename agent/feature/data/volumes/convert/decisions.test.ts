@@ -4,7 +4,7 @@ import type { PersistentVolume } from '../../../../../api/schema/generated/types
 import { claim } from '../../../../../test/lab/script-pod.ts'
 import { volumeFor as folderFor } from '../../../../worker/volume/local-path/provisioner.ts'
 import { volumeFor } from '../control/objects.ts'
-import { converted, lastStep } from './decisions.ts'
+import { converted, defaultSize, lastStep } from './decisions.ts'
 
 const owner = { ...claim('data'), metadata: { namespace: 'shop', name: 'data', uid: '1' } }
 const volume = volumeFor(owner, { provisioner: '' }, 'pvc-1', 's1')
@@ -29,4 +29,15 @@ test('the converted PV keeps its PVC and its reclaim policy, and is free to move
     capacity: { storage: '1Gi' },
   })
   expect([spec?.local, spec?.nodeAffinity]).toEqual([undefined, undefined])
+})
+
+test.each([
+  ['half is used', 5, [100, 100], 10],
+  ['more than half is used', 8, [100, 100, 1], 16],
+  ['the data has outgrown the PVC', 30, [100, 100], 60],
+  ['a larger copy would not fit on another node', 8, [100, 15], 10],
+  ['neither the data nor a larger copy fits', 30, [100, 15], 60],
+])('the default size for a PVC of 10Gi when %s', (_, used, free, size) => {
+  const bytes = (gibibytes: number) => gibibytes * 2 ** 30
+  expect(defaultSize(bytes(10), bytes(used), free.map(bytes))).toBe(bytes(size))
 })

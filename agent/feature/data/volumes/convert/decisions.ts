@@ -1,6 +1,11 @@
 /** The decisions of a conversion. Pure. */
 import { timestamp } from '../../../../../api/object/time.ts'
-import { type ReplicatedVolume, type VolumeState, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import {
+  imageBytesFor,
+  type ReplicatedVolume,
+  type VolumeState,
+  volumeDriver,
+} from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isDeleting } from '../../../../control/object/meta.ts'
 import { persistentVolumeFor } from '../control/objects.ts'
@@ -14,6 +19,19 @@ export function checkFit(usedBytes: number, sizeBytes: number): void {
     (bytes) => `${Math.ceil(bytes / 2 ** 20)}Mi`,
   )
   throw new Error(`the folder holds ${used}, which is too much for a volume of ${size}: add --size ${advised} or more`)
+}
+
+/**
+ * A folder's size was never enforced, and a database on btrfs needs twice the size of its data. The volume grows to that, unless
+ * this would cost it a node for a copy.
+ * @param freeBytes the room on each node
+ */
+export function defaultSize(requestedBytes: number, usedBytes: number, freeBytes: readonly number[]): number {
+  const wantedBytes = Math.ceil((2 * usedBytes) / 2 ** 20) * 2 ** 20
+  const placesFor = (sizeBytes: number) => freeBytes.filter((free) => free >= imageBytesFor(sizeBytes)).length
+  if (2 * usedBytes <= requestedBytes) return requestedBytes
+  const mustGrow = usedBytes > requestedBytes * maxFill
+  return mustGrow || placesFor(wantedBytes) === placesFor(requestedBytes) ? wantedBytes : requestedBytes
 }
 
 export function cancelled(state: VolumeState, nowMs: number): VolumeState {

@@ -4,10 +4,11 @@ import { realpath, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { projectsSharing } from '../../../../../api/schema/bind-mount.ts'
-import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { parseQuantity, quantityValue } from '../../../../../api/schema/quantity.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { controllerOf, nameOf } from '../../../../control/object/meta.ts'
+import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
 import { classOf, provisionedByAnnotation, requestedSize } from '../../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
@@ -29,7 +30,7 @@ import { chosen, evidenceFrom } from '../source/fill/inventory.ts'
 import { checkSupport, preparedVolume, replicatedClass } from '../source/fill/new-volume.ts'
 import { convertStream } from '../source/fill/peer-rpc.ts'
 import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
-import { cancelled, checkFit } from './decisions.ts'
+import { cancelled, checkFit, defaultSize } from './decisions.ts'
 import { replaceablePods } from './pods.ts'
 
 const measuring = 'measuring the folder'
@@ -126,11 +127,15 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)
   const evidence = await evidenceFrom(context, { volume: name, folderNode: nodeName }, [nodeName])
   chosen(choose(inventoryOf(evidence), conversionNeed(nodeName)), request.pvc)
-  const sizeBytes = quantityValue(request.size ?? requestedSize(claim))
-  if (sizeBytes < quantityValue(requestedSize(claim)))
+  const requestedBytes = quantityValue(requestedSize(claim))
+  if (request.size !== undefined && quantityValue(request.size) < requestedBytes)
     throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)
   await replaceablePods(client, referenceTo(claim))
-  checkFit(await diskUsage(folder), sizeBytes)
+  const usedBytes = await diskUsage(folder)
+  const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
+  const freeBytes = items.map((node) => volumeSupportOf(node).freeBytes)
+  const sizeBytes = request.size ? quantityValue(request.size) : defaultSize(requestedBytes, usedBytes, freeBytes)
+  checkFit(usedBytes, sizeBytes)
   const volume = await preparedVolume(context, claim, storageClass, name, { kind: 'folder', path })
   const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
   await checkSupport(context, spec)

@@ -23,7 +23,16 @@ const definitions: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const convert: Subcommand<RunningNodeFlags & { class?: string; size?: string; cancel?: boolean }> = {
+type ConvertFlags = RunningNodeFlags & { class?: string; size?: string; cancel?: boolean }
+
+/** Undefined for `--cancel`. */
+function targetClass({ class: storageClass, size, cancel }: ConvertFlags): string | undefined {
+  if (cancel ? (storageClass ?? size) !== undefined : !storageClass)
+    throw new CommandError('give either --class copied or --class mirrored, or only --cancel', usageStatus)
+  return storageClass
+}
+
+const convert: Subcommand<ConvertFlags> = {
   name: 'convert',
   summary: 'move a local-path volume to the class copied or mirrored, under the same PVC',
   description:
@@ -36,13 +45,22 @@ const convert: Subcommand<RunningNodeFlags & { class?: string; size?: string; ca
     command
       .argument('<pvc>', claimHelp)
       .option('--class <name>', 'copied, mirrored, or another StorageClass of their provisioner')
-      .option('--size <quantity>', 'size of the new volume, which is enforced (default: the size of the PVC)')
+      .option(
+        '--size <quantity>',
+        'size of the new volume, which is enforced (default: the size of the PVC, or twice its data if that is more)',
+      )
       .option('--cancel', 'stop a running conversion, and keep the local-path volume')
   },
+  async preview(flags, [pvc = '']) {
+    if (!targetClass(flags)) return []
+    return [
+      `restart the pods that use ${pvc} once, even if a PodDisruptionBudget never allows that`,
+      `enforce ${flags.size ? `a size of ${flags.size}` : "the PVC's size, or twice the size of its data if that is more and fits"}`,
+      `replace its local-path volume with one of the class ${flags.class}, which cannot be undone`,
+    ]
+  },
   async run(flags, [pvc = ''], context) {
-    const { class: storageClass, size, cancel } = flags
-    if (cancel ? (storageClass ?? size) !== undefined : !storageClass)
-      throw new CommandError('give either --class copied or --class mirrored, or only --cancel', usageStatus)
+    const [storageClass, size] = [targetClass(flags), flags.size]
     if (storageClass) return follow(nodeItems(flags, convertCall, { pvc, storageClass, size }), context)
     await askNode(flags, cancelConversionCall, { pvc })
     const text = `the conversion of ${pvc} is cancelled`

@@ -260,3 +260,11 @@ test('no mirror is planned if another volume of the pod stays a copy', () => {
   storage.get('app/log')!.volume!.status.mirrorReadiness = { a: 'has-snapshots' }
   expect(plan({ ...shop, storage: new Map([...shop.storage, ...storage]) }).mirrors).toEqual([])
 })
+
+test('the plan names the restart, the enforced size, and what other sites stop serving', () => {
+  expect(plan().steps).toEqual([
+    'protect the namespace app in the site shop; other sites stop serving its Ingresses and LoadBalancer Services',
+    expect.stringMatching(/^convert the PVC data .* restarts its pods once and enforces a size of 8Gi, or twice/),
+  ])
+  expect(plan({ nodes: [a, b], voters: ['b'] }).steps[0]).toBe('protect the namespace app in the site shop')
+})

@@ -5,7 +5,7 @@ import { type CopyPolicy, modeOf, siteOwnerAnnotation, siteOwnerOf } from '../..
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { controllerOf, isDeleting, keyOf, nameOf, namespaceOf, withMetadata } from '../../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
-import { classOf, isOnNode, provisionedByAnnotation } from '../../../../control/object/volume-match.ts'
+import { classOf, isOnNode, provisionedByAnnotation, requestedSize } from '../../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
 import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../../data/volumes/index.ts'
@@ -86,7 +86,11 @@ export function planProtection(
     after: { ...facts, namespaces, storage, siteLogs },
   }
   const object = namespaces.get(namespace)!
-  if (!boundSiteOf(object)) plan.steps.push(`protect the namespace ${namespace} in the site ${site}`)
+  if (!boundSiteOf(object)) {
+    const hasOtherSites = facts.nodes.some((node) => siteOf(node) !== site)
+    const effect = hasOtherSites ? '; other sites stop serving its Ingresses and LoadBalancer Services' : ''
+    plan.steps.push(`protect the namespace ${namespace} in the site ${site}${effect}`)
+  }
   namespaces.set(namespace, withMetadata(object, { labels: { ...object.metadata?.labels, ...bindingLabels(site) } }))
   const log = siteLogs.get(site)
   if (typeof log !== 'object' || log.voters.length < 2) {
@@ -129,7 +133,9 @@ export function planProtection(
       )
       if (bare) obstacles.push(`PVC ${name}: no controller would restart the pod ${nameOf(bare)}, so delete it first`)
       plan.conversions.push(keyOf(claim))
-      plan.steps.push(`convert the PVC ${name} to a volume with ${replica}, which restarts its pods once`)
+      plan.steps.push(
+        `convert the PVC ${name} to a volume with ${replica}, which restarts its pods once and enforces a size of ${requestedSize(claim)}, or twice its data if that is more and fits`,
+      )
     } else if (!Bun.deepEquals(policy, volume.spec.policy)) {
       plan.policies.set(nameOf(volume), policy)
       plan.steps.push(`turn on automatic failover for the PVC ${name}, with ${replica}`)
