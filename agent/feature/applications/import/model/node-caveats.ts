@@ -34,7 +34,12 @@ function flagsOf(node: ApiObject, wanted: readonly string[]): string[] {
   })
 }
 
+/** Flannel notes its backend on every node, although only k3s's servers have the flag. */
+export const wasEncrypted = ({ metadata }: ApiObject): boolean =>
+  /^(wireguard|ipsec)/.test(metadata.annotations?.['flannel.alpha.coreos.com/backend-type'] ?? '')
+
 export function* nodeCaveats(node: ApiObject): Generator<string> {
+  if (wasEncrypted(node)) yield 'encrypted its pod traffic: give skein install --encrypt always on every node'
   const flags = flagsOf(node, importantFlags)
   if (flags.length > 0)
     yield `ran with ${flags.join(' ')}: give skein install the same settings, where they still apply`

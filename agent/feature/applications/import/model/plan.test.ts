@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { sharedFlagsAnnotation } from '../../../../../api/object/capabilities.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { helmChart } from '../../../../../test/fixtures/helm-chart.ts'
 import { k3sBinding, ofHelmChart } from '../../../../../test/fixtures/k3s-helm.ts'
@@ -162,4 +163,19 @@ test.each<[string, ApiObject]>([
   expect(planImport(savedOf(source), { node: ['old=new'] }).notes).toMatchObject([
     { text: expect.stringContaining(text) },
   ])
+})
+
+test('a source with WireGuard needs encryption on every node of a cluster with several', () => {
+  const node = (name: string, annotations = {}) => object('v1', 'Node', name, {}, { annotations })
+  const saved = savedOf(node('a', { 'flannel.alpha.coreos.com/backend-type': 'wireguard' }))
+  const encrypting = (name: string) => node(name, { [sharedFlagsAnnotation]: 'encrypt=always' })
+  const problems = (nodes: ApiObject[], skip: string[] = []) => {
+    const target = { items: nodes.map(itemOf), servedTypes: new Set(['nodes']), isDone: () => false }
+    return planImport(saved, { skip }, target).steps.flatMap(({ problem }) => problem ?? [])
+  }
+  expect(planImport(saved, {}).notes).toMatchObject([{ text: expect.stringContaining('--encrypt always') }])
+  expect(problems([encrypting('a'), node('b')])).toEqual([expect.stringContaining('--encrypt always on b,')])
+  expect(problems([encrypting('a'), node('b')], ['node/a'])).toEqual([])
+  expect(problems([encrypting('a'), encrypting('b')])).toEqual([])
+  expect(problems([node('a')])).toEqual([])
 })

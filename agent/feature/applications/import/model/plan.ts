@@ -1,3 +1,4 @@
+import { alwaysEncrypts } from '../../../../../api/object/capabilities.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { caveatsOf, omissionCaveat } from './caveats.ts'
 import { convert } from './convert.ts'
@@ -14,7 +15,7 @@ import {
   podSpecOf,
   type SavedCluster,
 } from './item.ts'
-import { renamingCaveats } from './node-caveats.ts'
+import { renamingCaveats, wasEncrypted } from './node-caveats.ts'
 import { mapNodes } from './nodes.ts'
 import { referencesOf } from './references.ts'
 import { type Omission, omissionsOf } from './selection.ts'
@@ -138,6 +139,7 @@ export function planImport(saved: SavedCluster, choices: Choices, target?: Targe
   }
   noteMissingReferences(plan, target)
   planServices(plan, target)
+  requireEncryption(plan, target)
   plan.steps.sort((a, b) => rankOf(a) - rankOf(b))
   return plan
 }
@@ -155,6 +157,16 @@ function noteMissingReferences({ saved, steps, leftOut, notes }: Plan, target: T
       notes.push({ subject: nameOf(step), text })
     }
   }
+}
+
+/** Otherwise the imported pods would send their traffic in clear text on the LAN. */
+function requireEncryption({ steps }: Plan, target: Target | undefined): void {
+  const nodes = objectsOf(target?.items ?? [], 'nodes')
+  const plain = nodes.filter((node) => !alwaysEncrypts(node)).map(({ metadata }) => metadata.name)
+  if (nodes.length < 2 || plain.length === 0) return
+  for (const step of steps)
+    if (step.type === 'nodes' && isPending(step) && wasEncrypted(step.source))
+      step.problem = `encrypted its pod traffic: run skein install --encrypt always on ${plain.join(', ')}, or accept clear text on the LAN with --skip`
 }
 
 function resolveConflict(step: Step): void {
