@@ -15,6 +15,7 @@ import {
 } from '../feature/data/backup/volume/model/rpc.ts'
 import { overviewCall } from '../feature/data/volumes/rpc.ts'
 import { convertCall } from '../feature/data/volumes/source/fill/rpc.ts'
+import { invitationTargetsCall } from '../feature/operations/rejoin/rpc.ts'
 import { planProtectAllCall, planProtectionCall } from '../feature/sites/sites/protect/rpc.ts'
 import { AdminRegistry, handle } from '../framework/admin-rpc.ts'
 import { serveAdmin } from '../framework/admin-socket/server.ts'
@@ -51,7 +52,8 @@ const server = await serveAdmin(
       if (!isDryRun) forgotten.push('the keys')
       return { warnings: [] }
     }),
-    handle(listAwaitedCall, () => []),
+    handle(listAwaitedCall, () => [{ name: 's3', state: 'awaited', role: 'peer' } as never]),
+    handle(invitationTargetsCall, () => ({ lineage: '', keys: [] })),
     handle(
       overviewCall,
       () => ({ summaries: [{ namespace: 'shop', pvc: 'db', mode: 'local-path', primary: 's2' }] }) as never,
@@ -216,3 +218,13 @@ test('skein up asks before new access to the server and new routes, except in a 
   expect(await inScript(`up ${directory}`)).toStartWith('0 ')
   expect(started).toEqual(['wiki', 'wiki'])
 }, 60_000)
+
+test.each(['admit', 'remove'])(
+  'node %s asks before volumes stop waiting for an awaited full peer',
+  async (verb) => {
+    const screen = expect.stringMatching(/let volumes start .* joined after the backup.*nothing was changed/s)
+    expect(await onTerminal(`node ${verb} s3`, '\r')).toEqual({ status: 1, screen })
+    expect(await inScript(`node ${verb} s2 --dry-run`)).not.toContain('let volumes start')
+  },
+  60_000,
+)

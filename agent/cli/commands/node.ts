@@ -1,4 +1,5 @@
 import { stateText, statusLines } from '../../../api/object/health/server-state.ts'
+import { endOfWaiting } from '../../cluster/recovery/end-of-waiting.ts'
 import {
   type AwaitedNode,
   drainAndRemoveCall,
@@ -62,10 +63,8 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
   },
   async preview(flags, [name = '']) {
     await chooseEntryNode(flags, { avoided: [name] })
-    const members = seenFrom(flags, [
-      ...(await askNode(flags, listNodesCall)),
-      ...(await askNode(flags, listAwaitedCall)),
-    ])
+    const awaited = await askNode(flags, listAwaitedCall)
+    const members = seenFrom(flags, [...(await askNode(flags, listNodesCall)), ...awaited])
     const member = members.find((node) => node.name === name)
     // With --drain, the command also finishes a removal that was interrupted.
     if (!member && !flags.drain) throw new CommandError(`no node is named ${name}: see skein node list`)
@@ -83,6 +82,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
           `${flags.drain && !flags.force ? 'be unable to move' : 'leave behind'} this local-path volume: ${volume}`,
       ),
       ...warnings.map((warning) => `affect other nodes: ${warning}`),
+      ...endOfWaiting(awaited, [name]),
     ]
   },
   async run(flags, [name = ''], context) {

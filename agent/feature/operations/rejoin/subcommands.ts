@@ -1,4 +1,6 @@
 import { invitationProof } from '../../../../mesh/identity/rejoin/invitation.ts'
+import { endOfWaiting } from '../../../cluster/recovery/end-of-waiting.ts'
+import { listAwaitedCall } from '../../../cluster/rpc.ts'
 import { tokenOfFlag } from '../../../cluster/token-source.ts'
 import { declareRecoveryKey, type RecoveryFlags, readRecoveryKey } from '../../../framework/command/recovery-input.ts'
 import { askNode, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
@@ -19,6 +21,13 @@ const admit: Subcommand<RunningNodeFlags & RecoveryFlags> = {
   declare(command) {
     command.argument('<names...>', 'names of the nodes, as skein node list --awaited shows them')
     declareRecoveryKey(command)
+  },
+  async preview(flags, args) {
+    await connectDirectly(flags)
+    const names = args.flat()
+    // It refuses a node that cannot be admitted.
+    await askNode(flags, invitationTargetsCall, { names })
+    return [`admit ${names.join(', ')}`, ...endOfWaiting(await askNode(flags, listAwaitedCall), names)]
   },
   async run(flags, args, context) {
     await connectDirectly(flags)
