@@ -57,8 +57,7 @@ export interface OpenCluster {
 export async function openCluster(options: ClusterOptions): Promise<OpenCluster> {
   const { directory, assignment, mesh, log } = options
   const { links, consensus } = mesh
-  consensus.tree.planner.begin([...mesh.remembered.peers.keys()], mesh.remembered.standing)
-  mesh.setPeers(mesh.remembered.peers)
+  linkKnownPeers(mesh)
   // A node with peers fetches a lost log from them, because a new log would be a second cluster with the same name. The
   // last node of a cluster, founder or not, has no peer to wait for, so it stops with advice.
   const wasBegun = hadLog(directory, options.keyring)
@@ -193,4 +192,10 @@ function checkLink(links: Links, key: PeerKey): boolean | undefined {
   if (!link.isIdle) return true
   links.hold(key)()
   return undefined
+}
+
+/** Before the store can name the members. */
+export function linkKnownPeers(mesh: Mesh): void {
+  mesh.consensus.tree.planner.begin([...mesh.remembered.peers.keys()], mesh.remembered.standing)
+  mesh.setPeers(mesh.remembered.peers)
 }

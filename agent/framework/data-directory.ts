@@ -54,6 +54,8 @@ export interface DataDirectory {
   branch: string
   /** This node's replica of its site's log. A restore of the cluster keeps it. */
   siteLog: string
+  /** A marker file. It exists from `skein node reset-log` until the next start. */
+  resetOrder: string
   /** A pending recovery request. It exists from `skein recover` until the start that performs it. */
   recoveryOrder: string
   /** Encrypted snapshots of the cluster. They are kept when the node is removed. */
@@ -138,6 +140,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     stateCopy: below('view', 'support-copy'),
     branch: below('branch'),
     siteLog: below('site-log'),
+    resetOrder: below('view', 'reset-log'),
     recoveryOrder: below('view', 'recover.json'),
     snapshots: below('snapshots'),
     snapshotDue: below('identity', 'snapshot-due'),

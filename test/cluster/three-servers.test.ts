@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
 import { leaderOf } from '../lab/leader.ts'
 import type { Server } from '../lab/server.ts'
@@ -135,6 +137,14 @@ describe('three servers', () => {
     }
     await servers[2].kubectl(['set', 'image', 'deployment/web', `nginx=${images.second}`])
     await servers[1].kubectl(['rollout', 'status', 'deployment/web', '--timeout=150s'])
+  }, 300_000)
+
+  test("the leader's log is reset, and it downloads the state", async () => {
+    const leader = await leaderOf(servers)
+    await writeUntilDone(leader, 'kept')
+    expect(await leader.ask('node', 'reset-log')).toContain('is ready')
+    expect(readdirSync(join(leader.dataDirectory, 'view/before'))).toHaveLength(1)
+    expect(await leader.kubectl(['get', 'configmap', 'kept', '-o', 'jsonpath={.data.a}'])).toBe('b')
   }, 300_000)
 })
 

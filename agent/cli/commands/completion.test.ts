@@ -61,7 +61,23 @@ function describeShell(shell: keyof typeof askers): void {
 
   test.each([
     ['nod', ['node']],
-    ['node ', ['admit', 'check', 'list', 'logs', 'rejoin', 'remove', 'restart', 'set', 'settings', 'unset', 'voters']],
+    [
+      'node ',
+      [
+        'admit',
+        'check',
+        'list',
+        'logs',
+        'rejoin',
+        'remove',
+        'reset-log',
+        'restart',
+        'set',
+        'settings',
+        'unset',
+        'voters',
+      ],
+    ],
     ['completion ', ['bash', 'fish', 'zsh']],
     ['--output js', ['json']],
     ['status --output ', ['json', 'text']],

@@ -12,7 +12,8 @@ import { failureOf } from '../../../test/lab/failure.ts'
 import { until } from '../../../test/lab/until.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import type { KnownPeers } from '../known-peers.ts'
-import { DamageRepair } from './damage-repair.ts'
+import { DamageRepair, type DamageRepairSources } from './damage-repair.ts'
+import { orderReset, resetIfOrdered } from './log-reset.ts'
 import { activateNextState } from './next-state.ts'
 
 setDefaultTimeout(120_000)
@@ -42,7 +43,7 @@ afterEach(async () => {
   rmSync(nodes.directory, { recursive: true })
 })
 
-function repairOf(id: string, known: Partial<KnownPeers> = {}, isOnTrial = false): Promise<DamageRepair> {
+function sourcesOf(id: string, known: Partial<KnownPeers> = {}, isOnTrial = false): DamageRepairSources {
   const peers = new Map([['2', { udp: [], webSocket: [] }]])
   const mesh = {
     links: { self: id },
@@ -50,8 +51,10 @@ function repairOf(id: string, known: Partial<KnownPeers> = {}, isOnTrial = false
     consensus: nodes.opening.get(id)!,
     state: new LocalState(nodes.viewFile(id), silentLogger),
   }
-  return DamageRepair.open({ directory: directoryOf(id), log: silentLogger, mesh, isOnTrial })
+  return { directory: directoryOf(id), log: silentLogger, mesh, isOnTrial }
 }
+
+const repairOf = (...args: Parameters<typeof sourcesOf>) => DamageRepair.open(sourcesOf(...args))
 
 const segmentOf = (id: string): string => join(directoryOf(id).operationsLog, 'db', '00000001.segment')
 
@@ -129,4 +132,35 @@ test('a repair record of format 1 is read', async () => {
     mode: 0o600,
   })
   expect((await repairOf('1')).newest?.file).toBe('view.sqlite')
+})
+
+/** The test nodes are always linked. */
+const start = (id: string) => resetIfOrdered(sourcesOf(id), () => {})
+const votersOf = (ids: string, silent = '') => [...ids].map((key) => ({ key, name: key, answers: key !== silent }))
+
+test('a reset is refused for the only voter, and without a quorum of the others', async () => {
+  expect(`${await failureOf(orderReset(sourcesOf('1'), votersOf('1')))}`).toContain('only voter')
+  expect(`${await failureOf(orderReset(sourcesOf('1'), votersOf('123', '3')))}`).toContain('start 3')
+  expect(await start('1')).toBe(false)
+})
+
+test('two voters that are reset together keep their logs, and one alone downloads the state', async () => {
+  for (const id of '13') await orderReset(sourcesOf(id), votersOf('123'))
+  const waiting = [...'13'].map((id) => failureOf(start(id)))
+  await until('both wait', async () => [...'13'].every((id) => nodes.opening.get(id)!.waitsForQuorum))
+  for (const id of '13') await nodes.stop(id)
+  await Promise.all(waiting)
+  for (const id of '13') {
+    await activateNextState(directoryOf(id), silentLogger)
+    expect(existsSync(segmentOf(id))).toBe(true)
+    await nodes.start(id)
+    expect(await start(id)).toBe(false)
+  }
+  await orderReset(sourcesOf('1'), votersOf('123'))
+  expect(await start('1')).toBe(true)
+  await nodes.stop('1')
+  await activateNextState(directoryOf('1'), silentLogger)
+  expect(existsSync(segmentOf('1'))).toBe(false)
+  const { store } = await nodes.start('1')
+  await until('the state is back', async () => (await store.list('')).entries.length === 6)
 })

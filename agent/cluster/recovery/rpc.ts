@@ -25,3 +25,6 @@ export const recoverCall = adminCall('recover', { clusterName: field.string })
   .withoutHistory()
   .logs('clusterName')
   .returns<void>()
+
+/** Makes a start in the next minutes set the node's log aside, and download the cluster state. */
+export const resetLogCall = adminCall('node-reset-log').returns<void>()

@@ -3,12 +3,15 @@ import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import { adminHandlers, voterReachability } from '../../cluster/admin.ts'
 import { syncKeyringFile } from '../../cluster/certificate/keyring-file.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import { openCluster } from '../../cluster/cluster.ts'
+import { linkKnownPeers, openCluster } from '../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { DamageRepair } from '../../cluster/recovery/damage-repair.ts'
+import { orderReset, resetIfOrdered } from '../../cluster/recovery/log-reset.ts'
+import { resetLogCall } from '../../cluster/recovery/rpc.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
 import { isOnTrial, RestartRequested } from '../../feature/operations/upgrade/index.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { storeMetrics } from '../metrics/mesh.ts'
 import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
@@ -25,7 +28,9 @@ interface Needs extends MeshSources {
 /** Opens the replicated log, the store and the membership. */
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
   const { mesh, assignment, log, ended } = node
-  const repair = await DamageRepair.open({ ...node, isOnTrial })
+  const sources = { ...node, isOnTrial }
+  if (await resetIfOrdered(sources, () => linkKnownPeers(mesh))) throw new RestartRequested()
+  const repair = await DamageRepair.open(sources)
   const cluster = await openCluster({
     ...node,
     failed: ({ message }) => ended(new Error(`${message}; correct the problem, then start the node again`)),
@@ -60,7 +65,11 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
       // The mesh reports any later finding.
       ...(consensus.damage.status.found > 0 ? [] : damageWarnings({ found: 1, unrepaired: 0, newest: repair.newest })),
     ],
-    admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
+    admin: [
+      ...adminHandlers({ ...node, cluster }),
+      ...timeHandlers({ mesh, cluster }),
+      handle(resetLogCall, async () => orderReset(sources, await voterReachability({ mesh, cluster }))),
+    ],
     metrics: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }
 }

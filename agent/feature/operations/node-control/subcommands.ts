@@ -1,4 +1,5 @@
 import { printable } from '../../../../mesh/logger/printable.ts'
+import { resetLogCall } from '../../../cluster/recovery/rpc.ts'
 import { resultsTable } from '../../../framework/command/check-table.ts'
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, atNode, nodeLines, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
@@ -91,4 +92,17 @@ const restart: Subcommand<RunningNodeFlags & { force?: boolean; wait?: boolean }
   },
 }
 
-export const subcommands = [logs, check, restart]
+const resetLog: Subcommand<RunningNodeFlags> = {
+  name: 'reset-log',
+  summary: 'make a full peer download the cluster state again',
+  description:
+    'The agent restarts, and its pods keep running. It sets its log aside only after the other voters have committed a write without it.',
+  examples: { 'skein node reset-log server-2': 'Replace the log of server-2, and wait until the node is ready.' },
+  declare: (command) => void command.argument(...nameArgument),
+  async run(flags, args, context) {
+    await askNode(targetOf(flags, args[0]), resetLogCall)
+    return restart.run(flags, args, context)
+  },
+}
+
+export const subcommands = [logs, check, restart, resetLog]
