@@ -6,6 +6,7 @@ import { type Evidence, inventoryOf } from '../decision/inventory.ts'
 import { withLoss } from '../decision/loss-record.ts'
 import { departureNeed, startNeed } from '../decision/needs.ts'
 import { withPrimary, withRetiring } from '../decision/primary-change.ts'
+import { lossOf } from '../decision/promote.ts'
 import type { ImageRecord } from '../image/image.ts'
 import type { Place, PlaceVersion } from '../shared/place.ts'
 import type { Role } from './plugin.ts'
@@ -71,6 +72,17 @@ export function chooseAtStart(
   const isUnchecked = uncheckedEpoch !== undefined && confirmedEpoch <= uncheckedEpoch
   const own: Place = { kind: 'image', node: primary, state: 'present', isCurrent: !isUnchecked, version }
   return choose([own, ...inventoryOf(evidence)], startNeed(epoch, isUnchecked, version))
+}
+
+/** Whether an unchecked primary has a peer that is known to have every acknowledged write, and no person has chosen its own data. */
+export function hasBetterPeer(
+  state: VolumeState,
+  { uncheckedEpoch }: DiskState,
+  reports: readonly HolderReport[],
+): boolean {
+  const peer = reports.find(({ node }) => node === state.mirror?.peer)
+  if (uncheckedEpoch === undefined || (state.confirmedEpoch ?? 0) > uncheckedEpoch || !peer) return false
+  return lossOf(state, peer)?.kind === 'nothing'
 }
 
 /** Whether the primary serves data that no holder is ahead of. A handover may be flushed, now or soon, with what this node's disk has forgotten. */

@@ -61,6 +61,10 @@ export interface BlockLayer {
    * returns false if its image is no consistent version.
    */
   remove(): Promise<boolean>
+  /** Called before `up` if this node alone has lost its log, so its disk may be an older copy. */
+  distrust(): Promise<void>
+  /** Makes the next `promote` of a distrusted primary pass the volume to its peer. */
+  giveWay(): Promise<void>
   /** Called first in every run, also after the loop device has grown. */
   up(loopDevice: string): Promise<void>
   /** Called in every run on the primary. Returns the writable device, grown if the peer allows it, or throws why not. */

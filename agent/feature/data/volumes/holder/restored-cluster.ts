@@ -24,6 +24,11 @@ export function logNote({ isRestored, record, parts: { logId }, volume }: HeldSt
   return { logId, ...(hasChanged && { uncheckedEpoch: volume.status.epoch }) }
 }
 
+/** After a restore every node has a new log. Otherwise a new log is the only sign of a disk that went back in time. */
+export function mayBeRolledBack({ isRestored, record, parts }: HeldState): boolean {
+  return !isRestored && record?.logId !== undefined && record.logId !== parts.logId
+}
+
 export async function correctRestoredVolume(held: HeldState): Promise<void> {
   const { image } = held
   const named = (state: VolumeState) => withForgottenHolder(state, held.parts.nodeName, image.record)

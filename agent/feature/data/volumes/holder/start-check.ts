@@ -2,7 +2,7 @@
 
 import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { askText, waitText } from '../decision/choice.ts'
-import { chooseAtStart, isPrimaryChecked } from './decisions.ts'
+import { chooseAtStart, hasBetterPeer, isPrimaryChecked } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 
 /** Throws while another holder has newer data, or may have. A mirror's image is not mounted yet, so it has no version. */
@@ -36,6 +36,7 @@ export async function checkStart(held: HeldState): Promise<void> {
       const keep = `skein volumes promote ${pvc} --to ${parts.nodeName} --force`
       throw new Error(`${reason}. To continue with the data on ${parts.nodeName} instead, run ${keep}`)
     }
+    if (isMirror && hasBetterPeer(status, image.record, reports)) await held.layer?.giveWay()
   }
   held.isWaiting = false
   await image.note({ uncheckedEpoch: undefined })

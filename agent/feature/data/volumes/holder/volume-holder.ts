@@ -13,7 +13,7 @@ import { announce, finishHandover, seal } from './primary-steps.ts'
 import { dropKeptCopy, ReplicaMode } from './replica-mode.ts'
 import type { HolderReport } from './report.ts'
 import { ReportCache } from './report-cache.ts'
-import { correctRestoredVolume, isWronglyTrashed, logNote, timelineNote } from './restored-cluster.ts'
+import { correctRestoredVolume, isWronglyTrashed, logNote, mayBeRolledBack, timelineNote } from './restored-cluster.ts'
 import { checkFollower } from './start-check.ts'
 
 /** The first failures are often a wait for another node, and get no event. */
@@ -162,6 +162,7 @@ export class VolumeHolder extends HeldState {
     }
     await provideImage(this)
     if (!this.record) return undefined
+    if (mayBeRolledBack(this)) await this.layer?.distrust()
     await this.image.note({
       epoch,
       claim: spec.claim,

@@ -95,6 +95,10 @@ function mayWriteAlone(state: VolumeState, device: MirrorDevice, note: MirrorNot
   return note.aloneEpoch === state.epoch || device.isPeerBehind || note.peer === undefined
 }
 
+/** Such a device has outlived only the agent, so its disk has not gone back in time. */
+export const isInUse = (device: MirrorDevice | undefined): boolean =>
+  device !== undefined && (device.isPrimary || isConnected(device))
+
 /** An offer lets the peer be overwritten, so none is made while the volume may still go back to the peer. */
 export function mayOffer(state: VolumeState, device: MirrorDevice): boolean {
   if (!state.mirror || isUnaccepted(state) || isConnected(device)) return false

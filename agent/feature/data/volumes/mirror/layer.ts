@@ -3,7 +3,7 @@ import { modeOf } from '../../../../../api/object/volume-kind.ts'
 import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
-import { isConnected, isDuplicate, mayForce, mayPromote } from './decisions.ts'
+import { isConnected, isDuplicate, isInUse, mayForce, mayPromote } from './decisions.ts'
 import type { StoredDisk } from './metadata.ts'
 import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
@@ -83,6 +83,26 @@ export class MirrorLayer implements BlockLayer {
       })
       this.stored = undefined
       return true
+    })
+  }
+
+  /** DRBD would take an older copy for the present disk, because both have the same generation. */
+  async distrust(): Promise<void> {
+    const { side } = this
+    if (side.note.peer === undefined) return
+    if (!(await this.isMissing())) await side.open()
+    await side.locked(async () => {
+      if (isInUse(side.status())) return
+      await side.disconnect()
+      // A primary may have the only data, so it stays fit until it has heard its peer.
+      await side.write({ needsFullResync: true, ...(side.held.role !== 'primary' && { ticket: crypto.randomUUID() }) })
+    })
+  }
+
+  giveWay(): Promise<void> {
+    const { side } = this
+    return side.locked(async () => {
+      if (side.note.needsFullResync) await side.write({ ticket: crypto.randomUUID() })
     })
   }
 

@@ -1,6 +1,7 @@
 /** Each case begins and ends with a current mirror. */
 import { strict as assert } from 'node:assert'
-import { readFileSync, statfsSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { beginHandover, cancelHandover, completeHandover } from '../../decision/handover.ts'
 import { withPrimary } from '../../decision/primary-change.ts'
 import { setAsideImage } from '../../image/set-aside.ts'
@@ -59,6 +60,36 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     await scene.failOver()
     await expectServed(scene, peer, 'resynced')
     await primary.powerOn()
+  },
+
+  async 'an older disk of the primary gives way to the mirror'(scene, primary, peer) {
+    await write(primary, 'older')
+    const rollBack = await primary.snapshotDisk()
+    await write(primary, 'newer')
+    await primary.powerOff()
+    await rollBack()
+    await primary.powerOn()
+    await scene.untilServed()
+    assert.equal(read(scene.primary.dataPath), 'newer')
+    await scene.untilCurrent()
+    await handOver(scene)
+    await expectServed(scene, primary, 'newer')
+    assert.equal(scene.peer, peer)
+  },
+
+  async 'an older disk of the peer gets the writes that it has forgotten'(scene, primary, peer) {
+    const rollBack = await peer.snapshotDisk()
+    // btrfs would keep a small file in metadata, which the next write copies.
+    const forgotten = randomBytes(2 ** 16)
+    writeFileSync(`${primary.dataPath}/other`, forgotten, { flush: true })
+    await peer.powerOff()
+    await write(primary, 'alone')
+    await rollBack()
+    await peer.powerOn()
+    await scene.untilCurrent()
+    await handOver(scene)
+    await expectServed(scene, peer, 'alone')
+    assert(readFileSync(`${peer.dataPath}/other`).equals(forgotten))
   },
 
   async 'a frozen primary is demoted without acknowledging'(scene, primary, peer) {

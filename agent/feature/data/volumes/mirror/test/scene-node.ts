@@ -12,6 +12,7 @@ import type { ImageStore } from '../../image/image.ts'
 import { loopsBelow, releaseImages } from '../../image/loop.ts'
 import { DiskImageStore } from '../../image/store.ts'
 import { hostPrograms } from '../../image/test/real-images.ts'
+import { logIdOf } from '../../node/log-id.ts'
 import { Drbd } from '../drbd.ts'
 import { readMetadata } from '../metadata.ts'
 import { MirroredVolume } from '../mirrored-volume.ts'
@@ -85,6 +86,16 @@ export class SceneNode {
     await this.startAgent()
   }
 
+  /** As a VM snapshot. The returned function puts it back while the node is off, and the node starts without its log. */
+  async snapshotDisk(): Promise<() => Promise<void>> {
+    const disk = `/tmp/${this.name}.disk`
+    await shell(`sync -f ${this.directory}; cp --sparse=always ${disk} ${disk}.old`)
+    return async () => {
+      await shell(`mv ${disk}.old ${disk}; mount -t ext4 -o loop,noinit_itable ${disk} ${this.directory}
+rm ${this.directory}/volume-log-id; umount ${this.directory}`)
+    }
+  }
+
   async setCable(cable: 'plugged' | 'pulled'): Promise<void> {
     if (this.isCut === (cable === 'pulled')) return
     this.isCut = cable === 'pulled'
@@ -135,6 +146,7 @@ export class SceneNode {
       {
         nodeName: this.name,
         images: this.images,
+        logId: await logIdOf(this.directory),
         log,
         reports: { ask: async (node) => this.#reach(node).#holders!.reports('v') },
         isKnown: () => true,
