@@ -1,7 +1,8 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { namespaces, statefulsets } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces, persistentvolumes, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
+import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitsUndoAnnotation, isReconciled } from '../model/reconcilers.ts'
 
@@ -20,11 +21,18 @@ function isTemplateOf({ metadata, spec }: StatefulSet, claim: string): boolean {
 }
 
 /** A PVC from a template has no reconciler's label, and neither has a namespace that Argo CD or a HelmRelease creates itself. */
-function reconciledObjects({ object, context, view, namespace }: AdmissionRequest): ApiObject[] {
-  if (context.isStaged || !context.user.name.startsWith('system:serviceaccount:')) return []
+function reconciledObjects({ object, view, namespace }: AdmissionRequest): ApiObject[] {
   const name = object!.metadata.name ?? ''
   const sets = view.list(statefulsets, namespace).filter((set) => isTemplateOf(set as unknown as StatefulSet, name))
   return [object, ...sets, view.get(namespaces, '', namespace)?.object].filter(isReconciled) as ApiObject[]
+}
+
+function hasRetainedVolume({ object, view, namespace }: AdmissionRequest): boolean {
+  return view.list(persistentvolumes).some((volume) => {
+    const { claimRef, persistentVolumeReclaimPolicy } = (volume as unknown as PersistentVolume).spec ?? {}
+    const isOwn = claimRef?.namespace === namespace && claimRef?.name === object!.metadata.name
+    return isOwn && persistentVolumeReclaimPolicy === 'Retain'
+  })
 }
 
 /** Makes a re-created PVC wait for its former volume instead of getting an empty one. See DESIGN.md. */
@@ -40,11 +48,12 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
   return {
     name: 'RecreatedPersistentVolumeClaim',
     mutate(request) {
-      const { operation, definition, object } = request
+      const { operation, definition, object, context } = request
       if (operation !== 'CREATE' || definition.resource !== 'persistentvolumeclaims' || definition.group !== '') return
       if (!object || hasOwnPlan(object)) return
+      if (context.isStaged || !context.user.name.startsWith('system:serviceaccount:')) return
       const reconciled = reconciledObjects(request)
-      if (reconciled.length > 0) return hold(request, object, reconciled)
+      if (reconciled.length > 0 || hasRetainedVolume(request)) return hold(request, object, reconciled)
     },
   }
 }

@@ -48,7 +48,11 @@ export async function findFormerData(
   const awaited = awaitedUndo(deletion.object)
   if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
   const revision = await indirectDeletion(past, deletion, request)
-  if (revision === undefined) return undefined
+  if (revision === undefined) {
+    const isWanted = await isRetainedSince(sources, past, deletion, volume)
+    const exists = isWanted && (await mayStillExist(sources, deletion.object, volume))
+    return exists ? { volume, revision: deletion.place.revision } : undefined
+  }
   const declarations = reconciled.map(declarationOf)
   const areNew = await Promise.all(declarations.map((one) => one && isAppliedAgain(sources, past, one, revision)))
   if (areNew.every(Boolean) || !(await mayStillExist(sources, deletion.object, volume))) return undefined
@@ -80,6 +84,19 @@ async function indirectDeletion(
   // An operator may copy its owner's labels, and replaces a PVC on purpose.
   const isDeclared = isReconciled(object) && !object!.metadata.ownerReferences?.length
   return isDeclared && (await past.read(place))?.author.user === context.user.name ? place.revision : undefined
+}
+
+/** Whether somebody has regretted the deletion: an undo of a Terminating PVC can only give its volume the policy Retain. */
+async function isRetainedSince(
+  { registry }: HistorySources,
+  past: TransactionHistory,
+  { place, object }: Deletion,
+  volume: string,
+): Promise<boolean> {
+  const key = keyOf('persistentvolumes', '', volume)
+  const policyOf = (one?: ApiObject) => one?.spec?.persistentVolumeReclaimPolicy
+  if (awaitedUndo(object) !== undefined || policyOf(presentObject(registry, key)) !== 'Retain') return false
+  return policyOf(await objectAt(past, key, place.revision)) === 'Delete'
 }
 
 /** Whether a person or a script has applied this SiteStack, Kustomization or HelmRelease anew since the deletion. */

@@ -6,6 +6,7 @@ import {
   configmaps,
   customresourcedefinitions,
   namespaces,
+  pods,
   secrets,
   services,
   statefulsets,
@@ -85,6 +86,20 @@ test('deleting a PVC by name starts afresh, whether it waits or is in use', asyn
   await apply(statefulsets, statefulSet({ replicas: 1 }))
   volumes.push(await t.volumeOf(name))
   expect([await phase(), new Set(volumes).size, t.trash.list().length]).toEqual(['Bound', 3, 2])
+})
+
+test.each([
+  ['an undo', true],
+  ['deleting the new PVC', false],
+])('a PVC whose deletion was undone while it was Terminating waits for %s', async (_, isUndone) => {
+  await t.create(statefulsets, statefulSet({ replicas: 1 }))
+  const volume = await t.volumeOf(name)
+  const revision = await t.delete(claims, name)
+  await t.reverse({ revision })
+  await t.delete(pods, 'db-0')
+  expect([await phase(), await awaited()]).toEqual(['Pending', revision])
+  await (isUndone ? t.reverse({ revision }) : t.delete(claims, name))
+  expect([await phase(), (await t.volumeOf(name)) === volume]).toEqual(['Bound', isUndone])
 })
 
 test.each(['has no reconciler', 'was purged'])('a namespace that %s starts empty', async (why) => {

@@ -9,7 +9,7 @@ export const claimAwaitsUndo = defineWarning(
     plural: 'PVCs wait for their earlier data',
     isForTenants: true,
     summary:
-      'A stack or GitOps tool has created a deleted PVC again. Its pods do not start, because the earlier data may still exist.',
+      'A stack, GitOps tool or StatefulSet has created a deleted PVC again. Its pods do not start, because the earlier data may still exist.',
     remedy: 'Run skein undo with the revision of the deletion. To start with an empty volume, delete the PVC.',
   },
   (namespace: string, name: string, revision: number) => ({
