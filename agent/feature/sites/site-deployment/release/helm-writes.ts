@@ -1,10 +1,11 @@
 /** Adjusts the objects that Helm applies in a stack's namespace. This works for any chart, because it sees the rendered objects. */
 import { podReferences } from '../../../../../api/auth/node/references.ts'
+import { isEqualJson } from '../../../../../api/object/json-value.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { forbidden } from '../../../../../api/object/status.ts'
 import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import type { Registry } from '../../../../../api/resource/registry.ts'
-import { namespaces } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces, persistentvolumeclaims, statefulsets } from '../../../../../api/schema/generated/resources.ts'
 import type { Deployment, StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import { compareQuantities } from '../../../../../api/schema/quantity.ts'
@@ -85,6 +86,27 @@ function refuseEmptyClaim({ definition, object }: AdmissionRequest, namespace: K
   )
 }
 
+/** A StatefulSet's PVCs carry its name, so a renamed one would open empty. Its selector shows that it is the same application. */
+function refuseRenamedSet({ definition, object, view, namespace }: AdmissionRequest): void {
+  const set = object as StatefulSet
+  const claimsOf = (one: StatefulSet): string[] =>
+    (one.spec?.volumeClaimTemplates ?? []).map(
+      (each) => `${nameOf(each)}-${nameOf(one)}-${one.spec?.ordinals?.start ?? 0}`,
+    )
+  const exists = (claim: string): boolean => view.get(persistentvolumeclaims, namespace, claim) !== undefined
+  if (claimsOf(set).every(exists)) return
+  for (const former of view.list(statefulsets, namespace) as unknown as StatefulSet[]) {
+    const claim = claimsOf(former).find(exists)
+    if (!claim || !isOfRelease(former) || !isEqualJson(former.spec?.selector, set.spec?.selector)) continue
+    const allow = `kubectl delete statefulset ${nameOf(former)} -n ${namespace}`
+    throw forbidden(
+      definition,
+      nameOf(set),
+      `it would replace the StatefulSet ${nameOf(former)}, and start without the data in the PVC ${claim}: keep the earlier name, or allow an empty PVC with ${allow}, and then change the stack's spec.revision`,
+    )
+  }
+}
+
 /** For a request by the Helm of the stack that has this namespace. */
 export async function adjustHelmWrite(request: AdmissionRequest, registry: Registry): Promise<void> {
   const { object, current, definition, view } = request
@@ -93,6 +115,7 @@ export async function adjustHelmWrite(request: AdmissionRequest, registry: Regis
   const resource = `${definition.group}/${definition.resource}`
   if (resource === 'batch/jobs') prepareJob(object as Job, current as Job | undefined, namespace)
   if (resource === '/persistentvolumeclaims' && !current) refuseEmptyClaim(request, namespace)
+  if (resource === 'apps/statefulsets' && !current) refuseRenamedSet(request)
   if (resource === 'apps/statefulsets') recordLargerVolumes(object as StatefulSet, current as StatefulSet | undefined)
   if (!/^apps\/(deployments|statefulsets|daemonsets)$/.test(resource)) return
   // Helm may have written the configuration through another node.

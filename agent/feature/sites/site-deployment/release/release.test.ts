@@ -207,6 +207,21 @@ test("a larger volume template grows the StatefulSet's PVCs, and restarts nothin
   expect([grown.spec!.resources!.requests!.storage, runs]).toEqual(['2Gi', ['good']])
 })
 
+test('a renamed StatefulSet does not start without its data, unless the earlier one is deleted first', async () => {
+  const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/data' } }
+  for (const name of ['first', 'second']) await t.of(persistentvolumes).create({ metadata: { name }, spec })
+  const { metadata, spec: claimSpec } = claim('1Gi') as never as { metadata: object; spec: object }
+  const set = (name: string) => ({
+    ...workload(statefulsets, 'good', { volumeClaimTemplates: [{ metadata, spec: claimSpec }] }),
+    metadata: { name },
+  })
+  await rollOut([set('db')])
+  expect(await rollOut([set('postgres')], 'Failed Waiting Waiting')).toContain('without the data in the PVC data-db-0')
+  expect(runs).toEqual(['good'])
+  await t.of(statefulsets, 'shop-a').delete('db')
+  await rollOut([set('postgres')])
+})
+
 async function warningsOf(ref: typeof siteStacks | typeof sites, name: string, spec: object): Promise<string> {
   const { registry } = t.cluster.api
   const warnings: string[] = []
