@@ -7,11 +7,8 @@ import type { PersistentVolume } from '../../../../../api/schema/generated/types
 import type { TransactionHistory } from '../../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../../mesh/store/view/rows.ts'
-import {
-  bindCompletedAnnotation,
-  isLocalPath,
-  selectedNodeAnnotation,
-} from '../../../../control/object/volume-match.ts'
+import { bindCompletedAnnotation, isLocalPath } from '../../../../control/object/volume-match.ts'
+import { lastNodeOf } from '../model/folder-node.ts'
 import { isReversal } from '../model/origins.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitedUndo, declarationOf, isReconciled } from '../model/reconcilers.ts'
@@ -124,11 +121,11 @@ async function isAppliedAgain(
 }
 
 async function mayStillExist(
-  { registry, clusterVolumes }: HistorySources,
+  { registry, clusterVolumes, store, decrypt }: HistorySources,
   claim: ApiObject,
   name: string,
 ): Promise<boolean> {
-  const { namespace, name: claimName, annotations = {} } = claim.metadata
+  const { namespace, name: claimName } = claim.metadata
   const isOwn = (owner?: { namespace?: string; name?: string }): boolean =>
     owner?.namespace === namespace && owner?.name === claimName
   const replicated = presentObject(registry, keyOf(volumeResource, '', name)) as ReplicatedVolume | undefined
@@ -141,7 +138,7 @@ async function mayStillExist(
     return isReleased && (isLocalPath(volume) || persistentVolumeReclaimPolicy === 'Retain')
   }
   if (!clusterVolumes || !mayBeFolder(claim)) return false
-  const node = annotations[selectedNodeAnnotation]
+  const node = await lastNodeOf(store.past.decryptedBy(decrypt), store.revision, claim)
   const first = await clusterVolumes.list(node ? [node] : undefined)
   const isIn = ({ trash }: typeof first): boolean => trash.some((one) => one.volume === name && isOwn(one.owner))
   if (isIn(first) || first.unanswered.some(({ reason }) => reason === 'unreachable')) return true

@@ -65,6 +65,18 @@ test('the PVC still waits for the first deletion after a second one, and a resto
   expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
 })
 
+test('on an edge node, a volume that has come back from the trash comes back a second time', async () => {
+  t.isEdge = true
+  const [volume, first] = await installAndDelete()
+  await reinstall()
+  await t.reverse({ revision: first })
+  const revision = await t.delete(namespaces, namespace)
+  await reinstall()
+  expect([await phase(), await awaited()]).toEqual(['Pending', revision])
+  await t.reverse({ revision })
+  expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
+})
+
 test('the PVC waits while the node with the trash is off, and the undo can be repeated', async () => {
   const [volume, revision] = await installAndDelete()
   await t.stopProvisioner()

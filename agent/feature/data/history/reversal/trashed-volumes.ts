@@ -6,12 +6,9 @@
 import { provisionsFolders } from '../../../../../api/object/local-path.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
-import {
-  localPathProvisioner,
-  provisionerAnnotation,
-  selectedNodeAnnotation,
-} from '../../../../control/object/volume-match.ts'
+import { localPathProvisioner, provisionerAnnotation } from '../../../../control/object/volume-match.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
+import { lastNodeOf } from '../model/folder-node.ts'
 import { awaitedUndo, isReconciled } from '../model/reconcilers.ts'
 import { keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
@@ -39,8 +36,7 @@ export function mayBeFolder({ metadata, spec }: ApiObject): boolean {
 
 /** Looks for the volume that a PVC of the history had. Undefined if its PV exists, or its data is certainly gone. */
 export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLookup | undefined> {
-  const { clusterVolumes } = plan.inquiry
-  const { annotations = {} } = claim.metadata
+  const { clusterVolumes, past, store } = plan.inquiry
   const volume = String(claim.spec?.volumeName)
   const present = plan.present(keyOf(volumes, '', volume))
   const replicated = plan.present(keyOf(volumeResource, '', volume)) as ReplicatedVolume | undefined
@@ -58,7 +54,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     return asked.get(node)!
   }
   const matches = ({ trash }: VolumeListing) => trash.filter((one) => one.volume === volume)
-  const first = await ask(annotations[selectedNodeAnnotation] ?? '')
+  const first = await ask((await lastNodeOf(past, store.revision, claim)) ?? '')
   // The volume may have moved since it was provisioned.
   const found = matches(matches(first).length > 0 ? first : await ask(''))
   const [own, ...more] = found.filter((one) => belongsTo(plan, one, claim))

@@ -42,6 +42,8 @@ const quietMs = 35_000
  */
 export class VolumeCluster {
   readonly past: MemoryPast
+  /** An edge node lists its trash only if it is asked by name. */
+  isEdge = false
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-volumes-'))
   /** The uids of the operator's objects whose database exists. */
   readonly #databases = new Set<string>()
@@ -112,7 +114,8 @@ export class VolumeCluster {
     return {
       registry: api.registry,
       clusterVolumes: {
-        list: async () => this.#listing(),
+        list: async (nodes) =>
+          this.isEdge && !nodes?.includes(nodeName) ? { volumes: [], trash: [], unanswered: [] } : this.#listing(),
         undelete: (_: string, request: UndeleteRequest) => this.undelete(request),
       },
       store: Object.assign(store, { past: this.past }) as unknown as ReplicatedStore,
