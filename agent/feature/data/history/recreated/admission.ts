@@ -41,7 +41,9 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
     const former = await (await import('./former-data.ts')).findFormerData(sources, request, reconciled)
     if (!former) return
     const { volume, revision } = former
-    claim.spec = { ...claim.spec, volumeName: volume }
+    // The default class would be local-path even in a protected namespace, because the PVC names a volume.
+    const storageClassName = claim.spec?.storageClassName ?? former.storageClassName
+    claim.spec = { ...claim.spec, volumeName: volume, storageClassName }
     claim.metadata.annotations = { ...claim.metadata.annotations, [awaitsUndoAnnotation]: String(revision) }
     request.context.warn(`the PVC waits for its earlier data: run skein undo ${revision}, or delete it to start empty`)
   }

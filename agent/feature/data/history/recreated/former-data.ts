@@ -33,7 +33,7 @@ export async function findFormerData(
   sources: HistorySources,
   request: AdmissionRequest,
   reconciled: readonly ApiObject[],
-): Promise<{ volume: string; revision: Revision } | undefined> {
+): Promise<{ volume: string; revision: Revision; storageClassName?: string } | undefined> {
   const { store, registry } = sources
   const key = keyOf('persistentvolumeclaims', request.namespace, request.object!.metadata.name ?? '')
   if (presentObject(registry, key)) return undefined
@@ -41,6 +41,7 @@ export async function findFormerData(
   const deletion = await lastDeletion(past, key, store.revision + 1)
   const volume = deletion?.object.spec?.volumeName as string | undefined
   if (!deletion || !volume) return undefined
+  const storageClassName = deletion.object.spec!.storageClassName as string | undefined
   // A PVC that was itself still waiting passes on what it waited for.
   const awaited = awaitedUndo(deletion.object)
   if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
@@ -48,12 +49,12 @@ export async function findFormerData(
   if (revision === undefined) {
     const isWanted = await isRetainedSince(sources, past, deletion, volume)
     const exists = isWanted && (await mayStillExist(sources, deletion.object, volume))
-    return exists ? { volume, revision: deletion.place.revision } : undefined
+    return exists ? { volume, revision: deletion.place.revision, storageClassName } : undefined
   }
   const declarations = reconciled.map(declarationOf)
   const areNew = await Promise.all(declarations.map((one) => one && isAppliedAgain(sources, past, one, revision)))
   if (areNew.every(Boolean) || !(await mayStillExist(sources, deletion.object, volume))) return undefined
-  return { volume, revision: awaited ?? revision }
+  return { volume, revision: awaited ?? revision, storageClassName }
 }
 
 async function objectAt(past: TransactionHistory, key: string, revision: Revision): Promise<ApiObject | undefined> {

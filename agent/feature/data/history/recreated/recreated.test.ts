@@ -13,7 +13,7 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import { admissionPlugins } from '../../volumes/flux-pruning.ts'
 import { awaitedUndo } from '../model/reconcilers.ts'
-import { claim, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
+import { claim, claimSpec, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
 import { pruningRisks } from './risks.ts'
 
 const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' }
@@ -53,6 +53,13 @@ test.each(['local-path', 'kept'])('a reinstalled namespace waits, and one undo r
   expect([await phase(), await awaited()]).toEqual(['Pending', revision])
   expect((await t.reverse({ revision })).obstacles).toEqual([])
   expect([await phase(), await awaited(), t.data()]).toEqual(['Bound', undefined, [volume]])
+})
+
+test('a waiting PVC that names no class gets the class of its predecessor', async () => {
+  await installAndDelete('kept')
+  await apply(namespaces, { metadata: { name: namespace, labels } })
+  await apply(claims, { metadata: { name }, spec: { ...claimSpec(), storageClassName: undefined } })
+  expect((await t.of(claims).get(name)).spec!.storageClassName).toBe('kept')
 })
 
 test('the PVC still waits for the first deletion after a second one, and a restore also returns the data', async () => {

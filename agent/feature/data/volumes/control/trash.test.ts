@@ -63,6 +63,19 @@ test('a deleted volume can be undeleted, and expires unless it has snapshots', a
   expect(await scene.volume()).toBeUndefined()
 })
 
+test('an undeleted volume keeps its class, although the waiting PVC has another', async () => {
+  scene = await VolumeScene.start()
+  const name = await startWithVolume()
+  const { spec } = await scene.of(persistentvolumeclaims).get('data')
+  await deleteClaim()
+  await scene
+    .of(persistentvolumeclaims)
+    .create({ metadata: { name: 'data' }, spec: { ...spec, storageClassName: 'local-path' } })
+  await undeleteVolume(scene.cluster.client, name)
+  await expectBound('data', name)
+  expect((await scene.of(persistentvolumes).get(name)).spec!.storageClassName).toBe('now')
+})
+
 test('with Retain the data outlives the PVC and the PV, until it is purged', async () => {
   scene = await VolumeScene.start()
   const name = await startWithVolume('Retain')

@@ -86,7 +86,9 @@ export async function undeleteVolume(client: Client, name: string, pvc?: string,
     waiting ?? (await claims.create({ metadata, spec: { volumeName: name, storageClassName, accessModes, resources } }))
   // This write and a purge exclude each other.
   await client.resource(replicatedVolumes).update({ ...volume, spec: { ...spec, claim: referenceTo(claim) }, status })
-  await client.resource(persistentvolumes).create(persistentVolumeFor(claim, volume, trashedAt ? 'Delete' : 'Retain'))
+  const persistent = persistentVolumeFor(claim, volume, trashedAt ? 'Delete' : 'Retain')
+  // The PVC of a converted volume still has the class local-path, which can neither grow nor restore this volume.
+  await client.resource(persistentvolumes).create({ ...persistent, spec: { ...persistent.spec, storageClassName } })
   return key
 }
 
