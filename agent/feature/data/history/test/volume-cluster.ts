@@ -25,6 +25,8 @@ import type { VolumeListing } from '../../volumes/index.ts'
 import { Permissions, rootUser } from '../model/permissions.ts'
 import { type HistorySources, queryContextOf } from '../model/query-context.ts'
 import { recreatedClaimGuard } from '../recreated/admission.ts'
+// The guard loads this on demand, and virtual time would not wait for the disk.
+import '../recreated/former-data.ts'
 import { reverse } from '../reversal/reversal.ts'
 import type { ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
 import { MemoryPast } from './memory-past.ts'
