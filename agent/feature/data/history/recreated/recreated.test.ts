@@ -62,6 +62,19 @@ test('a waiting PVC that names no class gets the class of its predecessor', asyn
   expect((await t.of(claims).get(name)).spec!.storageClassName).toBe('kept')
 })
 
+test('one PVC gets its data back after another of the namespace has started afresh', async () => {
+  const cache = claim('cache', undefined, { labels })
+  await apply(claims, cache)
+  const [volume, revision] = await installAndDelete()
+  await reinstall()
+  await apply(claims, cache)
+  await t.delete(claims, 'cache')
+  await apply(claims, cache)
+  const fresh = await t.volumeOf('cache')
+  expect((await t.reverse({ revision })).unfinished).toMatchObject([{ name: 'cache' }])
+  expect([await phase(), t.data()]).toEqual(['Bound', [volume, fresh].sort()])
+})
+
 test('the PVC still waits for the first deletion after a second one, and a restore also returns the data', async () => {
   const [volume, revision] = await installAndDelete()
   await reinstall()

@@ -6,6 +6,7 @@ import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { outsideCommand } from '../../../../framework/author/command-author.ts'
 import { parsedDiff } from '../diff/shown-object.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
+import { awaitedUndo } from '../model/reconcilers.ts'
 import { keyOf, nameOf } from '../model/stored-object.ts'
 import type { ObjectDiff, ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
 import { nameText } from '../shared/kinds.ts'
@@ -67,8 +68,9 @@ export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options
 
 /** The plan as it may be written: it fits the cluster of today, and deletes no data unless the user allows that. */
 async function guarded(plan: Plan, { to, discardData }: ReversalSpec): Promise<Plan> {
-  // An undo is done as a whole. A restore goes on without the PVCs that have another volume now.
-  if (plan.terminating.size > 0 || (plan.unfinished.size > 0 && !to)) return postponed(plan)
+  // An undo is done as a whole. A restore goes on without the PVCs that have another volume now, and so does an undo for which other PVCs wait.
+  const isAwaited = plan.steps.values().some(({ now }) => now && awaitedUndo(now) !== undefined)
+  if (plan.terminating.size > 0 || (plan.unfinished.size > 0 && !to && !isAwaited)) return postponed(plan)
   await findTrashedVolumes(plan)
   adaptRecreated(plan)
   fitOwners(plan)
