@@ -89,7 +89,7 @@ test('a command that takes a PVC or NAMESPACE/NAME has -n', () => {
   expect(deviating((command) => isNamespaced(command) && !has(command, '--namespace'))).toEqual([])
 })
 
-/** These destroy no data, and `add` or `admit` reverses their effect. */
+/** These destroy no data, and `add` or `admit` reverses their effect. A reset log is downloaded again. */
 const reversible: string[] = [
   'backup remove-destination',
   'bandwidth remove',
@@ -98,6 +98,7 @@ const reversible: string[] = [
   'certificate remove-issuer',
   'dns remove',
   'lock remove',
+  'node reset-log',
   'notify remove',
   'pool remove',
   'publish remove',

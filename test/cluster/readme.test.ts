@@ -80,6 +80,7 @@ describe('the commands of README and docs', () => {
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
       'skein recover --from-this-node': 'the cluster has quorum',
+      'skein node reset-log server-9': 'server-9',
       'skein node restart server-9': 'server-9',
       'skein node admit server-2': 'is already a member',
       'skein node rejoin ./skein.token': 'token',
