@@ -125,7 +125,7 @@ function unusedImages(images: ImageGarbageCollector, { dataDirectory, limits }: 
 export function diskSpaceOwner(
   { options, parts }: NodeWorkerDependencies,
   images: () => ImageGarbageCollector,
-  trashes: () => SpaceHolder[],
+  local: () => LocalVolumes,
 ): DiskSpaceOwner {
   const { dataDirectory, log } = options
   return new DiskSpaceOwner({
@@ -133,10 +133,11 @@ export function diskSpaceOwner(
     log,
     thresholds: thresholdsOf(options),
     earlyPurges: new EarlyPurges(join(dataDirectory, 'early-purges.json'), parts.clock),
+    isAwaited: (volume) => local().isAwaited(volume),
     holders: () => [
       parts.logs.kept,
       unusedImages(images(), options),
-      ...trashes(),
+      ...local().trash.all,
       parts.volumes.drivers.replicated.provider?.trash,
     ],
   })

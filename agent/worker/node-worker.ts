@@ -84,7 +84,7 @@ export class NodeWorker implements Worker {
     const diskSpace = diskSpaceOwner(
       given,
       () => this.#images,
-      () => this.trash.all,
+      () => this.#localPath,
     )
     const { earlyPurges } = diskSpace
     this.#earlyPurges = earlyPurges

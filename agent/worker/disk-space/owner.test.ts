@@ -50,6 +50,7 @@ beforeEach(() => {
     dataDirectory: directory,
     thresholds: defaultHardThresholds.map((text) => parseThreshold(text)),
     holders: () => holders,
+    isAwaited: ({ id }) => id === 'awaited',
     earlyPurges: new EarlyPurges(join(directory, 'purges.json'), { nowMs: Date.now }),
     log: silentLogger,
     diskSpace: async (of) => ({
@@ -64,6 +65,13 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }))
 
 const volume = (bytes: number, isReturning = false): Need => ({ kind: 'volume', bytes, namespace: 'shop', isReturning })
+
+test('a volume for which a PVC waits never gives way', async () => {
+  store(trash('awaited', 2), trash('other', 0))
+  freeBytes = 0
+  await owner.maintain()
+  expect(removed).toEqual(['other'])
+})
 
 test('a shortage removes logs, unused images, old trash and recent trash in that order, and no more than needed', async () => {
   const old = [trash('old', 2), trash('older', 3), trash('old replica', 1, 'shop', true)]

@@ -8,6 +8,7 @@ import {
   type Amount,
   type Candidate,
   canMeet,
+  type DeletedVolume,
   type DiskSpace,
   isNothing,
   missingFor,
@@ -38,6 +39,8 @@ export interface DiskSpaceOptions {
   dataDirectory: string
   thresholds: readonly Threshold[]
   holders(): (SpaceHolder | undefined)[]
+  /** Whether a PVC waits for the volume, which then never gives way. */
+  isAwaited(volume: DeletedVolume): boolean
   earlyPurges: EarlyPurges
   log: Logger
   /** Replaces the measurement of the real disk. */
@@ -143,7 +146,9 @@ export class DiskSpaceOwner {
   #stocks(): { directory: string; removable: Removable[] }[] {
     return this.#options.holders().flatMap((holder) => {
       try {
-        const removable = holder?.removable() ?? []
+        const removable = (holder?.removable() ?? []).filter(
+          (one) => one.kind !== 'trash' || !this.#options.isAwaited(one),
+        )
         return holder && removable.length > 0 ? { directory: holder.directory, removable } : []
       } catch (error) {
         this.#failed(error)

@@ -26,7 +26,7 @@ function restart(): void {
   runningMs = 0
   const earlyPurges = new EarlyPurges(join(directory, 'purges.json'), { nowMs: () => dateMs })
   const disks = { dataDirectory: directory, thresholds, holders: () => [trash], diskSpace: async () => disk }
-  owner = new DiskSpaceOwner({ ...disks, earlyPurges, log: silentLogger })
+  owner = new DiskSpaceOwner({ ...disks, isAwaited: () => false, earlyPurges, log: silentLogger })
   trash = new VolumeTrash(directory, {
     nodeName: 'one',
     log: silentLogger,
