@@ -146,6 +146,8 @@ test('a reset is refused for the only voter, and without a quorum of the others'
 
 test('two voters that are reset together keep their logs, and one alone downloads the state', async () => {
   for (const id of '13') await orderReset(sourcesOf(id), votersOf('123'))
+  // A restarted node has no open log. With its log still open, one of the two could form a quorum for the other.
+  for (const id of '13') await nodes.nodes.get(id)!.log.close()
   const waiting = [...'13'].map((id) => failureOf(start(id)))
   await until('both wait', async () => [...'13'].every((id) => nodes.opening.get(id)!.waitsForQuorum))
   for (const id of '13') await nodes.stop(id)
