@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
-import { introduce, LinkCase, linked, nowhere, show, transfer } from '../lab/link-case.ts'
+import { introduce, LinkCase, linked, linkedBy, nowhere, show, transfer } from '../lab/link-case.ts'
 
 // More placements are in links-nat.long.ts.
 let links: LinkCase
@@ -12,9 +12,8 @@ const bytes = 8 * 1024 * 1024
 test('behind plain NATs: direct', async () => {
   links = await LinkCase.open()
   const [a, b] = await links.sites('plain', 'plain')
-  const first = await linked(a, b)
-  show('plain/plain', first)
-  expect(first.way).toBe('udp')
+  // A dial that precedes the peer's announcement opens a relayed connection, which a direct one then replaces.
+  show('plain/plain', await linkedBy('udp', a, b))
   await transfer(a, b, bytes)
 }, 300_000)
 
