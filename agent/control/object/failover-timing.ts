@@ -71,6 +71,10 @@ const outlasting = (ms: number): number => Math.ceil((ms * (1 + clockError)) / (
 export const leaseEndedAfterMs = outlasting(grantedLeaseMs + challengeEveryMs)
 /** A watchdog that needs `resetMs` has reset the host, even if the guard hung at the end of its lease. */
 export const fenceWaitMs = (resetMs: number = grantedWatchdogMs): number => outlasting(grantedLeaseMs + resetMs)
+/** A server with guarded pods on CSI volumes lets its watchdog reset it when its lease has been expired for this long. */
+export const resetHostAfterMs = 60_000
+/** From the completion of its fence until it has been reset. The watchdog of a guard with frozen pods has up to 12 s to spare. */
+export const hostIsResetAfterMs = outlasting(resetHostAfterMs + 12_000)
 /** Replaces `reactionMs` in a pair with an arbiter, whose fence counts from the failure itself. */
 export const pairReactionMs = 10_000
 

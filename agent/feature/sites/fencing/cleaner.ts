@@ -1,21 +1,24 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodGates } from '../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../framework/state/site-logs.ts'
 import { lacksQuorum, SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import { forgetRemovedServers, reviewBans } from './cleanup.ts'
+import { VolumeReleaser } from './external/release.ts'
 import type { OwnServer } from './own-server.ts'
 import type { FencingLog } from './protocol/records.ts'
 
 export interface CleanerNeeds {
-  localApi: Pick<LocalApi, 'registry'>
+  localApi: Pick<LocalApi, 'registry' | 'client'>
+  log: Logger
   mesh: Pick<Mesh, 'membership'>
   siteLogs: SiteLogs
   podGates: PodGates
 }
 
-/** Runs the steps of cleanup.ts. */
+/** Runs the steps of cleanup.ts, and releases external volumes. */
 export function createCleaner(
   node: CleanerNeeds,
   server: OwnServer,
@@ -28,10 +31,12 @@ export function createCleaner(
     return !membership || Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
   }
   const cleanupFailure = new SiteStepFailure('clean up after fencing', siteLogs)
+  const releaser = new VolumeReleaser(node.localApi, node.log.child('fencing'))
   const cleaner: Reconciler = new Reconciler({
     async reconcile() {
       await reviewBans(server, podGates.worker, registry)
       const current = fencingLog()
+      if (current) await releaser.release(current)
       if (current?.own.status.leader === server.name) await forgetRemovedServers(current, registry, isMember)
       cleanupFailure.note(undefined)
     },

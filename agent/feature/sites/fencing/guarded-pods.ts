@@ -1,12 +1,5 @@
-import { boundSiteOf } from '../../../../api/object/site.ts'
 import { type ReplicatedVolume, replicatedVolumes, type VolumeRecord } from '../../../../api/object/volume-kind.ts'
-import type { Registry } from '../../../../api/resource/registry.ts'
-import {
-  cronjobs,
-  namespaces,
-  persistentvolumeclaims,
-  persistentvolumes,
-} from '../../../../api/schema/generated/resources.ts'
+import { cronjobs, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
@@ -14,12 +7,9 @@ import { claimNamesOf } from '../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
 import { isLocalPath } from '../../../control/object/volume-match.ts'
 import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
+import { externalVolumesOf } from './external/volumes.ts'
 import type { GuardedPod } from './protocol/records.ts'
-
-type View = Pick<ReturnType<Registry['view']>, 'get' | 'list'>
-
-export const isBound = (view: View, namespace: string, site: string): boolean =>
-  boundSiteOf(view.get(namespaces, '', namespace)?.object) === site
+import { isBound, type View } from './protocol/view.ts'
 
 /** Looks up the volume of a PVC in the pod's namespace. */
 type Storage = (claimName: string) => { bound?: PersistentVolume; volume?: Pick<ReplicatedVolume, 'spec'> }
@@ -86,5 +76,7 @@ export function guardedPod(
   const job = records?.get<{ job?: { cronUid: string } }>(`pods/${keyOf(pod)}`)?.value.job
   const cronJob = job && view.list(cronjobs, namespace).find((one) => uidOf(one) === job.cronUid)
   const reasons = guardReasons(pod, storageIn(view, pod), cronJob as CronJob | undefined)
-  return reasons && { uid: uidOf(pod), name: keyOf(pod), freezer, ...reasons }
+  const identity = { uid: uidOf(pod), name: keyOf(pod), freezer }
+  if (externalVolumesOf(pod, view).length === 0) return reasons && { ...identity, ...reasons }
+  return { ...identity, isOrdinal: false, volumes: [], ...reasons, hasExternalVolumes: true }
 }

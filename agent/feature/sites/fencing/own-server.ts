@@ -3,7 +3,7 @@ import type { GuardLauncher } from './guard/launcher.ts'
 import type { Machine } from './machine.ts'
 import type { GuardedServer, Order } from './protocol/confirmation.ts'
 import { expiredLease, type Hosts } from './protocol/lease.ts'
-import type { GuardedPod } from './protocol/records.ts'
+import { type GuardedPod, isExternal } from './protocol/records.ts'
 
 interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer'> {
   name: string
@@ -43,6 +43,15 @@ export class OwnServer implements GuardedServer {
 
   get hasFault(): boolean {
     return this.#options.files.report?.fault !== undefined
+  }
+
+  get resetsHost(): boolean {
+    return this.#options.files.report?.resetsHost === true
+  }
+
+  /** See `GuardHealth.resetsFor`. */
+  get resetsFor(): string[] | undefined {
+    return this.resetsHost ? this.guarded.filter(isExternal).map(({ name }) => name) : undefined
   }
 
   get guarded(): GuardedPod[] {

@@ -68,7 +68,7 @@ async function startOn(records: object, banned: object[] = []) {
     cluster: { levels: { has: () => false } },
     options: { worker: { cgroupRoot: '/lab' } },
     assignment: { nodeName: 'a' },
-    localApi: { registry: { view: () => ({ get }), refresh } },
+    localApi: { registry: { view: () => ({ get, list: () => [] }), refresh } },
     mesh: { membership: { nodeNamed: (name: string) => members.has(name) } },
     siteLogs,
     podGates,

@@ -13,15 +13,17 @@ import { StoreError } from '../../../framework/state/site-logs.ts'
 import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
 import { type CleanerNeeds, createCleaner } from './cleaner.ts'
+import { heldVolumeWarnings } from './external/held-volumes.ts'
 import { FencingGate } from './gate.ts'
 import { grantEvidence, hearsGuardOf, msUntilSuspicion } from './grants/contacts.ts'
 import { type FollowGuardRules, GuardPaths, type PathNeeds } from './grants/guard-paths.ts'
-import { guardedPod, isBound } from './guarded-pods.ts'
+import { guardedPod } from './guarded-pods.ts'
 import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
 import { type FencingLog, fenceWaitsOf, type GuardedPod, hasOpenFence, isReplaced } from './protocol/records.ts'
+import { isBound } from './protocol/view.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
@@ -190,7 +192,11 @@ export async function start(
       hungAgent: supervision.hungAgent,
       hearsGuardOf: (name) => hearsGuardOf(files, name),
       followGuardRules: paths.followRules,
-      guardHealth: () => ({ isFailing: status()?.error !== undefined, unreachable: paths.unreachable }),
+      guardHealth: () => ({
+        isFailing: status()?.error !== undefined,
+        unreachable: paths.unreachable,
+        resetsFor: server.resetsFor,
+      }),
     },
     // As `one-node`, so that a stopping agent does not wait for a quorum.
     runnables: reconcilers.map((reconciler) => ({ runsOn: 'one-node', reconciler, firstDelayMs: 0 })),
@@ -202,6 +208,7 @@ export async function start(
     warnings: () => [
       ...warningsOf(status(), server.hasFault),
       ...paths.warnings,
+      ...heldVolumeWarnings(view, siteLogs.own),
       ...reportFailure.warnings,
       ...cleanupFailure.warnings,
     ],

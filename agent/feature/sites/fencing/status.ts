@@ -17,6 +17,8 @@ export interface FencingStatus {
 
 /** For the standby's readiness. */
 export interface GuardHealth {
+  /** The pods, as NAMESPACE/NAME, for whose CSI volumes the server resets itself when it is isolated. */
+  resetsFor?: string[] | undefined
   /** This server can neither fence another one nor start a guarded pod. */
   isFailing: boolean
   /** See `GuardPaths.unreachable`. */

@@ -1,6 +1,7 @@
 import { Code } from '@connectrpc/connect'
 import { attachmentName, uniqueVolumeName } from '../../../../api/object/attached-volume.ts'
 import { nodes, volumeattachments } from '../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { CSIDriverSpec, VolumeAttachment } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
@@ -8,6 +9,10 @@ import { localObject } from '../driver/local-object.ts'
 import { SetupError } from '../driver/setup-error.ts'
 import type { MountRecords } from './records.ts'
 import type { VolumeSpec } from './volume-spec.ts'
+
+/** Until the Node has a status again, fencing may take volumes out of its `volumesInUse`. */
+export const lacksStatus = (node: Node): boolean =>
+  node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'Unknown') === true
 
 /**
  * The node's side of volume attachment. The node first adds a volume to `volumesInUse`, and mounts it only if the same
@@ -44,7 +49,7 @@ export class Attachments {
     const node = await this.report()
     const { metadata, status } = (await this.of(use)) ?? {}
     const isListed = node.status?.volumesAttached?.some(({ name }) => name === uniqueVolumeName(use.source))
-    if (isListed && status?.attached && !metadata?.deletionTimestamp) return
+    if (isListed && !lacksStatus(node) && status?.attached && !metadata?.deletionTimestamp) return
     if (status?.attachError?.errorCode === Code.ResourceExhausted && settings.nodeAllocatableUpdatePeriodSeconds) {
       throw new SetupError(
         `Node has reached its volume attachment limit, rejecting pod: ${status.attachError.message}`,

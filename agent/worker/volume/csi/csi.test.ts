@@ -108,7 +108,13 @@ testInNamespace("a driver's volumes on a node", import.meta.path, {}, () => {
     expect(await refusal(prepare('a'))).toContain('is not attached to this node yet')
     expect([calls(), await inUse()]).toEqual(['', [uniqueVolumeName(csi)]])
     const status = { volumesAttached: [{ name: uniqueVolumeName(csi), devicePath: '' }] }
-    await client.resource(nodes).patch('one', { status }, merge, 'status')
+    const setReady = (ready: string) =>
+      client
+        .resource(nodes)
+        .patch('one', { status: { ...status, conditions: [{ type: 'Ready', status: ready }] } }, merge, 'status')
+    await setReady('Unknown')
+    expect(await refusal(prepare('a'))).toContain('is not attached to this node yet')
+    await setReady('True')
     expect(statSync(join(await prepare('a'), 'sales')).gid).toBe(77)
     const targetPath = '/var/lib/kubelet/pods/a/volumes/kubernetes.io~csi/data/mount'
     expect(driver.published).toMatchObject({ targetPath, publishContext: { lun: '3' } })

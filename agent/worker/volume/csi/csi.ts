@@ -11,7 +11,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { PluginHandler } from '../../plugin/plugin-registry.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
-import { Attachments } from './attachments.ts'
+import { Attachments, lacksStatus } from './attachments.ts'
 import { CsiVolumes } from './csi-volumes.ts'
 import { isNodeResizePending } from './expansion.ts'
 import { NodeDrivers } from './node-drivers.ts'
@@ -76,7 +76,7 @@ export function startCsi(options: DriverOptions, wake: (uid: string) => void): C
     settings,
     // The CSINode is deleted with its Node, and a re-created Node lists no drivers.
     follow(csinodes, ({ metadata }) => metadata!.uid, announceAll, nodeName),
-    follow(nodes, ({ status }) => status?.volumesAttached, wakeWaiting, nodeName),
+    follow(nodes, (node) => [node.status?.volumesAttached, lacksStatus(node)], wakeWaiting, nodeName),
     follow(
       volumeattachments,
       ({ status }) => status?.attachError?.errorCode,

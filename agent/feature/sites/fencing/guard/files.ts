@@ -24,6 +24,8 @@ export interface GuardReport extends GuardState {
   contacts?: Contacts | undefined
   /** Present once the lease depends on grants and the watchdog is set for that. See `GuardRecord.waitMs`. */
   fenceWaitMs?: number | undefined
+  /** The guard has a pod with external volumes, and a watchdog with which it keeps `GuardRecord.resetsHost`. */
+  resetsHost?: boolean | undefined
   /** Present while this server asks to yield. */
   fault?: Fault | undefined
 }

@@ -108,6 +108,7 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
         guarded: next.guarded,
         hasWatchdog: !watchdogProblem,
         watchdogProblem,
+        resetsHost: next.reset && !watchdogProblem,
         fault: faults.check(exchange, atMs),
         contacts: exchange?.contacts,
         fenceWaitMs: order?.usesGrants && !freezes ? fenceWaitMs(watchdog.resetMs) : undefined,
@@ -116,7 +117,7 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
       // A full /run must not prevent the freeze. The agent warns of the outdated report.
     }
     state.frozen.forEach(freezePod)
-    if (freezes) watchdog.set(next.resetWithinMs, order?.usesGrants)
+    if (freezes && next.reset !== 'due') watchdog.set(next.resetWithinMs, order?.usesGrants)
     if (next.exits) return exchange?.close()
     agent.killIfHung(atMs)
   }

@@ -4,12 +4,14 @@ import {
   grantedLeaseMs,
   grantedWatchdogMs,
   probeAfterMs,
+  resetHostAfterMs,
   stayArmedMs,
   suspectAfterMs,
   watchdogMs,
 } from '../../../../control/object/failover-timing.ts'
 import type { Order } from '../protocol/confirmation.ts'
 import { type Lease, mayRun, withAnswer, withConfirmation, withGrant } from '../protocol/lease.ts'
+import { isExternal } from '../protocol/records.ts'
 
 /** It is part of the report, so the next guard continues from it. */
 export interface GuardState {
@@ -47,6 +49,8 @@ export interface Tick {
   isQuiet: boolean
   /** Without another tick, the host must be reset within this time. Undefined disarms the watchdog. */
   resetWithinMs: number | undefined
+  /** Whether the host must be reset after a long isolation. Once that is `due`, the guard no longer touches the watchdog. */
+  reset: 'promised' | 'due' | undefined
   exits: boolean
 }
 
@@ -70,6 +74,10 @@ export function tick(
   // A hardware watchdog's timeout counts twice. Without the rest of the lease, the agent would have no time to replace a guard.
   const spareMs = [12_000, 8000, 4000].find((forMs) => stopped.length > 0 || lasts(forMs)) ?? 0
   const checkedMs = (isIdle ? order?.idleMs : undefined) ?? lease.confirmedMs
+  const resetsHost = usesGrants && order.pods.some(isExternal)
+  const armedMs = isIdle || atMs >= armedUntilMs ? undefined : resetMs + spareMs
+  // A shutdown can hang with the volumes mounted, so the guard leaves the watchdog armed.
+  const leavingMs = lasts(0) ? resetHostAfterMs : resetMs
   return {
     state: { lease, frozen, armedUntilMs },
     guarded,
@@ -79,7 +87,8 @@ export function tick(
     // Each grant delays this server's fence, but none can thaw its pods.
     challenges: stopped.length === 0,
     isQuiet: order?.peers?.mayBeQuiet === true && usesGrants && nowMs - checkedMs < suspectAfterMs,
-    resetWithinMs: isIdle || atMs >= armedUntilMs ? undefined : resetMs + spareMs,
+    resetWithinMs: isLeaving && resetsHost && !isExempt ? leavingMs : armedMs,
+    reset: resetsHost ? (lasts(-resetHostAfterMs) ? 'promised' : 'due') : undefined,
     exits: isLeaving || (isIdle && !order?.peers),
   }
 }

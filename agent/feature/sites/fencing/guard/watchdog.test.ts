@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freezeAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { freezeAfterMs, resetHostAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import { warningsOf } from '../status.ts'
 import { addWatchdog } from '../test/plain-watchdog.ts'
@@ -45,6 +45,14 @@ test.each([
   for (let count = 0; count < 5; count++) watchdog.set(watchdogMs)
   expect([watchdog.problem, written(first)]).toEqual([undefined, expected])
   watchdog.set(undefined)
+})
+
+test('softdog gets a minute only from a guard that leaves CSI volumes behind', () => {
+  addWatchdog(root, 0)
+  const timeouts: number[] = []
+  const watchdog = new Watchdog(root, (_, seconds) => timeouts.push(seconds) && seconds)
+  for (const withinMs of [24_000, resetHostAfterMs, undefined]) watchdog.set(withinMs)
+  expect(timeouts).toEqual([12, 60])
 })
 
 test('only the device that release 0.4.0 feeds stays armed when the guard is killed', () => {

@@ -1,6 +1,6 @@
 import { dlopen } from 'bun:ffi'
 import { closeSync, constants, existsSync, openSync, writeSync } from 'node:fs'
-import { grantedWatchdogMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { grantedWatchdogMs, resetHostAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
 import { type WatchdogDevice, watchdogDevices } from './watchdog-devices.ts'
 
 const { symbols: libc } = dlopen('libc.so.6', { ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' } })
@@ -103,7 +103,8 @@ export class Watchdog {
   #feed(slot: Slot, resetWithinMs: number): void {
     const [descriptor, least] = [open(slot), slot.leastSeconds!]
     // While the lease has time to spare, the agent gets the whole `watchdogMs` to replace a starved guard.
-    const withinMs = slot.device.isSoftware ? Math.min(resetWithinMs, watchdogMs) : resetWithinMs
+    const isLimited = slot.device.isSoftware && resetWithinMs < resetHostAfterMs
+    const withinMs = isLimited ? Math.min(resetWithinMs, watchdogMs) : resetWithinMs
     const seconds = Math.max(least, Math.floor(withinMs / 1000 / expiries(slot.device)))
     if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
       this.requestTimeout(descriptor, least)

@@ -7,6 +7,7 @@ import {
   type GuardedPod,
   type GuardRecord,
   guardPrefix,
+  isExternal,
   isForgotten,
   isReplaced,
   isSoleVoter,
@@ -44,6 +45,8 @@ export interface GuardedServer {
   hosts(): Hosts | undefined
   /** Undefined below the feature level for grants. `waitMs` is the guard's word that it has switched. */
   grants?(hosts: Hosts): { isPathProven: boolean; waitMs: number | undefined } | undefined
+  /** See `GuardReport.resetsHost`. */
+  readonly resetsHost?: boolean
   /** Its guard asks to yield. */
   readonly hasFault?: boolean
   kill(pod: GuardedPod): void
@@ -74,8 +77,9 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   // The only voter has nobody to yield to.
   if (fence?.value.yielded && server.hasFault && !wasSoleVoter) {
     const { order } = server
-    // The lease is not renewed. A replaced pod must thaw to exit.
-    return order && server.instruct({ ...order, pods: order.pods.filter((pod) => !isReplaced(pod, name, own.records)) })
+    // The lease is not renewed. A replaced pod must thaw to exit, unless the others wait for the reset that it causes.
+    const stays = (pod: GuardedPod): boolean => isExternal(pod) || !isReplaced(pod, name, own.records)
+    return order && server.instruct({ ...order, pods: order.pods.filter(stays) })
   }
   if (fence) {
     const keys = [...new Set(suspects.flatMap(recordKeysOf))]
@@ -90,22 +94,35 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   // An earlier change may have an unknown outcome. Only a further write rules it out.
   const isChanging = server.order !== undefined && server.order.hosts === undefined
   const changesHosts = isChanging || !Bun.deepEquals(hosts, promise?.value.hosts)
-  const { usesGrants, waitMs } = protocolOf(server, hosts, promise?.value)
-  if (changesHosts || waitMs !== promise?.value.waitMs) {
+  const { usesGrants, waitMs, resetsHost } = promiseOf(server, pods, hosts, promise?.value)
+  // The last of these pods leave the order only after a write, which also rules out an earlier one with an unknown outcome.
+  const leaving = pods.some(isExternal) ? [] : (server.order?.pods.filter(isExternal) ?? [])
+  if (changesHosts || waitMs !== promise?.value.waitMs || leaving.length > 0) {
     // Until the commit, the guard must keep the old promise and the new one.
     server.instruct({
-      pods,
+      pods: [...pods.filter(({ uid }) => !leaving.some((pod) => pod.uid === uid)), ...leaving],
       confirmedMs,
       hosts: changesHosts ? undefined : hosts,
       usesGrants: promise?.value.waitMs ? true : usesGrants,
     })
     await client.commit([
-      { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts, waitMs } },
+      { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts, waitMs, resetsHost } },
       { key: fencePrefix + name, version: 0 },
     ])
   }
   server.instruct({ pods, confirmedMs, hosts, usesGrants })
   if (wasSoleVoter && isSoleVoter(own.status, name) && !own.records.get(fencePrefix + name)) server.exempt()
+}
+
+function promiseOf(
+  server: GuardedServer,
+  pods: GuardedPod[],
+  hosts: Hosts,
+  promise: GuardRecord | undefined,
+): Pick<Order, 'usesGrants'> & Omit<GuardRecord, 'hosts'> {
+  const protocol = protocolOf(server, hosts, promise?.resetsHost ? { hosts, waitMs: promise.waitMs! - 1 } : promise)
+  if (!protocol.waitMs || !server.resetsHost || !pods.some(isExternal)) return protocol
+  return { ...protocol, waitMs: protocol.waitMs + 1, resetsHost: true }
 }
 
 /** The guard switches to grants first, and the record follows. Only a cluster that is restored to a lower level switches back. */
@@ -126,6 +143,6 @@ export function needsConfirmation(server: GuardedServer, { own: { records } }: F
   if (server.order?.pods.length || server.pods().length > 0 || records.get(fencePrefix + server.name)) return true
   if (hosts === undefined) return false
   const promise = records.get<GuardRecord>(guardPrefix + server.name)?.value
-  const { usesGrants, waitMs } = protocolOf(server, hosts, promise)
+  const { usesGrants, waitMs } = promiseOf(server, [], hosts, promise)
   return !Bun.deepEquals(hosts, promise?.hosts) || waitMs !== promise?.waitMs || usesGrants !== server.order?.usesGrants
 }

@@ -16,6 +16,11 @@ export interface GuardRecord {
   hosts: Hosts
   /** Present if only grants and confirmations extend its lease: the silence after which its fence is complete. */
   waitMs?: number | undefined
+  /**
+   * Its watchdog resets it `resetHostAfterMs` after its lease has expired. `waitMs` is then 1 ms longer, so that release 0.5.0 replaces
+   * the record after a rollback.
+   */
+  resetsHost?: true | undefined
 }
 
 export interface FenceRecord extends Fence {
@@ -37,7 +42,11 @@ export interface GuardedPod {
   isExclusiveJob?: boolean
   /** Its `copied` volumes with automatic failover. */
   volumes: string[]
+  /** See `externalVolumesOf`. A freeze does not stop the kernel's writes to such a volume. */
+  hasExternalVolumes?: true
 }
+
+export const isExternal = (pod: GuardedPod): boolean => pod.hasExternalVolumes === true
 
 /** Whether the pod's ordinal or one of its volumes now belongs elsewhere. */
 export function isReplaced(pod: GuardedPod, self: string, records: OwnSiteLog['records']): boolean {

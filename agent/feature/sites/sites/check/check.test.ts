@@ -66,6 +66,12 @@ const bound: Partial<ClusterFacts> = {
   namespaces: new Map([['app', { metadata: { labels: bindingLabels('shop') } }]]),
   siteLogs: new Map([['shop', 'planned']]),
 }
+const onCsiVolume = (resetsFor: string[] | undefined): Partial<ClusterFacts> => ({
+  ...bound,
+  pods: [pod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }, 'StatefulSet')],
+  storage: new Map([['app/data', { claim: {}, bound: { spec: { csi: { driver: 'san', volumeHandle: 'lun' } } } }]]),
+  guards: new Map([['a', { isFailing: false, unreachable: [], resetsFor }]]),
+})
 const reserved: Node = { ...node('d', 'shop'), spec: { taints: [{ key: 'reserved', effect: 'NoSchedule' }] } }
 reserved.status!.images = []
 const ordinary = new Map([['app', {}]])
@@ -122,6 +128,8 @@ test.each<[string, Partial<ClusterFacts>]>([
   ['not-bound', { cronJobs: [cronJob({ host: 'b' }, true), cronJob({ [siteLabel]: 'shop' })] }],
   ['', { cronJobs: [cronJob({ host: 'c' })] }],
   ['', { ...bound, cronJobs: [cronJob({})] }],
+  ['statefulset', onCsiVolume(undefined)],
+  ['', onCsiVolume(['app/till'])],
   ['image-missing image-missing image-missing image-missing', { ...bound, cronJobs: [cronJob({}, false, 'report')] }],
   [
     '',

@@ -1,4 +1,5 @@
 import { siteArbiter } from '../../../../../api/object/site-kind.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { routerArbiter } from '../../../../../mesh/pair/arbiter.ts'
 import {
   fenceWaitMs,
@@ -6,7 +7,7 @@ import {
   pairReactionMs,
   reactionMs,
 } from '../../../../control/object/failover-timing.ts'
-import { nameOf } from '../../../../control/object/meta.ts'
+import { keyOf, nameOf } from '../../../../control/object/meta.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 import { serversOf } from './scenario.ts'
@@ -22,6 +23,10 @@ export function grantedRecoveryMs({ facts, site, failure }: Scenario, hasOnlyMir
       : log?.voters.length === 2 && log.arbiter !== routerArbiter
   return waitMs && (hasOnlyMirrors ? leaseEndedAfterMs : waitMs) + (isPrompt ? pairReactionMs : reactionMs)
 }
+
+/** Whether the pod's server is reset when it is isolated, so that the pod's CSI volumes can be released. */
+export const isResetFor = (pod: Pod, { facts }: Scenario): boolean =>
+  facts.guards?.get(pod.spec?.nodeName ?? '')?.resetsFor?.includes(keyOf(pod)) === true
 
 /** A fence needs the reports of half of the site's guards. */
 export function fenceObstacle({ facts, site, failure }: Scenario): Outcome | undefined {

@@ -7,7 +7,7 @@ import { holdersOf, siteOwnerOf } from '../../../../../api/object/volume-kind.ts
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
 import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
-import { fencedAfterMs, reactionMs } from '../../../../control/object/failover-timing.ts'
+import { fencedAfterMs, hostIsResetAfterMs, reactionMs } from '../../../../control/object/failover-timing.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -15,7 +15,7 @@ import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
-import { fenceObstacle, grantedRecoveryMs } from './fence-time.ts'
+import { fenceObstacle, grantedRecoveryMs, isResetFor } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -53,10 +53,17 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   const unfenced = isGuarded && usesSiteLog(namespace, scenario) && fenceObstacle(scenario)
   if (unfenced) return unfenced
   if (hasReplicas) return withVolumes(pod, dead, candidates, scenario)
+  if (isResetFor(pod, scenario)) return afterReset(candidates, scenario)
   if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
   return usesSiteLog(namespace, scenario) && !isEdgeNode(dead) && claimNamesOf(pod).length === 0
     ? { ...recoversAfter(grantedRecoveryMs(scenario, false) ?? reactionMs + fencedAfterMs), candidates }
     : stops('statefulset', 'its pods are not replaced while their node is unreachable')
+}
+
+function afterReset(candidates: Node[], scenario: Scenario): Replacement {
+  if (!scenario.hasClusterQuorum) return stops('pvc', "its CSI volumes move only with the cluster's quorum")
+  const fencedMs = grantedRecoveryMs(scenario, false) ?? reactionMs + fencedAfterMs
+  return fenceObstacle(scenario) ?? { ...recoversAfter(fencedMs + hostIsResetAfterMs), candidates }
 }
 
 /** Why no neighbour would report this node as dead. */

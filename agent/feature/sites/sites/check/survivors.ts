@@ -10,6 +10,7 @@ import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts
 import { guardReasons } from '../../fencing/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
+import { isResetFor } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { recoversAfter } from './replacement.ts'
@@ -23,7 +24,9 @@ export function survivorOutcome(pod: Pod, scenario: Scenario): Outcome {
     usesSiteLog(namespace, scenario) &&
     !isEdgeNode(nodeNamed(facts, pod.spec?.nodeName)) &&
     guardReasons(pod, (name) => facts.storage.get(keyFor(namespace, name)) ?? {}, cronJobOf(pod, facts))
-  const frozen = isGuarded && quorumObstacle(namespace, scenario, 'its pods are frozen')
+  const frozen = isResetFor(pod, scenario)
+    ? quorumObstacle(namespace, scenario, 'its pods are frozen, and their server is reset')
+    : isGuarded && quorumObstacle(namespace, scenario, 'its pods are frozen')
   if (frozen) return frozen
   if (!volumes.some(({ status: { mirror } }) => mirror?.state === 'current' && mirror.peer === failure.node))
     return { outcome: 'continues' }

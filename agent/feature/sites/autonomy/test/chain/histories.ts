@@ -2,6 +2,7 @@ import type { VolumeMode } from '../../../../../../api/object/volume-kind.ts'
 import { randomHistory, randomStandIn, randomSwitch } from './random-history.ts'
 import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
+import { externalVolumeScenes } from './scenes/external-volumes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
 import { largeSiteScenes, randomLargeSite } from './scenes/large-site.ts'
@@ -19,6 +20,7 @@ export const scenes = new Map(
     ...stopRaces,
     ...grantScenes,
     ...fencedWorkloads,
+    ...externalVolumeScenes,
     ...arpScenes,
     ...largeSiteScenes,
   }).flatMap(([name, scene]) =>

@@ -82,7 +82,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
     },
     hold(pod) {
       try {
-        if (claimNamesOf(pod).length > 0) own.mountPath(volumes.list().map(nameOf)[0] ?? '')
+        if (claimNamesOf(pod).includes('data')) own.mountPath(volumes.list().map(nameOf)[0] ?? '')
         return undefined
       } catch (error) {
         return { reason: 'ContainerCreating', message: String(error) }
@@ -98,7 +98,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
 
 /** The shop has one volume. */
 function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide'> {
-  const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).length > 0)
+  const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).includes('data'))
   const local = () => podGates.worker?.localPods()?.flatMap(({ pod }) => pod ?? []) ?? []
   const suspension = { hold: () => ({ reason: 'NodeShutdown', message: '' }) }
   const shutdown: Partial<PodSuspension> = {

@@ -156,7 +156,9 @@ export class SimulatedMachine {
         identity: { pid: 0, executable: 0 },
         watchdog: {
           set: (withinMs) => this.#setWatchdog(withinMs),
-          problem: undefined,
+          get problem() {
+            return server.watchdog === 'none' ? 'the kernel has no suitable device' : undefined
+          },
           get resetMs() {
             return server.watchdog === 'slow' ? slowResetMs : undefined
           },

@@ -17,14 +17,25 @@ import type { Shop } from '../shop.ts'
 
 const pair = { thirdVote: ['witness'], hasClockErrors: [false] } as const
 
-/** Starts one pod without volumes on the primary. */
-async function runOnPrimary(shop: Shop, ref: typeof deployments | typeof statefulsets, name: string): Promise<void> {
-  const { world, standby } = shop
+/** Starts one pod on the primary. */
+export async function runOnPrimary(
+  shop: Shop,
+  ref: typeof deployments | typeof statefulsets,
+  name: string,
+  claimName?: string,
+): Promise<void> {
+  const { world, primary } = shop
   const admin = world.api.client('admin')
   const cordon = (unschedulable: boolean) =>
-    admin.resource(nodes).patch(standby.name, { spec: { unschedulable } }, { type: 'merge' })
+    Promise.all(
+      primary.others.map((other) =>
+        admin.resource(nodes).patch(other.name, { spec: { unschedulable } }, { type: 'merge' }),
+      ),
+    )
   await cordon(true)
-  await admin.resource(ref as typeof deployments).create(deploymentOf({ name, replicas: 1, site: 'shop' }))
+  const workload = deploymentOf({ name, replicas: 1, site: 'shop' })
+  if (claimName) workload.spec!.template.spec!.volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }]
+  await admin.resource(ref as typeof deployments).create(workload)
   await shop.until(20, () => world.containers.running(name).length)
   await cordon(false)
   await shop.wait(3)
