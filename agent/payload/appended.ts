@@ -26,7 +26,7 @@ export function writeTrailer(sizeBytes: number): Uint8Array {
 
 /**
  * Finds the archive at the end of `path`, before any packed join token. Throws if it is missing, as in a truncated
- * file. `skipBytes` leaves out the archive of kubectl and Helm, which comes first and shares the trailer.
+ * file. `skipBytes` leaves out the archives that come first and share the trailer.
  */
 export function findAppended(path: string, skipBytes = 0): ArchiveLocation {
   const packedBytes = packedToken(path)?.sizeBytes ?? 0

@@ -25,21 +25,31 @@ export function embeddedPayload(): EmbeddedPayload | undefined {
   return { locate: () => ({ path, offsetBytes: 0, sizeBytes: statSync(path).size }), checksum, unpackedBytes }
 }
 
-/** Describes the archive with kubectl and Helm. It is separate from the runtime, so that a node's start never reads it. */
-export interface ClientFacts {
+/** Describes an archive that can be an image's layer. It is separate from the runtime, so that a node's start never reads it. */
+export interface LayerFacts {
   sha256: string
   /** Of the archive without its compression. */
   tarSha256: string
   sizeBytes: number
+}
+
+/** Describes the archive with kubectl and Helm. */
+export interface ClientFacts extends LayerFacts {
   versions: { kubectl: string; helm: string }
 }
 
-export type EmbeddedClients = ClientFacts & Pick<EmbeddedPayload, 'locate'>
+export type EmbeddedLayer = LayerFacts & Pick<EmbeddedPayload, 'locate'>
+export type EmbeddedClients = ClientFacts & EmbeddedLayer
 
 /** Found in the same way as `embeddedPayload`. */
-export function embeddedClients(): EmbeddedClients | undefined {
-  const base = join(import.meta.dir, '../../dist', `clients-linux-${process.arch}`)
+export const embeddedClients = (): EmbeddedClients | undefined => layerInDist<ClientFacts>('clients')
+
+/** NFS-Ganesha with its libraries. Found in the same way as `embeddedPayload`. */
+export const embeddedFileServer = (): EmbeddedLayer | undefined => layerInDist('file-server')
+
+function layerInDist<Facts extends LayerFacts>(name: string): (Facts & EmbeddedLayer) | undefined {
+  const base = join(import.meta.dir, '../../dist', `${name}-linux-${process.arch}`)
   if (!existsSync(`${base}.json`)) return undefined
-  const facts = JSON.parse(readFileSync(`${base}.json`, 'utf8')) as ClientFacts
+  const facts = JSON.parse(readFileSync(`${base}.json`, 'utf8')) as Facts
   return { ...facts, locate: () => ({ path: `${base}.tar.zst`, offsetBytes: 0, sizeBytes: facts.sizeBytes }) }
 }

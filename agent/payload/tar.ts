@@ -8,6 +8,8 @@ export interface TarEntry {
   /** Permission bits. */
   mode: number
   sizeBytes: number
+  /** Makes the entry a symbolic link, for image layers. `readTar` rejects links. */
+  linkTarget?: string
 }
 
 /** One item of a streamed archive: a file's header, or a chunk of that file's content. */
@@ -27,7 +29,7 @@ export function tarHeader(entry: TarEntry): Uint8Array {
   block.write(octal(entry.sizeBytes, 12), 124)
   block.write(octal(0, 12), 136)
   block.fill(' ', 148, 156)
-  block.write('0', 156)
+  block.write(entry.linkTarget ? `2${entry.linkTarget}` : '0', 156)
   block.write('ustar\x0000', 257)
   const sum = block.reduce((total, byte) => total + byte, 0)
   block.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148)
@@ -35,10 +37,10 @@ export function tarHeader(entry: TarEntry): Uint8Array {
 }
 
 /** Creates a reproducible archive: without times and owners, and in the given order. */
-export function writeTar(files: readonly { path: string; mode: number; content: Uint8Array }[]): Uint8Array {
+export function writeTar(files: readonly (Omit<TarEntry, 'sizeBytes'> & { content: Uint8Array })[]): Uint8Array {
   const parts: Uint8Array[] = []
-  for (const { path, mode, content } of files) {
-    parts.push(tarHeader({ path, mode, sizeBytes: content.length }), content)
+  for (const { content, ...entry } of files) {
+    parts.push(tarHeader({ ...entry, sizeBytes: content.length }), content)
     parts.push(new Uint8Array((blockBytes - (content.length % blockBytes)) % blockBytes))
   }
   parts.push(new Uint8Array(2 * blockBytes))

@@ -15,6 +15,7 @@ import { saveInputs } from '../inputs/save.ts'
 import { updateLock } from '../inputs/update.ts'
 import { compilerPackages } from '../inputs/wanted.ts'
 import { clientsArchivePath, distributeClients } from '../payload/clients.ts'
+import { distributeFileServer, fileServerArchivePath } from '../payload/file-server.ts'
 import { archivePath, distributePayload, fetchPackages } from '../payload/pack.ts'
 import { debianNames, hostTarget, type Target } from '../payload/packages.ts'
 import { fetchQuickPackages } from '../payload/prebuilt.ts'
@@ -121,24 +122,27 @@ async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: 
 }
 
 /** `archives` are in the order in which they are appended. */
-type Programs = Pick<EmbedOptions, 'payload' | 'clients'> & { archives: Buffer[] }
+type Programs = Pick<EmbedOptions, 'payload' | 'clients' | 'fileServer'> & { archives: Buffer[] }
 
 function readPrograms(target: Target | undefined): Programs {
   const wanted = process.env.SKEIN_PAYLOAD ?? 'debian'
-  if (wanted === 'none' || !target) return { payload: undefined, clients: undefined, archives: [] }
+  if (wanted === 'none' || !target)
+    return { payload: undefined, clients: undefined, fileServer: undefined, archives: [] }
   if (!['debian', 'runtime', 'demo'].includes(wanted))
     refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", "runtime", "demo", or unset`)
-  const payload = distributePayload(
-    target,
-    wanted === 'demo' ? fetchQuickPackages(target) : fetchPackages(target),
-    dist,
-  )
+  const packages = wanted === 'demo' ? fetchQuickPackages(target) : fetchPackages(target)
+  const payload = distributePayload(target, packages, dist)
+  const fileServer = distributeFileServer(target, packages, dist)
   const clients = wanted === 'debian' ? distributeClients(target, dist) : undefined
-  const paths = [...(clients ? [clientsArchivePath(target, dist)] : []), archivePath(target, dist)]
+  const paths = [
+    ...(clients ? [clientsArchivePath(target, dist)] : []),
+    fileServerArchivePath(target, dist),
+    archivePath(target, dist),
+  ]
   const archives = paths.map((path) => readFileSync(path))
-  if (sha256(archives.at(-1)!) !== payload.archiveSha256)
+  if (sha256(archives.at(-1)!) !== payload.archiveSha256 || sha256(archives.at(-2)!) !== fileServer.sha256)
     throw new Error('another build has replaced the payload in dist; try again when it has finished')
-  return { payload, clients, archives }
+  return { payload, clients, fileServer, archives }
 }
 
 /** main.ts first: it is what the executable runs. The workers lie beside it under their path from the root. */
@@ -149,7 +153,7 @@ function entryPoints(): string[] {
 
 async function compile(
   { target, nodeTarget, outfile }: BuildOrder,
-  { payload, clients, archives }: Programs,
+  { payload, clients, fileServer, archives }: Programs,
   plugins: BunPlugin[],
 ): Promise<void> {
   const isClient = nodeTarget === undefined
@@ -176,7 +180,7 @@ async function compile(
       },
       plugins: [
         ...plugins,
-        embedPlugin({ root, dist, target, payload, clients }),
+        embedPlugin({ root, dist, target, payload, clients, fileServer }),
         isClient ? withoutLibcPlugin : await embedPagePlugin(dist, plugins),
       ],
       compile: {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BunPlugin } from 'bun'
-import type { ClientFacts } from '../../agent/payload/embedded.ts'
+import type { ClientFacts, LayerFacts } from '../../agent/payload/embedded.ts'
 import type { PayloadFacts } from '../payload/pack.ts'
 import { type ClientTarget, npmPlatform } from './client.ts'
 
@@ -17,6 +17,8 @@ export interface EmbedOptions {
   target: ClientTarget
   /** Undefined for SKEIN_PAYLOAD=none. */
   payload: PayloadFacts | undefined
+  /** Undefined for SKEIN_PAYLOAD=none. */
+  fileServer: LayerFacts | undefined
   /** Undefined for SKEIN_PAYLOAD=none, runtime or demo. */
   clients: ClientFacts | undefined
 }
@@ -41,17 +43,20 @@ function embeddedAddonsModule({ root, dist, target }: EmbedOptions): string {
   return `${imports.join('\n')}\nexport const embeddedAddons = { ${entries.join(', ')} }\n`
 }
 
-function embeddedPayloadModule({ root, payload, clients }: EmbedOptions): string {
-  const noClients = 'export const embeddedClients = () => undefined'
-  if (!payload) return `export const embeddedPayload = () => undefined\n${noClients}\n`
-  const facts = JSON.stringify({ checksum: payload.checksum, unpackedBytes: payload.unpackedBytes })
+function embeddedPayloadModule({ root, payload, clients, fileServer }: EmbedOptions): string {
   // /proc/self/exe stays the running program, also when a newer one takes its place.
+  const find = (skipBytes: number) => `findAppended('/proc/self/exe', ${skipBytes})`
+  const exported = (name: string, facts: object | undefined, location: string) =>
+    `export const ${name} = () => (${facts ? `{ locate: () => (${location}), ...${JSON.stringify(facts)} }` : undefined})`
+  const layer = (name: string, facts: LayerFacts | undefined, skipBytes: number) =>
+    exported(name, facts, `{ ...${find(skipBytes)}, sizeBytes: ${facts?.sizeBytes} }`)
+  const clientBytes = clients?.sizeBytes ?? 0
+  const payloadFacts = payload && { checksum: payload.checksum, unpackedBytes: payload.unpackedBytes }
   return [
     `import { findAppended } from ${JSON.stringify(join(root, 'agent/payload/appended.ts'))}`,
-    `export const embeddedPayload = () => ({ locate: () => findAppended('/proc/self/exe', ${clients?.sizeBytes ?? 0}), ...${facts} })`,
-    clients
-      ? `export const embeddedClients = () => ({ locate: () => ({ ...findAppended('/proc/self/exe'), sizeBytes: ${clients.sizeBytes} }), ...${JSON.stringify(clients)} })`
-      : noClients,
+    layer('embeddedClients', clients, 0),
+    layer('embeddedFileServer', fileServer, clientBytes),
+    exported('embeddedPayload', payloadFacts, find(clientBytes + (fileServer?.sizeBytes ?? 0))),
     '',
   ].join('\n')
 }

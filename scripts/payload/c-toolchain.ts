@@ -1,5 +1,5 @@
 /**
- * The C compiler for runc, unpacked from locked packages of Debian 12. It runs with that release's loader and libraries,
+ * The C compiler for runc and the file server, unpacked from locked packages of Debian 12. It runs with that release's loader and libraries,
  * and links against them, so the result does not depend on the distribution of the machine that builds.
  */
 
@@ -75,8 +75,8 @@ function writeLaunchers(root: string, target: Target): void {
   }
 }
 
-/** The variables with which cgo compiles for the target and links libseccomp. */
-export function cgoEnvironment(target: Target): Record<string, string> {
+/** The path of gcc for the target. It changes with the locked versions. */
+export function cCompiler(target: Target): string {
   const packages = fetchLocked(cToolchainPackages(hostTarget, target))
   const id = sha256(packages.map((each) => each.sha256).join()).slice(0, 16)
   const root = fillOnce(join(cacheDirectory('c-toolchain'), id), (fresh) => {
@@ -84,9 +84,14 @@ export function cgoEnvironment(target: Target): Record<string, string> {
     makeLinksRelative(fresh)
     writeLaunchers(fresh, target)
   })
+  return join(root, 'gcc')
+}
+
+/** The variables with which cgo compiles for the target and links libseccomp. */
+export function cgoEnvironment(target: Target): Record<string, string> {
   return {
     CGO_ENABLED: '1',
-    CC: `"${join(root, 'gcc')}"`,
+    CC: `"${cCompiler(target)}"`,
     // pkg-config would find this machine's libseccomp.
     PKG_CONFIG: 'true',
     CGO_CPPFLAGS: '',

@@ -21,6 +21,7 @@ import {
   btrfsSharedPins,
   debianNames,
   drbdPin,
+  fileServerPins,
   type PackagePin,
   payloadPackages,
   proxyPins,
@@ -38,7 +39,7 @@ interface PackedFile {
 }
 
 /** A package's files as Debian has them, and its licence. */
-function extract(pin: PackagePin, packages: PayloadSource[], target: Target) {
+export function extract(pin: PackagePin, packages: PayloadSource[], target: Target) {
   const { triplet, loader } = debianNames[target]
   const folder = unpackedPackages(packages.filter(({ name }) => name === pin.name || name === pin.licenceIn))
   const files = Object.entries(pin.files).map(([path, source]) => ({
@@ -63,7 +64,7 @@ function readBuilt(pin: GoPin, packages: PayloadSource[]): ReturnType<typeof ext
 }
 
 /** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
-const nestedLevel = (packages: PayloadSource[]): number => (isDemo(packages) ? demoLevel : 10)
+export const nestedLevel = (packages: PayloadSource[]): number => (isDemo(packages) ? demoLevel : 10)
 
 function packUnchanged(pins: PackagePin[], packages: PayloadSource[], target: Target): Uint8Array {
   const files = pins.flatMap((pin) => extract(pin, packages, target).files)
@@ -71,7 +72,7 @@ function packUnchanged(pins: PackagePin[], packages: PayloadSource[], target: Ta
 }
 
 /** The demo's build has no restic. */
-const isDemo = (packages: PayloadSource[]): boolean => !packages.some(({ name }) => name === resticPin.name)
+export const isDemo = (packages: PayloadSource[]): boolean => !packages.some(({ name }) => name === resticPin.name)
 
 function resticFiles(packages: PayloadSource[]): PackedFile[] {
   if (isDemo(packages)) return []
@@ -98,7 +99,7 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
     ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
     { path: btrfsArchive, mode: 0o644, content: packUnchanged([...btrfsPins, ...btrfsSharedPins], packages, target) },
     { path: birdArchive, mode: 0o644, content: packUnchanged([...birdPins, ...birdSharedPins], packages, target) },
-    ...[...btrfsPins, ...birdPins].map((pin) => extract(pin, packages, target).licence),
+    ...[...btrfsPins, ...birdPins, ...fileServerPins].map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel(packages) }) },
     ...resticFiles(packages),
     { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel(packages) }) },

@@ -164,7 +164,52 @@ export const drbdPin: PackagePin = {
   files: { 'bin/drbdsetup': 'lib/drbd/drbdsetup-84', 'bin/drbdmeta': 'sbin/drbdmeta' },
 }
 
-export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, ...btrfsPins, ...birdPins, drbdPin]
+/** NFS-Ganesha for shared volumes, with the libraries that Debian links it with. Its image also gets `fileServerSharedPins`. */
+export const fileServerPins: readonly PackagePin[] = [
+  {
+    name: 'nfs-ganesha',
+    suite: 'trixie',
+    licence: 'LGPL-3.0-or-later',
+    files: {
+      'bin/ganesha.nfsd': 'usr/bin/ganesha.nfsd',
+      'lib/libganesha_nfsd.so.6.5': 'usr/lib/ganesha/libganesha_nfsd.so.6.5',
+    },
+  },
+  {
+    name: 'nfs-ganesha-vfs',
+    suite: 'trixie',
+    licence: 'LGPL-3.0-or-later',
+    files: { 'lib/libfsalvfs.so': 'usr/lib/{triplet}/ganesha/libfsalvfs.so' },
+  },
+  trixieLibrary('libntirpc6.3', 'BSD-3-Clause', 'libntirpc.so.6.3'),
+  trixieLibrary('liburcu8t64', 'LGPL-2.1-or-later', 'liburcu-bp.so.8'),
+  trixieLibrary('libacl1', 'LGPL-2.0-or-later', 'libacl.so.1'),
+  trixieLibrary('libnfsidmap1', 'BSD-3-Clause', 'libnfsidmap.so.1'),
+  trixieLibrary('libwbclient0', 'LGPL-3.0-or-later', 'libwbclient.so.0'),
+  trixieLibrary('libdbus-1-3', 'GPL-2.0-or-later OR AFL-2.1', 'libdbus-1.so.3'),
+  trixieLibrary('libsystemd0', 'LGPL-2.1-or-later', 'libsystemd.so.0'),
+]
+
+export const packagePins: readonly PackagePin[] = [
+  ...runtimePins,
+  ...proxyPins,
+  ...btrfsPins,
+  ...birdPins,
+  drbdPin,
+  ...fileServerPins,
+]
+
+const fileServerSharedNames = [
+  ...['busybox-static', 'libgcc-s1', 'libbsd0', 'libmd0', 'libblkid1', 'libuuid1', 'libcap2'],
+  ...['libgssapi-krb5-2', 'libkrb5-3', 'libk5crypto3', 'libkrb5support0', 'libcom-err2', 'libkeyutils1'],
+]
+
+/** Packages that are fetched for other programs. */
+export const fileServerSharedPins: readonly PackagePin[] = packagePins.flatMap((pin) => {
+  if (pin.name !== 'libc6') return fileServerSharedNames.includes(pin.name) ? pin : []
+  const libraries = libraryFiles(['libc.so.6', 'libm.so.6', 'libresolv.so.2'])
+  return { ...pin, files: { ...libraries, 'bin/skein-nfs': 'usr/lib/{triplet}/{loader}' } }
+})
 
 export function payloadPackages(target: Target): PackageName[] {
   return packagePins.map(({ name, suite }) => ({ name, suite, architecture: debianNames[target].architecture }))

@@ -7,6 +7,7 @@ import type { BulkTransfers } from '../../framework/bulk/bulk-transfers.ts'
 import type { RunTransfer } from '../../framework/traffic-attribution.ts'
 import type { ImageUser } from '../container-config/security-context.ts'
 import { readImageArchive } from '../oci/archive.ts'
+import { fileServerImage, fileServerImageName } from '../oci/file-server-image.ts'
 import { helmImage, helmImageName } from '../oci/helm-image.ts'
 import { formatReference, parseReference } from '../oci/reference.ts'
 import type { ImageRegistry, ServedImage } from '../oci/registry.ts'
@@ -173,6 +174,8 @@ export class Images {
   async #download(name: string, auth: Credentials | undefined, options: PullOptions): Promise<PulledImage> {
     await this.resumed()
     if (name === helmImageName && this.#registry) return { id: await this.#import(this.#registry, await helmImage()) }
+    if (name === fileServerImageName && this.#registry)
+      return { id: await this.#import(this.#registry, fileServerImage()) }
     const { bulk, pacing, sharing, toolsImage } = this.transfers
     if (name === toolsImageName && toolsImage) return { id: await this.#import(this.#registry!, toolsImage()) }
     const turn = new AbortController()

@@ -1,3 +1,4 @@
+import type { EmbeddedLayer } from '../../payload/embedded.ts'
 import { writeTar } from '../../payload/tar.ts'
 import { addManifest } from './archive.ts'
 import { type Blob, type ServedImage, sizeOfBlob } from './registry.ts'
@@ -7,6 +8,13 @@ export interface PackedLayer {
   digest: string
   /** The digest without compression. */
   diffId: string
+}
+
+/** A layer that is read from the executable while it is pulled. */
+export function embeddedLayer({ locate, sha256, tarSha256 }: EmbeddedLayer): PackedLayer {
+  const { path: file, offsetBytes: offset, sizeBytes } = locate()
+  const blob = { mediaType: 'application/vnd.oci.image.layer.v1.tar+zstd', file, offset, sizeBytes }
+  return { blob, digest: `sha256:${sha256}`, diffId: `sha256:${tarSha256}` }
 }
 
 /** An image for this machine, with `files` on top of the `base` layers. The same input gives the same digests. */

@@ -8,6 +8,8 @@ export interface VolumePath {
   isRemote?: boolean
   /** A `copied` or `mirrored` volume. */
   isReplicated?: boolean
+  /** The top directory of a replicated volume's image. Throws if this node cannot write the volume at this moment. */
+  imageTop?(): string
   csiDriver?: string
   /** Containers see the host's later mounts below it, unless they set `mountPropagation`. */
   followsHost?: boolean

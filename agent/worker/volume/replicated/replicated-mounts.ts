@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { SpaceHolder } from '../../disk-space/owner.ts'
 import { mount, mountFlags, mountsBelow, mountTableVersion, unmount } from '../../host/mount.ts'
@@ -77,7 +77,9 @@ export class ReplicatedMounts {
     // Also for an existing mount, because the agent may have stopped between the two steps.
     mount('', path, '', mountFlags.remount | mountFlags.bind | flags)
     const readOnly = (flags & mountFlags.readOnly) !== 0
-    return { path, readOnly, isRemote: true, isReplicated: true, usage: async () => this.provider?.usageOf(name) }
+    const usage = async () => this.provider?.usageOf(name)
+    const imageTop = () => dirname(this.#requireProvider(name).pathOf(name))
+    return { path, readOnly, isRemote: true, isReplicated: true, usage, imageTop }
   }
 
   /** The UIDs of the pods that have the volume mounted. */
@@ -105,8 +107,7 @@ export class ReplicatedMounts {
   }
 
   async #bind(uid: string, volume: string, isExclusive = false): Promise<void> {
-    const { provider } = this
-    if (!provider) throw new SetupError(`volume ${volume} is not available on this node yet`, 'waiting')
+    const provider = this.#requireProvider(volume)
     await requireResponsive(provider.pathOf(volume))
     const target = this.#targetOf(uid, volume)
     if (isMounted(target)) return
@@ -121,6 +122,11 @@ export class ReplicatedMounts {
     mount('', target, '', mountFlags.private)
     mount('', target, '', mountFlags.shared)
     provider.usersChanged(volume)
+  }
+
+  #requireProvider(volume: string): VolumeProvider {
+    if (!this.provider) throw new SetupError(`volume ${volume} is not available on this node yet`, 'waiting')
+    return this.provider
   }
 
   #markersOf(uid: string): string {

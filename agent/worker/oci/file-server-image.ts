@@ -1,0 +1,77 @@
+import { embeddedFileServer } from '../../payload/embedded.ts'
+import { builtInImage, embeddedLayer } from './built-in-image.ts'
+import type { ServedImage } from './registry.ts'
+
+/**
+ * NFS-Ganesha, for shared volumes. It exports /export as /SERVER_ID, keeps its recovery records in /state, and reads the variables
+ * SERVER_ID, ADDRESS and PORT. Each node serves the image from its own executable.
+ */
+export const fileServerImageName = 'skein.local/file-server:1'
+
+/** It is part of the image, so that it always suits the bundled version of Ganesha. */
+const start = `set -eu
+/bin/busybox cat > /dev/shm/ganesha.conf <<END
+NFS_CORE_PARAM {
+  Protocols = 4;
+  Bind_Addr = $ADDRESS;
+  NFS_Port = $PORT;
+  Enable_UDP = false;
+  Enable_NLM = false;
+  Enable_RQUOTA = false;
+  Enable_NFS_Stats = false;
+  Plugins_Dir = /lib;
+  # The flag needs CAP_SYS_RESOURCE.
+  Allow_Set_Io_Flusher_Fail = true;
+}
+NFSV4 {
+  Minor_Versions = 1, 2;
+  # Clients reclaim their locks only from a server with the same scope.
+  Server_Scope = "$SERVER_ID";
+  Server_Owner = "$SERVER_ID";
+  # Ganesha checks every half lease whether all clients have reclaimed, and then ends the grace period.
+  Lease_Lifetime = 10;
+  Grace_Period = 20;
+  RecoveryBackend = fs;
+  RecoveryRoot = /state;
+  Only_Numeric_Owners = true;
+}
+NFS_KRB5 { Active_krb5 = false; }
+DIRECTORY_SERVICES { DomainName = skein.local; }
+EXPORT {
+  Export_Id = 1;
+  Path = /export;
+  Pseudo = "/$SERVER_ID";
+  Protocols = 4;
+  Transports = TCP;
+  Access_Type = RW;
+  SecType = sys;
+  PrivilegedPort = true;
+  Squash = No_Root_Squash;
+  Disable_ACL = true;
+  FSAL { Name = VFS; }
+}
+END
+exec /bin/skein-nfs --library-path /lib --preload /lib/sync-before-reply.so /bin/ganesha.nfsd \\
+  -F -x -f /dev/shm/ganesha.conf -p /dev/shm/ganesha.pid -L STDERR -N NIV_EVENT
+`
+
+/**
+ * Ganesha needs these two entries. They name no connection-oriented transport, because Ganesha would use that to replace
+ * the NFS registration in the host's rpcbind.
+ */
+const netconfig = 'udp tpi_clts v inet udp - -\ntcp tpi_clts v inet tcp - -\n'
+
+export function fileServerImage(): ServedImage {
+  const layer = embeddedFileServer()
+  if (!layer)
+    throw new Error('this executable was built without the file server: run scripts/build without SKEIN_PAYLOAD')
+  const file = (path: string, text: string) => ({ path, mode: 0o644, content: Buffer.from(text) })
+  const files = [
+    file('start', start),
+    file('etc/netconfig', netconfig),
+    { ...file('etc/mtab', ''), linkTarget: '/proc/self/mounts' },
+  ]
+  return builtInImage(fileServerImageName, { Entrypoint: ['/bin/busybox', 'sh', '/start'] }, files, [
+    embeddedLayer(layer),
+  ])
+}
