@@ -10,7 +10,9 @@ export const fileServerImageName = 'skein.local/file-server:1'
 
 /** It is part of the image, so that it always suits the bundled version of Ganesha. */
 const start = `set -eu
-/bin/busybox cat > /dev/shm/ganesha.conf <<END
+# Ganesha 6.5 listens on all addresses if it has an IPv6 socket and is given an IPv4 address.
+case $ADDRESS in *:*) ;; *) [ ! -e /proc/net/if_inet6 ] || ADDRESS=::ffff:$ADDRESS ;; esac
+/bin/busybox cat > /tmp/ganesha.conf <<END
 NFS_CORE_PARAM {
   Protocols = 4;
   Bind_Addr = $ADDRESS;
@@ -34,9 +36,11 @@ NFSV4 {
   RecoveryBackend = fs;
   RecoveryRoot = /state;
   Only_Numeric_Owners = true;
+  UseGetpwnam = true;
 }
 NFS_KRB5 { Active_krb5 = false; }
-DIRECTORY_SERVICES { DomainName = skein.local; }
+DIRECTORY_SERVICES { DomainName = skein.local; Idmapping_Active = false; }
+LOG { COMPONENTS { STATE = EVENT; DBUS = FATAL; } }
 EXPORT {
   Export_Id = 1;
   Path = /export;
@@ -52,7 +56,7 @@ EXPORT {
 }
 END
 exec /bin/skein-nfs --library-path /lib --preload /lib/sync-before-reply.so /bin/ganesha.nfsd \\
-  -F -x -f /dev/shm/ganesha.conf -p /dev/shm/ganesha.pid -L STDERR -N NIV_EVENT
+  -F -x -f /tmp/ganesha.conf -p /tmp/ganesha.pid -L STDERR -N NIV_WARN
 `
 
 /**
@@ -70,6 +74,8 @@ export function fileServerImage(): ServedImage {
     file('start', start),
     file('etc/netconfig', netconfig),
     { ...file('etc/mtab', ''), linkTarget: '/proc/self/mounts' },
+    // Ganesha supports locks only if it can test them in /tmp, and the root directory is read-only.
+    { ...file('tmp', ''), linkTarget: '/dev/shm' },
   ]
   return builtInImage(fileServerImageName, { Entrypoint: ['/bin/busybox', 'sh', '/start'] }, files, [
     embeddedLayer(layer),
