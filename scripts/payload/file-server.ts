@@ -13,8 +13,8 @@ import { fileServerPins, fileServerSharedPins, type Target } from './packages.ts
 export const fileServerArchivePath = (target: Target, dist: string): string =>
   join(dist, `file-server-${target}.tar.zst`)
 
-function compileSyncLibrary(target: Target): Uint8Array {
-  const source = join(import.meta.dir, 'sync-before-reply.c')
+function compileFixes(target: Target): Uint8Array {
+  const source = join(import.meta.dir, 'ganesha-fixes.c')
   const command = [cCompiler(target), '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-s']
   const id = sha256(JSON.stringify([command, readFileSync(source, 'utf8')])).slice(0, 16)
   const folder = fillOnce(join(cacheDirectory('file-server'), id), (fresh) => {
@@ -27,7 +27,7 @@ export function distributeFileServer(target: Target, packages: PayloadSource[], 
   const files = [...fileServerPins, ...fileServerSharedPins].flatMap((pin) => extract(pin, packages, target).files)
   // The demo's build has no C compiler.
   if (!isDemo(packages))
-    files.push({ path: 'lib/sync-before-reply.so', mode: 0o644, content: Buffer.from(compileSyncLibrary(target)) })
+    files.push({ path: 'lib/ganesha-fixes.so', mode: 0o644, content: Buffer.from(compileFixes(target)) })
   const tar = writeTar(files)
   const archive = Bun.zstdCompressSync(tar, { level: nestedLevel(packages) })
   const facts = { sha256: sha256(archive), tarSha256: sha256(tar), sizeBytes: archive.length }

@@ -10,8 +10,6 @@ export const fileServerImageName = 'skein.local/file-server:1'
 
 /** It is part of the image, so that it always suits the bundled version of Ganesha. */
 const start = `set -eu
-# Ganesha 6.5 listens on all addresses if it has an IPv6 socket and is given an IPv4 address.
-case $ADDRESS in *:*) ;; *) [ ! -e /proc/net/if_inet6 ] || ADDRESS=::ffff:$ADDRESS ;; esac
 /bin/busybox cat > /tmp/ganesha.conf <<END
 NFS_CORE_PARAM {
   Protocols = 4;
@@ -40,7 +38,7 @@ NFSV4 {
 }
 NFS_KRB5 { Active_krb5 = false; }
 DIRECTORY_SERVICES { DomainName = skein.local; Idmapping_Active = false; }
-LOG { COMPONENTS { STATE = EVENT; DBUS = FATAL; } }
+LOG { COMPONENTS { DBUS = FATAL; } }
 EXPORT {
   Export_Id = 1;
   Path = /export;
@@ -55,8 +53,8 @@ EXPORT {
   FSAL { Name = VFS; }
 }
 END
-exec /bin/skein-nfs --library-path /lib --preload /lib/sync-before-reply.so /bin/ganesha.nfsd \\
-  -F -x -f /tmp/ganesha.conf -p /tmp/ganesha.pid -L STDERR -N NIV_WARN
+exec /bin/skein-nfs --library-path /lib --preload /lib/ganesha-fixes.so /bin/ganesha.nfsd \\
+  -F -x -f /tmp/ganesha.conf -p /tmp/ganesha.pid -L STDERR
 `
 
 /**

@@ -1,5 +1,5 @@
 /*
- * Preloaded into NFS-Ganesha, so that every change is on disk before its reply is sent.
+ * Preloaded into NFS-Ganesha, mainly so that every change is on disk before its reply is sent.
  *
  * NFS requires that of all operations but WRITE, so a client's fsync of a directory sends nothing.
  * Ganesha 6.5 syncs only file contents, and btrfs ignores the mount option `dirsync`. A power cut would therefore undo
@@ -10,6 +10,7 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -114,4 +115,14 @@ int openat64(int dir, path name, int flags, ...) {
   /* On btrfs, the fsync of a new file also stores its name. */
   if (fd >= 0 && flags & (O_CREAT | O_TRUNC)) remember(fd);
   return fd;
+}
+
+/*
+ * On a host with IPv6 sockets but no IPv6 address, AI_ADDRCONFIG makes Ganesha 6.5 copy its IPv4 Bind_Addr into an IPv6
+ * address, and so listen on all addresses.
+ */
+int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **result) {
+  struct addrinfo own = hints ? *hints : (struct addrinfo){0};
+  if (access("/proc/net/if_inet6", F_OK) == 0) own.ai_flags &= ~AI_ADDRCONFIG;
+  return NEXT(getaddrinfo)(host, service, &own, result);
 }
