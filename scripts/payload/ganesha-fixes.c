@@ -95,6 +95,8 @@ AFTER(ftruncate64, (int fd, off64_t size), (fd, size), remember(fd))
 AFTER(fallocate64, (int fd, int mode, off64_t offset, off64_t size), (fd, mode, offset, size), remember(fd))
 AFTER(open_by_handle_at, (int mount, struct file_handle *handle, int flags), (mount, handle, flags),
       if (flags & O_TRUNC) remember(result))
+/* The name of openat without a mode, in programs built with _FORTIFY_SOURCE. */
+AFTER(__openat64_2, (int dir, path name, int flags), (dir, name, flags), if (flags & O_TRUNC) remember(result))
 
 /* Ganesha uses these for symbolic links, sockets and devices, which cannot be opened for fsync. */
 AFTER(fchmodat, (int dir, path name, mode_t mode, int flags), (dir, name, mode, flags), needs_syncfs = true)
