@@ -200,8 +200,19 @@ export const packagePins: readonly PackagePin[] = [
 ]
 
 const fileServerSharedNames = [
-  ...['busybox-static', 'libgcc-s1', 'libbsd0', 'libmd0', 'libblkid1', 'libuuid1', 'libcap2'],
-  ...['libgssapi-krb5-2', 'libkrb5-3', 'libk5crypto3', 'libkrb5support0', 'libcom-err2', 'libkeyutils1'],
+  'busybox-static',
+  'libgcc-s1',
+  'libbsd0',
+  'libmd0',
+  'libblkid1',
+  'libuuid1',
+  'libcap2',
+  'libgssapi-krb5-2',
+  'libkrb5-3',
+  'libk5crypto3',
+  'libkrb5support0',
+  'libcom-err2',
+  'libkeyutils1',
 ]
 
 /** Packages that are fetched for other programs. */

@@ -13,7 +13,11 @@ const eachFile = (perl: string) => `perl -e 'for (1..${files}) { ${perl} or die 
 const workloads = [
   { name: 'write MB/s', count: megabytes, script: `dd if=/dev/zero of=large bs=1M count=${megabytes} conv=fsync` },
   { name: 'read MB/s', count: megabytes, script: 'dd if=large of=/dev/null bs=1M' },
-  { name: 'files written/s', count: files, script: eachFile('open(F, ">", $_) and syswrite(F, "x" x 4096) and close F') },
+  {
+    name: 'files written/s',
+    count: files,
+    script: eachFile('open(F, ">", $_) and syswrite(F, "x" x 4096) and close F'),
+  },
   { name: 'files read/s', count: files, script: eachFile('open(F, "<", $_) and sysread(F, $text, 4096) and close F') },
   { name: 'files removed/s', count: files, script: eachFile('unlink') },
 ]
@@ -56,7 +60,9 @@ try {
     const ratios = own.map((rate, pair) => rate / kernel[pair]!)
     const [low, median, high] = [0, 0.5, 1].map((share) => quantile(ratios, share).toFixed(2))
     const { name } = workloads[index]!
-    console.log(`${name}: ${quantile(own, 0.5).toFixed(0)}, kernel ${quantile(kernel, 0.5).toFixed(0)}, ratios ${low} to ${high}`)
+    console.log(
+      `${name}: ${quantile(own, 0.5).toFixed(0)}, kernel ${quantile(kernel, 0.5).toFixed(0)}, ratios ${low} to ${high}`,
+    )
     return `${name} ratio ${median}`
   })
   console.log(`file-server: ${figures.join(', ')}, idle MB ${idleMb}, MB after the load ${await residentMb()}`)

@@ -22,7 +22,8 @@ beforeAll(async () => {
 afterAll(() => lab.remove())
 
 const asUser = (groups: string) => `setpriv --reuid 1000 --regid 1000 --groups ${groups}`
-const canLock = async (client: Machine, file: string) => (await client.run(`flock --nonblock ${file} true`)).exitCode === 0
+const canLock = async (client: Machine, file: string) =>
+  (await client.run(`flock --nonblock ${file} true`)).exitCode === 0
 
 /** Locks /v/NAME. Once /NAME.go exists, it writes to that file, and prints the result to /NAME.log. */
 async function holdLock(client: Machine, name: string): Promise<void> {
@@ -88,7 +89,8 @@ test('every acknowledged change of a directory or an attribute survives a power 
     ': > old',
     'fallocate -l 8192 old',
   ]
-  const inOwnFolder = (script: string, index: number) => `mkdir -p /v/changes/${index}; cd /v/changes/${index}; ${script}`
+  const inOwnFolder = (script: string, index: number) =>
+    `mkdir -p /v/changes/${index}; cd /v/changes/${index}; ${script}`
   await one.output(changes.map((_, index) => inOwnFolder('mkdir below; echo word > old', index)).join('\n'))
   await lab.server.output('sync')
   const list = (top: string) =>
@@ -104,7 +106,9 @@ test('two writers lose nothing and get no error through a stop, a kill and power
   const clients = [one, two]
   const writer = readFileSync(join(import.meta.dir, 'writer.pl'), 'utf8')
   for (const [index, client] of clients.entries())
-    await client.output(`cat > /writer.pl <<'END'\n${writer}END\nsetsid perl /writer.pl w${index} </dev/null >/log 2>&1 &`)
+    await client.output(
+      `cat > /writer.pl <<'END'\n${writer}END\nsetsid perl /writer.pl w${index} </dev/null >/log 2>&1 &`,
+    )
   const progress = (client: Machine) =>
     client.output(`end=$(($(wc -l < /log) + 5))
       until [ $(wc -l < /log) -ge $end ]; do pgrep perl || { tail -3 /log; exit 1; }; sleep 0.5; done`)
