@@ -37,7 +37,7 @@ test('a node runs the file server without a registry, and only on a volume image
   ])
   const [top] = imagesOn(node)
   expect(readdirSync(join(top!, 'data'))).toEqual([])
-  expect(readdirSync(join(top!, '..file-server'))).toContain('v4recov')
+  expect(readdirSync(join(top!, '.file-server'))).toContain('v4recov')
 
   const status = () => node.kubectl(['get', 'pod/folder', '-o', 'jsonpath={.status}'])
   await until('the other pod is refused', async () => (await status()).includes('needs a copied or mirrored'), 100_000)

@@ -41,7 +41,7 @@ export function containerScript(root: string, entrypoint: string[]): string {
     mkdir -p "$1/state"
     mount --bind ${root} ${root}; cd ${root}
     mount --mkdir -t proc proc proc; mount --mkdir -t tmpfs shm dev/shm
-    for name in null stderr; do [ -e dev/$name ] || cp -a /dev/$name dev; done
+    [ -e dev/null ] || cp -a /dev/null dev
     mount --mkdir --bind "$1/data" export; mount --mkdir --bind "$1/state" state
     # The cut-down capabilities would not allow chroot.
     mkdir -p host; pivot_root . host; cd /

@@ -5,7 +5,7 @@ import type { VolumePath } from '../driver/volume-path.ts'
  * The subPath for the recovery records of a shared volume's file server. It is in the volume's image, but beside the
  * files. A mirror therefore has it, while clients, snapshots and the size limit do not see it.
  */
-export const fileServerState = '..file-server'
+export const fileServerState = '.file-server'
 
 /** The directory in which a subPath is resolved. */
 export function subPathRoot(volume: VolumePath, subPath: string, { securityContext }: Container): string {
