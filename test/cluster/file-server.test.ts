@@ -29,7 +29,7 @@ test('a node runs the file server without a registry, and only on a volume image
   await create(node, storageClass('alone', {}), sizedClaim('image', '32Mi', 'alone'), serverPod('image', 20490))
   await create(node, claim('folder'), serverPod('folder', 20491))
 
-  const { input: log } = await logged(node, 'image', /NFS SERVER INITIALIZED/, 100_000)
+  const { input: log } = await logged(node, 'image', /NFS SERVER INITIALIZED/, 60_000)
   expect(log).not.toMatch(/:CRIT :|cannot be preloaded/)
   const sockets = await node.host.output(['ss', '-Hlntup'])
   expect(sockets.split('\n').filter((line) => line.includes('skein-nfs'))).toEqual([
@@ -40,5 +40,5 @@ test('a node runs the file server without a registry, and only on a volume image
   expect(readdirSync(join(top!, '.file-server'))).toContain('v4recov')
 
   const status = () => node.kubectl(['get', 'pod/folder', '-o', 'jsonpath={.status}'])
-  await until('the other pod is refused', async () => (await status()).includes('needs a copied or mirrored'), 100_000)
+  await until('the other pod is refused', async () => (await status()).includes('needs a copied or mirrored'), 60_000)
 }, 300_000)

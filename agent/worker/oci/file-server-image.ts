@@ -38,7 +38,7 @@ NFSV4 {
 }
 NFS_KRB5 { Active_krb5 = false; }
 DIRECTORY_SERVICES { DomainName = skein.local; Idmapping_Active = false; }
-LOG { COMPONENTS { DBUS = FATAL; } }
+LOG { COMPONENTS { DBUS = FATAL; IDMAPPER = CRIT; } }
 EXPORT {
   Export_Id = 1;
   Path = /export;

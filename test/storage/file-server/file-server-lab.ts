@@ -102,10 +102,12 @@ export class FileServerLab {
       while grep -qs '^State:.[^Z]' /proc/$pid/task/*/status; do sleep 0.2; done`)
   }
 
-  /** Mounts a server at `target`, as the worker does: without mount.nfs. */
+  /** Mounts a server at `target`, as the worker does: without mount.nfs, and without directory delegations. */
   async mount(client: Machine, target: string, port = settings.port, path = fileServerPath(settings.serverId)) {
     const options = [...fileServerMountOptions, `addr=${serverAddress}`, `port=${port}`].join()
-    await client.output(`modprobe nfsv4; mount --mkdir -i -t nfs -o ${options} ${serverAddress}:${path} ${target}`)
+    await client.output(`modprobe nfsv4
+      switch=/sys/module/nfsv4/parameters/directory_delegations; [ ! -e $switch ] || echo N > $switch
+      mount --mkdir -i -t nfs -o ${options} ${serverAddress}:${path} ${target}`)
   }
 
   async remove(): Promise<void> {
