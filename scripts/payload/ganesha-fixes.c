@@ -32,6 +32,9 @@ static int export_fd;
 
 __attribute__((constructor)) static void open_export(void) { export_fd = open("/export", O_RDONLY | O_DIRECTORY); }
 
+/* With RTLD_DEEPBIND, the VFS back end would bypass this library. */
+void *dlopen(const char *file, int flags) { return NEXT(dlopen)(file, flags & ~RTLD_DEEPBIND); }
+
 /* The kernel reports a lost write only once. After a restart of the server, clients send their uncommitted writes again. */
 static int require_synced(int result) {
   if (result == 0) return 0;
