@@ -20,6 +20,8 @@ NFS_CORE_PARAM {
   Enable_RQUOTA = false;
   Enable_NFS_Stats = false;
   Plugins_Dir = /lib;
+  # A lock stays reserved for a waiter that has given up, for 5 s more than a lease, until this check finds it.
+  Blocked_Lock_Poller_Interval = 1;
   # The flag needs CAP_SYS_RESOURCE.
   Allow_Set_Io_Flusher_Fail = true;
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Machine } from '../../lab/machine.ts'
 import { FileServerLab, serverAddress } from './file-server-lab.ts'
 
-setDefaultTimeout(1200_000)
+setDefaultTimeout(600_000)
 const lab = new FileServerLab()
 let one: Machine
 let two: Machine
@@ -73,11 +73,12 @@ test('owners are numbers, root is not squashed, and groups give access', async (
 
 test('every acknowledged change of a directory or an attribute survives a power cut', async () => {
   const changes = [
+    // These two may sync the whole file system, which would hide a fault in the steps before them.
+    'mkfifo new',
+    'ln -s old new',
     'mkdir new',
     'touch new',
-    'ln -s old new',
     'ln old new',
-    'mkfifo new',
     'mv old new',
     'mv old below',
     'rm old',
